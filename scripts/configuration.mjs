@@ -4,5 +4,5 @@ import { join } from "node:path";
 import { build, root } from "./build.mjs";
 
 await build();
-const { configurationDocument } = await import(join(root, "dist", "src", "core", "config", "documentation.js"));
+const { configurationDocument } = await import("../dist/src/core/config/documentation.js");
 writeFileSync(join(root, "docs", "configuration.md"), configurationDocument());

@@ -51,7 +51,7 @@ switch (verb) {
   }
   case "check":
     await install();
-    if ((await run("biome", ["ci", "--error-on-warnings"])) !== 0)
+    if ((await node([join("node_modules", "@biomejs", "biome", "bin", "biome"), "ci", "--error-on-warnings"])) !== 0)
       fail("The format or lint check failed. `npx biome check --write` fixes most problems.");
     await prepare();
     process.exitCode = await runSuites(["house", "unit"]);
@@ -151,15 +151,6 @@ async function runInThisProcess(file, args) {
 function node(args) {
   return new Promise((resolve) => {
     spawn(process.execPath, args, { cwd: root, stdio: "inherit" }).on("close", (code) => resolve(code ?? 1));
-  });
-}
-
-function run(tool, args) {
-  return new Promise((resolve) => {
-    const bin = join(root, "node_modules", ".bin", process.platform === "win32" ? `${tool}.cmd` : tool);
-    spawn(bin, args, { cwd: root, stdio: "inherit", shell: process.platform === "win32" })
-      .on("error", (error) => fail(error.message))
-      .on("close", (code) => resolve(code ?? 1));
   });
 }
 

@@ -2,13 +2,11 @@
 // Takes the README's screenshots from a real cluster of the current build: `node scripts/run.mjs
 // build && node scripts/screenshots.mjs`. Requires Chromium, like the browser tests.
 import { join } from "node:path";
+import { recordPorts } from "../dist/src/admin/record-ports.js";
+import { RecordSender } from "../dist/src/admin/record-sender.js";
+import { Stage } from "../dist/test/browser/browser.js";
+import { makeTopic, withAdmin } from "../dist/test/support/cluster.js";
 import { root } from "./build.mjs";
-
-const dist = join(root, "dist");
-const { Stage } = await import(join(dist, "test/browser/browser.js"));
-const { makeTopic, withAdmin } = await import(join(dist, "test/support/cluster.js"));
-const { RecordSender } = await import(join(dist, "src/admin/record-sender.js"));
-const { recordPorts } = await import(join(dist, "src/admin/record-ports.js"));
 
 const WIDE = { width: 1600, height: 1000 };
 const STAGE = { width: 1280, height: 800 };

@@ -270,7 +270,8 @@ export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
     `--test-concurrency=${suite.concurrency ?? (suite.quick ? 3 : 2)}`,
     `--test-reporter=${process.stdout.isTTY ? "spec" : "dot"}`,
     "--test-reporter-destination=stdout",
-    `--test-reporter=${join(root, "scripts", "reporter.mjs")}`,
+    // Node takes the drive letter of a Windows path for the scheme of a URL.
+    `--test-reporter=${new URL("reporter.mjs", import.meta.url)}`,
     `--test-reporter-destination=${report}`,
     ...files,
   ];
@@ -278,7 +279,7 @@ export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
     // If a test calls this function, this variable would make the test files report to the outer
     // test runner.
     const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
-    const env = { ...inherited, ...suite.environment, TMPDIR: scratch };
+    const env = { ...inherited, ...suite.environment, TMPDIR: scratch, TEMP: scratch, TMP: scratch };
     const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], env });
     const forget = onInterruption(() => clearScratch(scratch, child));
     child.on("close", (code) => {

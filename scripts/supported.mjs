@@ -5,9 +5,7 @@ import { join } from "node:path";
 import { build, root } from "./build.mjs";
 
 await build();
-const { protocolDocument, withSupportedApis } = await import(
-  join(root, "dist", "src", "core", "server", "handlers", "documentation.js")
-);
+const { protocolDocument, withSupportedApis } = await import("../dist/src/core/server/handlers/documentation.js");
 const readme = join(root, "README.md");
 writeFileSync(readme, withSupportedApis(readFileSync(readme, "utf8")));
 writeFileSync(join(root, "docs", "protocol.md"), protocolDocument());
