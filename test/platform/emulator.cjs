@@ -12,7 +12,8 @@
 // - win32: a directory that is in use, or has an open file, cannot be renamed or deleted, and an
 //   open file cannot be replaced. There is no user id. SIGSTOP and SIGCONT are unknown, and all other
 //   signals kill the process. Processes that are not detached end with their parent, whose id never
-//   changes.
+//   changes. With EMULATE_SCANNER=1, a virus scanner holds files for a moment, so the first attempt
+//   of each rename fails.
 //
 // Only files below the temporary folder of the first process are affected. With EMULATE_LOG=FILE,
 // each emulated error is logged there.
@@ -135,8 +136,13 @@ function emulatePrograms() {
 }
 
 function emulateOpenFiles() {
+  const scanned = new Set();
   const failureOf = (from, to) => {
     if (!from.startsWith(temporary)) return null;
+    if (process.env.EMULATE_SCANNER === "1" && !scanned.delete(from)) {
+      scanned.add(from);
+      return emulatedError("EPERM", "rename", from, to);
+    }
     const isDirectory = original.statSync(from, { throwIfNoEntry: false })?.isDirectory() ?? false;
     return isOpen(isDirectory ? from : to, ["self"]) ? emulatedError("EPERM", "rename", from, to) : null;
   };

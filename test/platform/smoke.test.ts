@@ -1,14 +1,17 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdirSync } from "node:fs";
-import { readdir, readFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { after, afterEach, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { parseTopicSpec } from "../../src/admin/topic-spec.js";
 import { createTopic, deleteTopics } from "../../src/admin/topics.js";
 import { CommandLine } from "../support/command-line.js";
-import type { Running } from "../support/main-process.js";
+import { MAIN, type Running } from "../support/main-process.js";
 
 // Tests typical first steps with the command line on any system, without signals or a shell. On
 // Linux, the tests also run under the emulator of macOS and Windows.
@@ -54,7 +57,7 @@ async function recordsOf(topic: string): Promise<string[]> {
 test("records survive a killed and a paused broker, ten deleted topics, a restart and a killed `up`", async () => {
   const directory = join(shell.scratch, "kept");
   const persistent = ["--data-dir", directory, "--any-port"];
-  const first = await up([...persistent, "--topic", "kept:1:3"]);
+  const first = await up([...persistent, "--topic", "kept:1:3"], { EMULATE_SCANNER: "1" });
   await produce("kept", "1");
   await shell.out("fault", "kill", "1");
   await produce("kept", "2");
@@ -90,6 +93,9 @@ test("records survive a killed and a paused broker, ten deleted topics, a restar
   assert.deepEqual(await recordsOf("kept"), ["1", "2", "3"]);
   second.running.child.kill("SIGKILL");
   await second.running.ended;
+  // Another program now has the process id of the killed `up`.
+  const ownerFile = join(directory, "owner.json");
+  await writeFile(ownerFile, JSON.stringify({ ...JSON.parse(await readFile(ownerFile, "utf8")), pid: process.pid }));
   await up(persistent);
   assert.deepEqual([await recordsOf("kept"), await recordsOf("orders")], [["1", "2", "3"], ["new"]]);
   await shell.out("stop");
@@ -128,6 +134,25 @@ test("commands find a cluster whose temporary directory has a long path", async 
   await up(["-n", "1", "--any-port"], environment);
   const { code, stderr } = await shell.run(["stop"], "", environment);
   assert.deepEqual([code, stderr], [0, ""]);
+});
+
+test("`up --exit-with-parent` ends with the program that started it", async () => {
+  const args = [MAIN, "up", "-n", "1", "--any-port", "--no-console", "--json", "--exit-with-parent"];
+  // The parent ends with its input. `up` is detached, because Windows would otherwise kill it.
+  const program = `
+    const options = { detached: true, stdio: ["ignore", "inherit", "inherit"] };
+    require("node:child_process").spawn(process.execPath, ${JSON.stringify(args)}, options).unref();
+    process.stdin.resume();`;
+  const env = { ...process.env, XDG_RUNTIME_DIR: shell.scratch };
+  const parent = spawn(process.execPath, ["-e", program], { env, stdio: ["pipe", "pipe", "ignore"] });
+  // `up` shares the parent's output, which closes only when both have ended.
+  const closed = once(parent, "close");
+  const [line] = await once(createInterface(parent.stdout), "line");
+  const [{ dataDir }] = JSON.parse(line).brokers;
+  assert.equal(existsSync(dataDir), true);
+  parent.stdin.end();
+  await closed;
+  assert.equal(existsSync(dataDir), false);
 });
 
 test("`exec` runs programs that npm installed", async () => {
