@@ -43,7 +43,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   readonly opened: Promise<BrokerLink>;
   private readonly runtime: ClientRuntime;
   private readonly session: Session<PendingRequest>;
-  private closed: Failure | null = null;
+  private closeReason: Failure | null = null;
   /** Number of requests whose callers are still waiting for a response. */
   private awaitedCount = 0;
   /**
@@ -81,7 +81,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   get isOpen(): boolean {
-    return this.closed === null;
+    return this.closeReason === null;
   }
 
   /** Returns the highest version of an API that both sides support, or null if there is none. */
@@ -106,7 +106,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   /** Sends a request that gets no response, such as a Produce with acks=0. */
   sendOneWay<A extends Api>(api: A, request: Input<A["request"]>, versionMax = 99): void {
     const version = Math.min(this.requireVersionOf(api), versionMax);
-    if (this.closed !== null) throw this.closed;
+    if (this.closeReason !== null) throw this.closeReason;
     this.session.write(api, version, request);
   }
 
@@ -143,7 +143,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     body: Input<A["request"]>,
     timeoutMs: number,
   ): Promise<ResponseOf<A>> {
-    if (this.closed !== null) return Promise.reject(this.closed);
+    if (this.closeReason !== null) return Promise.reject(this.closeReason);
     this.silentSinceMs ??= this.runtime.wallMs();
     this.awaitedCount++;
     return new Promise<ResponseOf<A>>((resolve, reject) => {
@@ -185,9 +185,9 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   private fail(reason: string): void {
-    if (this.closed !== null) return;
-    this.closed = noResponseFailure(this.address, reason);
-    for (const waiting of this.session.pending.values()) waiting.reject(this.closed);
+    if (this.closeReason !== null) return;
+    this.closeReason = noResponseFailure(this.address, reason);
+    for (const waiting of this.session.pending.values()) waiting.reject(this.closeReason);
   }
 }
 

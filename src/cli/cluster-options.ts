@@ -41,7 +41,7 @@ export async function clusterOptionsFrom(
     throw new Failure(sentence, `Use at most ${PORT_MAX - options.brokers + 1}.`, ExitCode.usage);
   }
   if (options.from !== undefined && options.dataDir !== undefined) {
-    const advice = "Omit --data-dir: the data of the snapshot is deleted at exit.";
+    const advice = "Omit --data-dir. A snapshot is restored into a temporary directory.";
     throw new Failure("--from and --data-dir cannot be combined.", advice, ExitCode.usage);
   }
   const from = options.from === undefined ? null : await snapshotFrom(options.from);

@@ -8,7 +8,7 @@ export interface CsvRow {
   readonly line: number;
 }
 
-/** Splits a table into rows while its bytes arrive. The table begins with the header. */
+/** Splits a table into rows as its bytes arrive. The first row is the header. */
 export class CsvTable {
   private readonly layout: CsvLayout;
   private readonly bytesMax: number;

@@ -27,7 +27,7 @@ export function timeParser(option: string): (text: string) => number {
   };
 }
 
-/** Formats a time with the time zone of this machine: 2026-01-31T12:00:00+01:00 (Europe/Berlin). */
+/** Formats a time in the local time zone: 2026-01-31T12:00:00+01:00 (Europe/Berlin). */
 export function formatTime(ms: number): string {
   const minutes = -new Date(ms).getTimezoneOffset();
   const local = new Date(ms + minutes * 60_000).toISOString().replace(/(\.000)?Z$/, "");

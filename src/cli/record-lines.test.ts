@@ -8,7 +8,7 @@ const text = (bytes: Uint8Array | null | undefined) => (bytes ? Buffer.from(byte
 const headersOf = (json: string) =>
   read(`{"value":"x","headers":${json}}`).headers?.map(({ key, value }) => [text(key), text(value)]);
 
-test("the output of consume --json and the console's export can be produced again", () => {
+test("produce accepts the output of consume --json and of the console's export", () => {
   const found = read(
     '{"topic":"t","partition":1,"offset":3,"timestamp":7,"key":null,"value":{"base64":"/wA="},"headers":[{"key":"a","value":null}]}',
   );

@@ -53,7 +53,7 @@ export class SeedRecording implements Recorder {
    * the partition whose leader changed most often.
    */
   toSavedRun(violation: Violation | null): SavedRun {
-    const name = violation?.partition ?? this.mostMovedPartition();
+    const name = violation?.partition ?? this.partitionWithMostLeaderChanges();
     const [, topic, number] = /^(.*)-(\d+)$/.exec(name) ?? [];
     const partition = Number(number);
     const isOfPartition = (event: RecordedEvent): boolean => event.topic === topic && event.partition === partition;
@@ -79,7 +79,7 @@ export class SeedRecording implements Recorder {
     this.events.push({ kind: "process", broker: node.id, tNs: nowUs * 1000, cause, detail: { pid: null, state } });
   }
 
-  private mostMovedPartition(): string {
+  private partitionWithMostLeaderChanges(): string {
     const changes = new Map<string, number>();
     for (const { kind, topic = "", partition } of this.events) {
       if (kind !== "leader" || topic.startsWith("__")) continue;

@@ -95,7 +95,7 @@ before(() => {
 });
 after(() => project?.close());
 
-/** The shell sessions of a reader who follows one page. */
+/** The shell sessions that run the examples of one page. */
 class Session {
   private readonly environment: Record<string, string>;
   private readonly addresses: string[] = [];

@@ -125,7 +125,7 @@ test("without a controller, a follower that is the last running broker serves re
   assert.equal(produce(cluster, partitionMetadata(cluster, "orders", survivor).leaderId, "orders", "second"), 1);
 });
 
-test("the last of three brokers keeps serving reads of the partitions that it leads", () => {
+test("the only surviving broker of three keeps serving reads of the partitions that it leads", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();

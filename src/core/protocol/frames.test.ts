@@ -46,7 +46,7 @@ test("a response survives encoding and decoding", () => {
   }
 });
 
-test("an ApiVersions response has the oldest header, and is decoded as version 0 if its error is UNSUPPORTED_VERSION", () => {
+test("an ApiVersions response uses header version 0, and is decoded as version 0 if its error is UNSUPPORTED_VERSION", () => {
   assert.equal(Apis.ApiVersions.responseHeaderVersion(4), 0);
   const body = { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 3 }] };
   const rejected = frameOf(encodeResponse(Apis.ApiVersions, 0, 9, body));

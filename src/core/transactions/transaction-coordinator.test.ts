@@ -382,7 +382,7 @@ test("a response to a marker from an earlier coordinator epoch does not complete
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a producer may use the EndTxn response before the transaction is complete", () => {
+test("a producer can continue after the EndTxn response, before the transaction is complete", () => {
   for (const epoch of [0, 32766]) {
     const lab = new TransactionLab();
     if (epoch > 0) lab.setEpoch(epoch);

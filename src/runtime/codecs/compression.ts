@@ -44,10 +44,7 @@ export async function loadCompression(): Promise<Compression> {
 /** A module that is loaded at first use: undefined before that, null if it is not installed. */
 type Lazy<M> = M | null | undefined;
 
-/**
- * Codecs based on native modules, which are loaded at first use because most brokers need one of
- * them or none.
- */
+/** Codecs based on native modules, loaded on first use because most brokers need at most one. */
 export class NodeCompression implements Compression {
   private snappy: Lazy<Snappy>;
   private lz4: Lazy<Lz4>;

@@ -16,7 +16,7 @@ export abstract class ForwardingConnection implements Connection, ConnectionHand
     this.handler = handler;
   }
 
-  /** Calls `event` now, later in the same order, or never. */
+  /** Calls `event` immediately, delays it or drops it. Delayed events keep their order. */
   protected abstract deliver(event: () => void): void;
 
   get remoteAddress(): string {

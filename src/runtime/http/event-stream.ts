@@ -54,7 +54,7 @@ export class EventStream implements EventSubscriber {
     this.watchers = new Set();
     this.kept = [];
     this.sequence = 0;
-    // Watchers of the previous run reconnect within moments, and need the events of this start.
+    // Clients that were connected before a restart reconnect quickly and need the startup events.
     this.isSubscribed = true;
     feed.subscribe(this);
     this.idle = timers.schedule(KEEP_AFTER_START_MS, { onTimer: () => this.stopRecording() });

@@ -94,7 +94,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "unclean.leader.election.enable",
     false,
     "high",
-    "Whether a replica that lacks records may become leader if no other is left. The missing records are lost.",
+    "Whether an out-of-sync replica may become leader as a last resort. The records that it lacks are lost.",
     { updateMode: "cluster-wide" },
   ),
   long(

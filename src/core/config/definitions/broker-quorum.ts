@@ -121,7 +121,7 @@ export const brokerQuorum: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    long("internal.metadata.delete.delay.millis", 60000, "low", "For tests: how long deleted metadata files stay.", {
+    long("internal.metadata.delete.delay.millis", 60000, "low", "For tests: delay before metadata files are deleted.", {
       isInternal: true,
     }),
   ),

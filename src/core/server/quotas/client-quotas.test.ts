@@ -48,7 +48,7 @@ function fetch(bench: FrontBench, client: TestClient): { bytes: number; throttle
   return { bytes: responses[0].partitions[0].records?.length ?? 0, throttleTimeMs };
 }
 
-test("a producer above its quota must pause until its rate is at the quota again", () => {
+test("a producer that exceeds its quota is throttled until its rate drops back to the quota", () => {
   const bench = brokerWithTopic();
   const client = bench.connect();
   assert.equal(produce(bench, client, 100_000), 0, "without a quota");
