@@ -99,8 +99,9 @@ export class BatchValidator {
 
   /**
    * Checks everything that does not depend on the batch's position in the log. Must be followed by
-   * `complete`. Rejects control records if `fromClient` is true. `skippedMs` is the time by which the
-   * client's clock may be behind. Returns whether the batch may be appended.
+   * `complete`. Rejects control records if `fromClient` is true. `skippedMs` is the time by which
+   * the client's clock may be behind, or ahead if negative. Returns whether the batch may be
+   * appended.
    */
   check(
     records: Uint8Array,
@@ -250,11 +251,16 @@ export class BatchValidator {
     const cursor = this.cursor;
     const usesCreateTime = rules.messageTimestampType === "CreateTime";
     const batchHasLogAppendTime = isLogAppendTime(this.bytes, 0);
-    const latest = now + limitOrInfinity(rules.messageTimestampAfterMaxMs);
+    // A client may use real time or cluster time. Cluster time is behind if it began at an old
+    // snapshot.
+    const latest = now - Math.min(skippedMs, 0) + limitOrInfinity(rules.messageTimestampAfterMaxMs);
     // Apache Kafka treats a timestamp as in the future if its difference from the current time
     // exceeds 64 bits.
     const lowest = Number.isFinite(latest) ? now - 2 ** 63 : Number.NEGATIVE_INFINITY;
-    const earliest = Math.max(lowest, now - skippedMs - limitOrInfinity(rules.messageTimestampBeforeMaxMs));
+    const earliest = Math.max(
+      lowest,
+      now - Math.max(skippedMs, 0) - limitOrInfinity(rules.messageTimestampBeforeMaxMs),
+    );
     let errors: RecordError[] | null = null;
     let hasInvalidTimestamp = false;
     let isNumbered = true;
