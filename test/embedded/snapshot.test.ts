@@ -1,9 +1,19 @@
 import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { retry } from "../../src/admin/groups.js";
+import { writeSnapshotFile } from "../../src/cluster/snapshots/snapshot-file.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { stateOf } from "../../src/embedded/snapshot.js";
 import { Holdfast, type Snapshot } from "../../src/index.js";
 import { consume, produce } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { unlessOnWindows } from "../support/windows.js";
+
+const MONTH_MS = 30 * 86_400_000;
 
 describe("snapshots", () => {
   let cluster: Holdfast;
@@ -79,6 +89,58 @@ describe("snapshots", () => {
     }
   });
 
+  test("a producer that starts after a restore never gets the id of an earlier producer", async () => {
+    // Each broker allocates producer ids from its own block.
+    const allocateIds = async () => {
+      const admin = await Admin.connect(cluster.bootstrapServers);
+      try {
+        const request = { transactionalId: null, transactionTimeoutMs: 60_000 };
+        const allocate = (id: number) =>
+          retry(admin, "InitProducerId", async () => {
+            const { errorCode, producerId } = await (await admin.broker(id)).call(Apis.InitProducerId, request);
+            return { errorCode, result: producerId };
+          });
+        return await Promise.all([1, 2, 3].map(allocate));
+      } finally {
+        admin.close();
+      }
+    };
+    await cluster.restore(seeded);
+    const before = await allocateIds();
+    await cluster.restore(seeded);
+    const after = await allocateIds();
+    assert.ok(Math.min(...after) > Math.max(...before), `ids ${before} were followed by ${after}`);
+  });
+
+  test("a cluster from a month-old file keeps its records and accepts new ones for retention.ms", async () => {
+    const folder = await mkdtemp(join(tmpdir(), "holdfast-old-snapshot-"));
+    try {
+      await cluster.restore(seeded);
+      await cluster.createTopic("reports");
+      await cluster.produce("reports", [{ value: "old", timestamp: Date.now() - MONTH_MS }]);
+      const state = stateOf(await cluster.snapshot());
+      assert.ok(state !== null);
+      const file = join(folder, "old.snapshot");
+      await writeSnapshotFile({ ...state, takenAt: state.takenAt - MONTH_MS }, file);
+      await using copy = await Holdfast.start({ from: file });
+      const texts = async () => (await copy.records("reports")).map((record) => record.text());
+      await copy.advance({ days: 1 });
+      assert.deepEqual(await texts(), ["old"]);
+      await produce(kafkaJs(copy.bootstrapServers), "reports", ["by the client's clock"]);
+      await copy.produce("reports", [{ value: "by the brokers' clocks", timestamp: copy.now() }]);
+      await assert.rejects(
+        copy.produce("reports", [{ value: "", timestamp: Date.now() + MONTH_MS }]),
+        /INVALID_TIMESTAMP/,
+      );
+      await copy.advance({ days: 6 });
+      assert.equal((await texts()).length, 3);
+      await copy.advance({ days: 2 });
+      assert.deepEqual(await texts(), []);
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  });
+
   test("a snapshot under load contains all records that were acknowledged before it, even without a leader", async () => {
     await cluster.restore(seeded);
     const producer = kafka.producer({ idempotent: true });
@@ -89,24 +151,24 @@ describe("snapshots", () => {
       for (; !isOver; acknowledged++)
         await producer.send({ topic: "orders", messages: [{ value: `load ${acknowledged}` }] });
     })();
-    const taken: { readonly expected: string[]; readonly snapshot: Snapshot }[] = [];
+    const taken: { readonly expected: string[]; readonly snapshot: Snapshot; readonly sent: number }[] = [];
     for (let round = 0; round < 4; round++) {
       const next = `load ${acknowledged + 10}`;
       await cluster.waitFor("record", { topic: "orders", where: (record) => record.text() === next });
       const leader = await cluster.leader("orders");
       if (round % 2 === 1) await leader.kill();
       const expected = Array.from({ length: acknowledged }, (_, i) => `load ${i}`);
-      taken.push({ expected, snapshot: await cluster.snapshot() });
+      taken.push({ expected, snapshot: await cluster.snapshot(), sent: acknowledged + 1 });
       if (!leader.isUp) await leader.restart();
     }
     isOver = true;
     await load;
     await producer.disconnect();
-    for (const { expected, snapshot } of taken) {
+    for (const { expected, snapshot, sent } of taken) {
       await cluster.restore(snapshot);
       const values = (await valuesOf()).slice(2);
       assert.deepEqual(values.slice(0, expected.length), expected);
-      assert.ok(values.length <= expected.length + 1, "only one record was in flight");
+      assert.ok(values.length <= sent, "no record was sent after the snapshot");
     }
   });
 

@@ -30,6 +30,9 @@ import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./
 import { ProcessGate } from "./process-gate.js";
 import { RecentLines } from "./recent-lines.js";
 
+const CATCH_UP_POLL_MS = 10;
+const CATCH_UP_ATTEMPTS = 1500;
+
 export interface InProcessBrokerOptions {
   readonly plan: BrokerPlan;
   readonly clusterId: string;
@@ -91,6 +94,8 @@ export class InProcessBroker implements RunningBroker {
   private faults: NodeFaults | null;
   private faultState: FaultState;
   private recentLines: RecentLines;
+  /** Whether time was skipped while the broker was paused. */
+  private hasMissedDueChecks: boolean;
   private onStopped: (() => void) | null;
   private readyWaiters: { resolve(): void; reject(error: Failure): void }[];
 
@@ -109,6 +114,7 @@ export class InProcessBroker implements RunningBroker {
     this.faults = null;
     this.faultState = NO_FAULTS;
     this.recentLines = new RecentLines();
+    this.hasMissedDueChecks = false;
     this.onStopped = null;
     this.readyWaiters = [];
   }
@@ -245,11 +251,22 @@ export class InProcessBroker implements RunningBroker {
     this.state = "running";
     this.gate.resume();
     this.notifyState();
+    if (this.hasMissedDueChecks) this.catchUpWithDueChecks(this.gate, CATCH_UP_ATTEMPTS);
   }
 
-  /** See `HoldfastNode.runDueChecks`. Does nothing if the broker is down or paused. */
+  /** Runs the checks that the broker missed while it was paused, until their work is done. */
+  private catchUpWithDueChecks(gate: ProcessGate | null, attempts: number): void {
+    if (this.gate !== gate || attempts === 0 || this.runDueChecks() === null) return;
+    setTimeout(() => this.catchUpWithDueChecks(gate, attempts - 1), CATCH_UP_POLL_MS).unref();
+  }
+
+  /**
+   * See `HoldfastNode.runDueChecks`. Does nothing if the broker is down. A paused broker runs the
+   * checks when it resumes.
+   */
   runDueChecks(): string | null {
     const { gate, node } = this;
+    this.hasMissedDueChecks = gate?.isPaused === true;
     let unfinished: string | null = null;
     if (gate !== null && node !== null && !gate.isPaused) {
       gate.run(() => {
@@ -257,6 +274,11 @@ export class InProcessBroker implements RunningBroker {
       });
     }
     return unfinished;
+  }
+
+  /** See `LogCheckpointer.checkpointNow`. Does nothing if the broker is down or paused. */
+  checkpointNow(): void {
+    if (this.state === "running") this.gate?.run(() => this.node?.logs?.checkpointNow());
   }
 
   /**

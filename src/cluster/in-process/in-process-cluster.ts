@@ -55,6 +55,8 @@ const DEFAULT_BROKERS = 3;
 /** Timeout for the work that became due when time was skipped, and the interval between checks. */
 const DUE_WORK_TIMEOUT_MS = 15_000;
 const DUE_WORK_POLL_MS = 2;
+/** Counted in polls instead of time, so that a stall of the process does not end the wait. */
+const MARKER_POLLS_MAX = 1000;
 
 /**
  * A cluster whose brokers run inside this process, for tests that need a cluster within
@@ -194,6 +196,7 @@ export class InProcessCluster implements RunningCluster {
    * that became due.
    */
   async advance(ms: number): Promise<void> {
+    await this.waitForMarkers();
     this.shared.clock.skip(ms);
     const deadline = performance.now() + DUE_WORK_TIMEOUT_MS;
     for (;;) {
@@ -212,7 +215,20 @@ export class InProcessCluster implements RunningCluster {
     }
   }
 
-  /** Returns the state of all brokers at this moment, while they keep running. */
+  /**
+   * Waits for the markers of transactions that clients have already ended, because they belong to
+   * the time before a skip. Gives up if a partition does not accept its marker.
+   */
+  private async waitForMarkers(): Promise<void> {
+    const ending = () =>
+      this.brokers.flatMap(({ state, node }) => (state === "running" ? (node?.endingTransactions() ?? []) : []));
+    const awaited = new Set(ending());
+    for (let polls = 0; polls < MARKER_POLLS_MAX && ending().some((each) => awaited.has(each)); polls++) {
+      await pause(DUE_WORK_POLL_MS);
+    }
+  }
+
+  /** Returns the state of all brokers at one moment, while they keep running. */
   async snapshot(): Promise<ClusterSnapshot> {
     const { plan, disks, shared, brokers } = this;
     const { clusterId, properties, security = null } = plan;
@@ -226,6 +242,13 @@ export class InProcessCluster implements RunningCluster {
       const time = { takenAt: clock.wallMs(), skips: clock.skips };
       const stored = snapshotOfFiles({ ...time, clusterId, properties, directories });
       return { ...stored, security, members: membersOf(brokers) };
+    }
+    // Each restore reads and checks all records after the last checkpoint. The first round saves
+    // the logs' indexes and epochs, and the second one records that they are saved.
+    for (let round = 0; round < 2; round++) {
+      for (const broker of brokers) broker.checkpointNow();
+      await pause(DUE_WORK_POLL_MS);
+      await new Promise((resolve) => setImmediate(resolve));
     }
     this.requireNotStopped();
     const image = latestImage(brokers);

@@ -82,6 +82,29 @@ export class LogCheckpointer implements TimerTask {
     this.queueLowering({ log, done, isNew: true });
   }
 
+  /**
+   * Raises and writes the recovery points of these logs. Saves their epochs if necessary, so that a
+   * later call can raise the points further.
+   */
+  raiseRecoveryPoints(logs: readonly Log[]): void {
+    const raised = new Set<string>();
+    for (const log of logs) {
+      if (log.epochs.dirty) saveEpochs(log);
+      if (raiseRecoveryPoint(log)) raised.add(log.parentDirectory);
+    }
+    for (const directory of this.logs.openDirectories)
+      if (raised.has(directory.path)) this.writePoints(directory, null);
+  }
+
+  /**
+   * Does the work of the timer immediately. The points of a later call cover the logs that this
+   * call saves.
+   */
+  checkpointNow(): void {
+    this.savePoints(this.ports.clock.monotonicMs());
+    for (const log of this.changed.splice(0)) this.save(log);
+  }
+
   private queueLowering(change: LoweredLog): void {
     if (this.truncations.waiting.length === 0) this.ports.loop.atTurnEnd(this.truncations);
     this.truncations.waiting.push(change);
@@ -127,10 +150,7 @@ export class LogCheckpointer implements TimerTask {
     for (const directory of this.logs.openDirectories) {
       for (const log of this.logs.logsIn(directory)) {
         if (log.failure !== null || !log.hasDirectory) continue;
-        if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
-        const synced = log.damage === null ? log.flushedOffset : log.damage.expectedEnd;
-        const point = Math.min(synced, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
-        log.recoveryPoint = Math.max(log.recoveryPoint, point);
+        raiseRecoveryPoint(log);
         if (log.checkpointedOffset <= Math.min(log.logEndOffset, log.epochsSavedOffset)) {
           log.writtenPoint = Math.max(log.writtenPoint, log.checkpointedOffset);
         }
@@ -199,12 +219,13 @@ export class LogCheckpointer implements TimerTask {
         if (this.timer !== null) this.start();
         return;
       }
-      if (log.failure === null && !log.isClosing && log.pendingTruncations.length === 0) this.save(log);
+      this.save(log);
     } while (this.ports.clock.monotonicMs() < until);
     this.ports.timers.schedule(0, this.sliceTask);
   }
 
   private save(log: Log): void {
+    if (log.failure !== null || log.isClosing || log.pendingTruncations.length > 0) return;
     log.guard(() => {
       const end = log.appendEndOffset;
       if (log.checkpointedOffset !== end) {
@@ -216,6 +237,16 @@ export class LogCheckpointer implements TimerTask {
     });
     if (log.failure === null && log.epochs.dirty) saveEpochs(log);
   }
+}
+
+/** Raises the recovery point to the end of what is durable. Returns whether it has changed. */
+function raiseRecoveryPoint(log: Log): boolean {
+  if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
+  const synced = log.damage === null ? log.flushedOffset : log.damage.expectedEnd;
+  const point = Math.min(synced, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
+  if (point <= log.recoveryPoint) return false;
+  log.recoveryPoint = point;
+  return true;
 }
 
 /**

@@ -464,6 +464,15 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     if (!this.isClosed) for (const log of this.byName.values()) this.maintain(log, true);
   }
 
+  raiseRecoveryPoints(logs: readonly Log[]): void {
+    this.checkpointer.raiseRecoveryPoints(logs);
+  }
+
+  /** See `LogCheckpointer.checkpointNow`. */
+  checkpointNow(): void {
+    if (this.isLoaded && !this.isClosed) this.checkpointer.checkpointNow();
+  }
+
   private maintain(log: Log, expires: boolean): void {
     if (log.failure !== null) return;
     log.guard(() => log.removeOldSegments());

@@ -167,15 +167,29 @@ export class Segment {
       const first = this.firstBatchTimestamp();
       const ageMs =
         first >= 0 ? clock.clusterTimeOf(timestamp) - clock.clusterTimeOf(first) : clock.wallMs() - this.createdMs;
-      // Active segments are never compacted, so the segment must roll before
-      // `max.compaction.lag.ms` has passed.
-      const segmentMs = config.compact ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs;
-      if (ageMs > segmentMs - this.rollJitterMs) return true;
+      if (ageMs > this.maxAgeMs(config)) return true;
     }
     return (
       this.offsetIndex.count >= Math.floor(config.segmentIndexBytes / 8) ||
       this.timeIndex.count >= Math.floor(config.segmentIndexBytes / 12) - 1
     );
+  }
+
+  /**
+   * Returns the cluster time after which the segment is too old for more records; infinity if it is
+   * empty. Throws DiskError.
+   */
+  rollTimeMs(config: LogConfig, clock: Clock): number {
+    if (this.size === 0) return Number.POSITIVE_INFINITY;
+    const first = this.firstBatchTimestamp();
+    return (first >= 0 ? clock.clusterTimeOf(first) : this.createdMs) + this.maxAgeMs(config);
+  }
+
+  private maxAgeMs(config: LogConfig): number {
+    // Active segments are never compacted, so the segment must roll before `max.compaction.lag.ms`
+    // has passed.
+    const segmentMs = config.compact ? Math.min(config.segmentMs, config.maxCompactionLagMs) : config.segmentMs;
+    return segmentMs - this.rollJitterMs;
   }
 
   /**

@@ -140,15 +140,18 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   /** Does all work that is due by the wall clock. See `HoldfastNode.runDueChecks`. */
   runDueChecks(): string | null {
     if (!this.isServing || this.isStopped) return null;
-    // Transactions come first, because an offset does not expire while an open transaction contains
-    // a new offset for the same partition.
+    const { logs } = this.parts;
+    // The cleaner must roll old segments before the coordinators append to them.
+    const isCompacted = logs.cleaner.cleanDueLogs();
+    // Transactions come before offsets, because an offset does not expire while an open transaction
+    // contains a new offset for the same partition.
     if (!this.transactions.coordinator.expireNow()) return "a transaction that timed out has not ended";
     if (!this.groups.expireNow()) return "the deletion of expired offsets is not committed";
-    this.parts.logs.applyRetention();
-    const unreplicated = this.replicas.partitions().find(hasUnreplicatedOldSegments);
-    return unreplicated === undefined
-      ? null
-      : `old records of ${unreplicated.topic}-${unreplicated.index} are not replicated`;
+    logs.applyRetention();
+    const unreplicated = this.replicas.partitions().find((each) => hasUnreplicatedOldSegments(each, logs));
+    if (unreplicated !== undefined)
+      return `old records of ${unreplicated.topic}-${unreplicated.index} are not replicated`;
+    return isCompacted ? null : "compaction has not finished";
   }
 
   /** Starts a controlled shutdown. `host.onLeft` follows. */
@@ -263,11 +266,12 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 }
 
 /**
- * Returns whether old segments remain only because they are not replicated yet. Retention never
- * removes records above the high watermark.
+ * Returns whether old segments remain only because they are not replicated yet. Retention and
+ * compaction never remove records above the high watermark.
  */
-function hasUnreplicatedOldSegments({ isLeader, log }: Partition): boolean {
-  return isLeader && log !== null && log.failure === null && countRemovable(log, log.appendEndOffset) > 0;
+function hasUnreplicatedOldSegments({ isLeader, log }: Partition, { cleaner }: LogManager): boolean {
+  if (!isLeader || log === null || log.failure !== null) return false;
+  return countRemovable(log, log.appendEndOffset) > 0 || cleaner.due.needsReplication(log);
 }
 
 function hasLeavingBroker(delta: MetadataDelta, image: MetadataImage): boolean {

@@ -207,7 +207,7 @@ export class BatchFilter {
  * Returns the time until which tombstones of the batch must stay, in ms, or −1 if no cleaning has
  * set it yet.
  */
-function deleteHorizon(bytes: Uint8Array, at: number): number {
+export function deleteHorizon(bytes: Uint8Array, at: number): number {
   return (attributes(bytes, at) & DELETE_HORIZON_FLAG) === 0 ? -1 : baseTimestamp(bytes, at);
 }
 

@@ -16,15 +16,19 @@ export interface CleaningPlan {
   readonly isOverdue: boolean;
 }
 
-/** Returns the part of the log to clean, or null if nothing can be cleaned. Throws DiskError. */
-export function planCleaning(log: Log, nowMs: number): CleaningPlan | null {
+/**
+ * Returns the part of the log to clean, or null if nothing can be cleaned. With `evenIfClean`, the
+ * dirty range may be empty, so that the cleaning only removes expired tombstones. Throws DiskError.
+ */
+export function planCleaning(log: Log, nowMs: number, evenIfClean = false): CleaningPlan | null {
   if (!log.config.compact || log.failure !== null || log.damage !== null || log.isClosing) return null;
   if (log.pendingTruncations.length > 0) return null;
   const end = cleanableEnd(log, nowMs);
   const first = log.segmentList[0].baseOffset;
   let dirtyFrom = Math.max(log.cleanedOffset, log.logStartOffset);
   if (dirtyFrom < first) dirtyFrom = first;
-  if (dirtyFrom >= end) return null;
+  const cleanPlan = evenIfClean && end > first ? { dirtyFrom: end, end, dirtyRatio: 0, isOverdue: false } : null;
+  if (dirtyFrom >= end) return cleanPlan;
   let clean = 0;
   let dirty = 0;
   let isOverdue = false;
@@ -39,7 +43,7 @@ export function planCleaning(log: Log, nowMs: number): CleaningPlan | null {
     const timestamp = isOverdue || segment.size === 0 ? -1 : segment.firstBatchTimestamp();
     if (timestamp >= 0 && clock.clusterTimeOf(timestamp) < nowMs - log.config.maxCompactionLagMs) isOverdue = true;
   }
-  if (dirty === 0) return null;
+  if (dirty === 0) return cleanPlan;
   return { dirtyFrom, end, dirtyRatio: dirty / (clean + dirty), isOverdue };
 }
 

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { CompressionError } from "../../ports/index.js";
+import { ErrorCode, isRetriable } from "../../protocol/errors.js";
 import { baseOffset, batchBytes, lastOffset, recordCount } from "../../protocol/records/batch.js";
 import { type BatchOptions, buildBatch } from "../../protocol/records/builder.js";
 import { buildEndTransactionMarker } from "../../protocol/records/control.js";
@@ -316,6 +318,39 @@ test("a worker thread compacts zstd batches, because the main thread may not hav
   clean(opened);
   assert.equal(contents(opened), "1:b=1 2:a=2");
   assert.ok(ports.worker.kinds.includes("filter batches"));
+});
+
+test("if a codec runs out of memory, appends and lookups fail with a retriable error, and compaction is retried", () => {
+  let hasMemory = true;
+  const compression = {
+    supports: () => true,
+    compress: (_codec: number, bytes: Uint8Array) => bytes,
+    decompress: (_codec: number, bytes: Uint8Array) => {
+      if (!hasMemory) throw CompressionError.outOfMemory();
+      return bytes;
+    },
+  };
+  const opened = openLog(COMPACT, STORAGE, new TestPorts(undefined, compression));
+  const { log, ports } = opened;
+  const timestamp = ports.clock.wallMs();
+  append(opened, "a=1 a=2", { codec: 1 });
+  log.setHighWatermark(log.appendEndOffset);
+
+  hasMemory = false;
+  const batch = buildBatch({ timestamp, codec: 1 }, parseRecords("b=1"), ports);
+  const lookup = new Lookup();
+  lookup.timestamp = timestamp;
+  if (!log.offsetForTimestamp(lookup)) ports.settle();
+  for (const error of [log.appendAsLeader(batch, 0, "client").error, lookup.error]) {
+    assert.equal(error, ErrorCode.REQUEST_TIMED_OUT);
+    assert.ok(isRetriable(error));
+  }
+  clean(opened);
+
+  hasMemory = true;
+  assert.equal(contents(opened), "0:a=1 1:a=2");
+  clean(opened);
+  assert.equal(contents(opened), "1:a=2");
 });
 
 test("the CRC of a very large batch is checked in steps, and a wrong CRC is detected", () => {

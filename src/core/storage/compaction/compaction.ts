@@ -16,6 +16,7 @@ import type { QueuedJob } from "../jobs/job-queue.js";
 import type { Log } from "../log.js";
 import { Segment } from "../segment.js";
 import type { IndexedTransaction } from "../transaction-index.js";
+import { deleteHorizon } from "./batch-filter.js";
 import { CleanedTransactions } from "./cleaned-transactions.js";
 import { type CleaningPlan, groupSegments } from "./cleaning-plan.js";
 import { type BatchFlaw, collectKeys, type KeysResult } from "./collect-keys.js";
@@ -57,6 +58,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
    * interrupted.
    */
   interruption: string | null;
+  /** Earliest delete horizon that has not passed, in ms since 1970; infinity if there is none. */
+  earliestHorizonMs: number;
   private readonly owner: CompactionOwner;
   private readonly plan: CleaningPlan;
   private map: OffsetMapMemory;
@@ -88,17 +91,19 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private isSyncing: boolean;
   private isAborted: boolean;
 
-  constructor(log: Log, plan: CleaningPlan, owner: CompactionOwner) {
+  /** `nowMs` is the time as of which tombstones expire, and get their delete horizon. */
+  constructor(log: Log, plan: CleaningPlan, nowMs: number, owner: CompactionOwner) {
     const { ports, config } = log.context;
     this.log = log;
     this.plan = plan;
     this.owner = owner;
     this.isComplete = false;
     this.interruption = null;
+    this.earliestHorizonMs = Number.POSITIVE_INFINITY;
     this.result = { bytesBefore: 0, bytesAfter: 0, segmentsBefore: 0, segmentsAfter: 0 };
     this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
     this.mapEnd = plan.end;
-    this.nowMs = ports.clock.wallMs();
+    this.nowMs = nowMs;
     this.walk = new SegmentWalk(log.context, this, log.segmentList[0], config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.found = [];
@@ -322,7 +327,11 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     }
     const cleaned = this.cleaned as Segment;
     const position = cleaned.writtenBytes;
-    for (let at = 0; at < kept.length; at += batchBytes(kept, at)) cleaned.append(kept, at, this.log.config);
+    for (let at = 0; at < kept.length; at += batchBytes(kept, at)) {
+      cleaned.append(kept, at, this.log.config);
+      const horizonMs = deleteHorizon(kept, at);
+      if (horizonMs >= this.nowMs) this.earliestHorizonMs = Math.min(this.earliestHorizonMs, horizonMs);
+    }
     this.pieceBytes = kept.length;
     this.log.guard(() => cleaned.file.open(true).write(position, [kept], this));
   }

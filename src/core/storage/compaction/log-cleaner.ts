@@ -3,10 +3,20 @@ import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
 import { type CleaningPlan, planCleaning } from "./cleaning-plan.js";
 import { Compaction, type CompactionOwner } from "./compaction.js";
+import { DueCleanings } from "./due-cleanings.js";
 
 /** The part of `LogManager` that the cleaner uses. */
 export interface CleanedLogs {
   logs(): Iterable<Log>;
+  /** Raises the recovery points of these logs as far as possible, without waiting for the timer. */
+  raiseRecoveryPoints(logs: readonly Log[]): void;
+}
+
+interface Cleaning {
+  readonly log: Log;
+  readonly plan: CleaningPlan;
+  /** Time as of which the log is cleaned, in ms since 1970. */
+  readonly atMs: number;
 }
 
 /**
@@ -17,6 +27,7 @@ export interface CleanedLogs {
 export class LogCleaner implements CompactionOwner, TimerTask {
   /** Number of finished cleanings. */
   cleanings: number;
+  readonly due: DueCleanings;
   private readonly owner: CleanedLogs;
   private readonly context: LogContext;
   /** Logs that cannot be cleaned until the next restart. */
@@ -29,6 +40,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
 
   constructor(owner: CleanedLogs, context: LogContext) {
     this.cleanings = 0;
+    this.due = new DueCleanings(context);
     this.owner = owner;
     this.context = context;
     this.uncleanable = new WeakSet();
@@ -56,35 +68,74 @@ export class LogCleaner implements CompactionOwner, TimerTask {
     this.scheduleCheck(this.context.config.cleaner.backoffMs);
   }
 
+  /**
+   * Starts the cleanings that would have happened during skipped time. Returns whether all of them
+   * are done. Call it again until they are.
+   */
+  cleanDueLogs(): boolean {
+    if (this.isStopped || !this.context.config.cleaner.isEnabled) return true;
+    this.due.noticeSkip(this.owner.logs());
+    const waiting = [...this.owner.logs()].filter((log) => this.due.needsCheckpoint(log));
+    if (waiting.length > 0) this.owner.raiseRecoveryPoints(waiting);
+    const next = this.findDueLog();
+    if (next !== null && this.running === null) {
+      this.timer?.cancel();
+      this.timer = null;
+      this.clean(next);
+    }
+    // A cleaning reports its delete horizons only in the turn after it has ended.
+    return waiting.length === 0 && next === null && this.running?.isComplete !== true;
+  }
+
   private scheduleCheck(ms: number): void {
     this.timer = this.context.ports.timers.schedule(Math.max(1, ms), this);
   }
 
   onTimer(): void {
     this.timer = null;
-    const next = this.findFilthiestLog();
+    const next = this.findDueLog() ?? this.findFilthiestLog();
     if (next === null) {
       this.postponed.clear();
       this.scheduleCheck(this.context.config.cleaner.backoffMs);
       return;
     }
-    const { log, plan } = next;
-    this.running = new Compaction(log, plan, this);
+    this.clean(next);
+  }
+
+  private clean({ log, plan, atMs }: Cleaning): void {
+    this.running = new Compaction(log, plan, atMs, this);
     this.running.start();
   }
 
-  private findFilthiestLog(): { log: Log; plan: CleaningPlan } | null {
-    const nowMs = this.context.ports.clock.wallMs();
-    let best: { log: Log; plan: CleaningPlan } | null = null;
+  private mayClean(log: Log): boolean {
+    return log.config.compact && !this.uncleanable.has(log) && !this.postponed.has(log);
+  }
+
+  private findDueLog(): Cleaning | null {
+    let found: Cleaning | null = null;
     for (const log of this.owner.logs()) {
-      if (!log.config.compact || this.uncleanable.has(log) || this.postponed.has(log)) continue;
+      if (!this.mayClean(log)) continue;
+      log.guard(() => {
+        const next = this.due.next(log);
+        if (next !== null) found = { log, ...next };
+      });
+      if (found !== null) break;
+    }
+    return found;
+  }
+
+  private findFilthiestLog(): Cleaning | null {
+    const nowMs = this.context.ports.clock.wallMs();
+    let best: Cleaning | null = null;
+    for (const log of this.owner.logs()) {
+      if (!this.mayClean(log)) continue;
       let plan: CleaningPlan | null = null;
       log.guard(() => {
         plan = planCleaning(log, nowMs);
       });
       const found = plan as CleaningPlan | null;
       if (found === null || (!found.isOverdue && found.dirtyRatio <= log.config.minCleanableDirtyRatio)) continue;
-      if (best === null || found.dirtyRatio > best.plan.dirtyRatio) best = { log, plan: found };
+      if (best === null || found.dirtyRatio > best.plan.dirtyRatio) best = { log, plan: found, atMs: nowMs };
     }
     return best;
   }
@@ -110,6 +161,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
       });
     } else if (running?.isComplete) {
       this.cleanings++;
+      this.due.onCleaned(log, running.earliestHorizonMs);
       const { topic, partition, cleanedOffset: offset } = log;
       const { events } = this.context;
       if (events?.active) events.emit({ kind: "compacted", topic, partition, offset, detail: { ...running.result } });

@@ -1,0 +1,106 @@
+import type { Log } from "../log.js";
+import type { LogContext } from "../log-context.js";
+import { rollLog } from "../segment-lifecycle.js";
+import { type CleaningPlan, planCleaning } from "./cleaning-plan.js";
+
+/** The state of a compacted log when time was skipped. */
+interface SkippedLog {
+  /** Log end offset. Later records are left to the regular cleanings. */
+  readonly end: number;
+  /** Base offset of the segment that was rolled because of the skip; −1 if none was. */
+  rolledAt: number;
+}
+
+/**
+ * Finds the cleanings that would have happened during skipped time. A segment is rolled and cleaned
+ * as of the moment when it became due, so the delete horizon of its tombstones may be within the
+ * skip too. In that case, a second cleaning removes them. `min.cleanable.dirty.ratio` is ignored,
+ * so that the result does not depend on the sizes of records.
+ */
+export class DueCleanings {
+  private readonly context: LogContext;
+  private logs: WeakMap<Log, SkippedLog>;
+  /** Earliest delete horizon that the last cleaning left in each log, in ms since 1970. */
+  private readonly horizons: WeakMap<Log, number>;
+  /** Total skipped time that has been noticed, in ms. */
+  private skippedMs: number;
+  /** Start and end of the last skip, in ms since 1970. */
+  private fromMs: number;
+  private toMs: number;
+
+  constructor(context: LogContext) {
+    this.context = context;
+    this.logs = new WeakMap();
+    this.horizons = new WeakMap();
+    this.skippedMs = context.ports.clock.skippedMs();
+    this.fromMs = 0;
+    this.toMs = 0;
+  }
+
+  /** Rolls the active segments that became too old, if time was skipped since the last call. */
+  noticeSkip(logs: Iterable<Log>): void {
+    const { clock } = this.context.ports;
+    if (clock.skippedMs() === this.skippedMs) return;
+    this.toMs = clock.wallMs();
+    this.fromMs = this.toMs - (clock.skippedMs() - this.skippedMs);
+    this.skippedMs = clock.skippedMs();
+    this.logs = new WeakMap();
+    for (const log of logs) {
+      if (!log.config.compact || !isHealthy(log) || log.pendingTruncations.length > 0) continue;
+      const skipped = { end: log.appendEndOffset, rolledAt: -1 };
+      this.logs.set(log, skipped);
+      log.guard(() => {
+        const rollMs = log.activeSegment.rollTimeMs(log.config, clock);
+        if (rollMs < this.toMs) skipped.rolledAt = rollLog(log, Math.max(rollMs, this.fromMs), skipped.end).baseOffset;
+      });
+    }
+  }
+
+  /** Returns whether segments from before the skip cannot be cleaned until a checkpoint. */
+  needsCheckpoint(log: Log): boolean {
+    const skipped = this.logs.get(log);
+    if (skipped === undefined || !isHealthy(log)) return false;
+    return log.recoveryPoint < Math.min(skipped.end, log.activeSegment.baseOffset);
+  }
+
+  /** Returns whether the skip rolled a segment that is not completely replicated. */
+  needsReplication(log: Log): boolean {
+    const rolledAt = this.logs.get(log)?.rolledAt ?? -1;
+    return isHealthy(log) && log.highWatermark < Math.min(rolledAt, log.appendEndOffset);
+  }
+
+  /** Returns the next cleaning of the log and its time, or null if none is due. Throws DiskError. */
+  next(log: Log): { readonly plan: CleaningPlan; readonly atMs: number } | null {
+    const skipped = this.logs.get(log);
+    if (skipped === undefined) return null;
+    const nowMs = this.context.ports.clock.wallMs();
+    const plan = planCleaning(log, nowMs);
+    if (plan !== null && plan.dirtyFrom < skipped.end) {
+      return { plan, atMs: Math.min(nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan.end))) };
+    }
+    // The horizons that were written before this broker started are unknown.
+    const horizonMs = this.horizons.get(log) ?? (log.cleanedOffset > 0 ? 0 : Number.POSITIVE_INFINITY);
+    const again = horizonMs <= this.toMs ? planCleaning(log, nowMs, true) : null;
+    return again === null ? null : { plan: again, atMs: nowMs };
+  }
+
+  onCleaned(log: Log, earliestHorizonMs: number): void {
+    this.horizons.set(log, earliestHorizonMs);
+  }
+
+  /** Returns the time since which all segments below `end` are rolled and old enough to clean. */
+  private cleanableSinceMs(log: Log, end: number): number {
+    const { clock } = this.context.ports;
+    const { minCompactionLagMs } = log.config;
+    const index = log.segmentIndexFor(end);
+    let sinceMs = log.segmentList[index].createdMs;
+    for (let i = 0; minCompactionLagMs > 0 && i < index; i++) {
+      sinceMs = Math.max(sinceMs, clock.clusterTimeOf(log.segmentList[i].newestTimestamp()) + minCompactionLagMs);
+    }
+    return sinceMs;
+  }
+}
+
+function isHealthy(log: Log): boolean {
+  return log.failure === null && log.damage === null && !log.isClosing;
+}
