@@ -1,5 +1,6 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
+import { clusterTimeMs } from "./cluster-time.js";
 import { withFormerNames } from "./former-names.js";
 import { logOffsets } from "./partition-offsets.js";
 import type { TransactionReport, TransactionsReport } from "./reports.js";
@@ -42,7 +43,7 @@ export async function reportTransactions(admin: Admin): Promise<TransactionsRepo
   const transactions = [...hanging, ...owned].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
   const more = Math.max(0, active.length - DESCRIBED_MAX);
   return withFormerNames(
-    { now: admin.runtime.wallMs(), transactions, more, unreportedPartitions },
+    { now: await clusterTimeMs(admin), transactions, more, unreportedPartitions },
     { untold: "unreportedPartitions" },
   );
 }

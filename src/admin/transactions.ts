@@ -3,6 +3,7 @@ import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorMessage, isRetriable } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
+import { clusterTimeMs } from "./cluster-time.js";
 import { configEntries } from "./configs.js";
 import { Failure } from "./failure.js";
 import { coordinatorOf, retry } from "./groups.js";
@@ -108,7 +109,7 @@ export async function hangingTransactions(
  * transaction timeout.
  */
 export async function olderThanMaxTimeout(admin: Admin): Promise<(open: OpenTransaction) => boolean> {
-  const limit = admin.runtime.wallMs() - (await maxTransactionTimeoutMs(admin));
+  const limit = (await clusterTimeMs(admin)) - (await maxTransactionTimeoutMs(admin));
   return ({ lastWrite }) => lastWrite < limit;
 }
 

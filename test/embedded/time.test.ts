@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { reportTransactions } from "../../src/admin/transaction-report.js";
+import { olderThanMaxTimeout, openTransactions } from "../../src/admin/transactions.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
 import { until } from "../support/cluster.js";
 import { produce } from "../support/embedded-cluster.js";
@@ -16,14 +20,17 @@ describe("skipping time", () => {
   let cluster: Holdfast;
   let kafka: ReturnType<typeof kafkaJs>;
   let admin: ReturnType<typeof kafka.admin>;
+  let ownAdmin: Admin;
 
   before(async () => {
     cluster = await Holdfast.start({ topics: ["orders:1:3", "payments:1:3", "notes:1:3", "left:1:3", "moved:1:3"] });
     kafka = kafkaJs(cluster.bootstrapServers);
     admin = kafka.admin();
     await admin.connect();
+    ownAdmin = await Admin.connect(cluster.bootstrapServers);
   });
   after(async () => {
+    ownAdmin?.close();
     await admin?.disconnect();
     await cluster?.stop();
   });
@@ -130,6 +137,112 @@ describe("skipping time", () => {
     assert.equal(await offsetsOf("moved"), "0..1");
     await cluster.advance({ days: 2 });
     assert.equal(await offsetsOf("moved"), "1..1");
+  });
+
+  test("compaction removes replaced records after segment.ms, and tombstones delete.retention.ms later", async () => {
+    await cluster.createTopic({ name: "prices", replicationFactor: 3, configs: { "cleanup.policy": "compact" } });
+    const write = (key: string, value: string | null) => cluster.produce("prices", [{ key, value }]);
+    const remaining = async () => (await cluster.records("prices")).map((each) => `${each.offset}=${each.text()}`);
+    await write("tea", "1");
+    await write("tea", null);
+    await write("coffee", "2");
+    await cluster.advance({ days: 6 });
+    assert.deepEqual(await remaining(), ["0=1", "1=null", "2=2"]);
+    await cluster.advance({ days: 1, hours: 12 });
+    assert.deepEqual(await remaining(), ["1=null", "2=2"]);
+    await cluster.advance({ hours: 11 });
+    assert.deepEqual(await remaining(), ["1=null", "2=2"]);
+    await cluster.advance({ hours: 2 });
+    assert.deepEqual(await remaining(), ["2=2"]);
+
+    await write("coffee", null);
+    await write("milk", "3");
+    await cluster.advance({ days: 8 });
+    assert.deepEqual(await remaining(), ["4=3"], "one skip is enough for both steps");
+  });
+
+  test("partitions forget a producer after producer.id.expiration.ms, and the producer continues", async () => {
+    await cluster.createTopic("idle:1:3");
+    const countProducers = async () => {
+      const link = await ownAdmin.broker((await cluster.leader("idle")).id);
+      const { topics } = await link.call(Apis.DescribeProducers, { topics: [{ name: "idle", partitionIndexes: [0] }] });
+      return topics[0].partitions[0].activeProducers.length;
+    };
+    const producer = kafka.producer({ idempotent: true });
+    await producer.connect();
+    try {
+      await producer.send({ topic: "idle", messages: [{ value: "1" }] });
+      await cluster.advance({ hours: 23 });
+      assert.equal(await countProducers(), 1);
+      await cluster.advance({ hours: 2 });
+      assert.equal(await countProducers(), 0);
+      await producer.send({ topic: "idle", messages: [{ value: "2" }] });
+      assert.equal(await offsetsOf("idle"), "0..2");
+    } finally {
+      await producer.disconnect();
+    }
+  });
+
+  test("a transactional producer fails after it was idle for transactional.id.expiration.ms", async () => {
+    const producer = kafka.producer({ transactionalId: "idler", maxInFlightRequests: 1 });
+    const pay = async () => {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: "payments", messages: [{ value: "1" }] });
+      await transaction.commit();
+    };
+    await producer.connect();
+    try {
+      await pay();
+      await cluster.advance({ days: 6 });
+      await pay();
+      await cluster.advance({ days: 8 });
+      await assert.rejects(pay(), { type: "INVALID_PRODUCER_ID_MAPPING" });
+    } finally {
+      await producer.disconnect();
+    }
+  });
+
+  test("the age of an open transaction is measured on the brokers' clocks", async () => {
+    await cluster.advance({ days: 1 });
+    const producer = kafka.producer({ transactionalId: "young", transactionTimeout: 900_000, maxInFlightRequests: 1 });
+    await producer.connect();
+    try {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: "payments", messages: [{ value: "1" }] });
+      await cluster.advance({ minutes: 5 });
+      const { now, transactions } = await reportTransactions(ownAdmin);
+      const ageMs = now - (transactions.find(({ transactionalId }) => transactionalId === "young")?.since ?? 0);
+      assert.ok(ageMs >= 300_000 && ageMs < 900_000, `its age is ${ageMs} ms`);
+      const { open } = await openTransactions(ownAdmin, [{ topic: "payments", partition: 0 }]);
+      assert.equal((await olderThanMaxTimeout(ownAdmin))(open[0]), false);
+      await transaction.commit();
+      await cluster.advance({ minutes: 11 });
+      assert.equal((await olderThanMaxTimeout(ownAdmin))(open[0]), true);
+    } finally {
+      await producer.disconnect();
+    }
+  });
+
+  test("timestamp limits accept the time of clients and of brokers, and reject times outside both", async () => {
+    const configs = { "message.timestamp.before.max.ms": "3600000", "message.timestamp.after.max.ms": "3600000" };
+    await cluster.createTopic({ name: "punctual", configs });
+    await cluster.advance({ days: 8 });
+    const write = (timestamp: number) => cluster.produce("punctual", [{ value: "1", timestamp }]);
+    await write(Date.now());
+    await write(cluster.now());
+    await assert.rejects(write(Date.now() - DAY_MS), /INVALID_TIMESTAMP/);
+    await assert.rejects(write(cluster.now() + DAY_MS), /INVALID_TIMESTAMP/);
+  });
+
+  test("a paused broker does not delay a skip, and deletes its old records when it resumes", async () => {
+    // The regular check is postponed, so that only the skip can delete the record.
+    const properties = { "log.initial.task.delay.ms": "3600000" };
+    await using single = await Holdfast.start({ brokers: 1, topics: ["orders"], properties });
+    await single.produce("orders", ["old"]);
+    const pause = await single.broker(1).pause();
+    await single.advance({ days: 8 });
+    await pause.heal();
+    await until("the record is deleted", 20_000, async () => (await single.records("orders")).length === 0);
   });
 
   test("the error for an invalid time describes valid times", async () => {
