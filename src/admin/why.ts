@@ -1,13 +1,14 @@
 import { counted } from "../core/base/text.js";
 import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { AbortedBatches } from "../core/client/aborted-batches.js";
-import { ErrorCode, errorName } from "../core/protocol/errors.js";
-import { baseOffset, batchBytes, isControl, lastOffset } from "../core/protocol/records/batch.js";
+import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from "../core/protocol/records/batch.js";
 import { RecordCursor } from "../core/protocol/records/cursor.js";
 import type { Admin } from "./admin.js";
 import { Failure } from "./failure.js";
-import { fetchFrom } from "./fetch-records.js";
+import { type FetchedPartition, fetchPartition } from "./fetch-records.js";
 import { describeGroupWithoutLags } from "./group-description.js";
+import type { Isolation } from "./isolation.js";
+import { describeIfExists, type ExistingGroup, isRebalancing, topicExists } from "./lookups.js";
 import { logOffsets, offsetsAt } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
 import { logEndOf } from "./replica-state.js";
@@ -22,6 +23,7 @@ const FETCH_BYTES = 1024 * 1024;
  */
 export const WATCH_MS = 6_000;
 const POLL_MS = 200;
+const NO_BYTES = new Uint8Array(0);
 
 export interface WhyQuestion extends TopicPartition {
   readonly offset: number;
@@ -31,6 +33,7 @@ export interface WhyQuestion extends TopicPartition {
 /**
  * Explains why a consumer group has not received a record, using only what the brokers report.
  * Kafka's protocol does not reveal whether a client polls, or its isolation level and reset policy.
+ * Throws a `Failure` if a broker rejects a request, for example because of an ACL.
  */
 export async function why(
   admin: Admin,
@@ -42,13 +45,13 @@ export async function why(
   return (await investigation.explainByLog()) ?? (await investigation.explainByGroup(watchMs));
 }
 
-type GroupState = Awaited<ReturnType<typeof describeGroupWithoutLags>>;
-
 class Investigation {
   private readonly admin: Admin;
   private readonly ports: RecordPorts;
   private readonly question: WhyQuestion;
   private readonly evidence: { request: string; found: string }[] = [];
+  private leader = -1;
+  private start = 0;
   private end = 0;
 
   constructor(admin: Admin, ports: RecordPorts, question: WhyQuestion) {
@@ -61,18 +64,15 @@ class Investigation {
   async explainByLog(): Promise<Explanation | null> {
     const { topic, partition, offset } = this.question;
     const name = nameOf(this.question);
-    let leader: number | null;
-    try {
-      const [{ partitions }] = await describeTopics(this.admin, [topic]);
-      const found = partitions.find((each) => each.partition === partition);
-      this.addEvidence("Metadata", `${topic} has ${partitions.length} partitions`);
-      if (found === undefined) return this.explanation("no-partition", `${topic} has no partition ${partition}.`);
-      leader = found.leader;
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      this.addEvidence("Metadata", error.message);
-      return this.explanation("no-topic", error.message);
+    if (!(await topicExists(this.admin, topic))) {
+      this.addEvidence("Metadata", `there is no topic ${topic}`);
+      return this.explanation("no-topic", `Topic ${topic} does not exist.`);
     }
+    const [{ partitions }] = await describeTopics(this.admin, [topic]);
+    const found = partitions.find((each) => each.partition === partition);
+    this.addEvidence("Metadata", `${topic} has ${counted(partitions.length, "partition")}`);
+    if (found === undefined) return this.explanation("no-partition", `${topic} has no partition ${partition}.`);
+    const { leader } = found;
     if (leader === null)
       return this.explanation(
         "no-leader",
@@ -82,6 +82,8 @@ class Investigation {
     const log = (await logOffsets(this.admin, [{ topic, partition, leader }])).get(name);
     if (log === undefined)
       return this.explanation("no-leader", `The leader of ${name}, broker ${leader}, does not respond.`);
+    this.leader = leader;
+    this.start = log.start;
     this.end = log.end;
     this.addEvidence("ListOffsets", `${name} starts at ${log.start}, and its high watermark is ${log.end}`);
     if (offset < log.start)
@@ -90,7 +92,7 @@ class Investigation {
         `The record was deleted: the log starts at ${log.start} (retention, or DeleteRecords).`,
       );
     if (offset >= log.end) return this.explainMissing(leader, log.end);
-    return this.explainAtOffset(leader);
+    return this.explainAtOffset();
   }
 
   private async explainMissing(leader: number, highWatermark: number): Promise<Explanation> {
@@ -109,23 +111,13 @@ class Investigation {
   }
 
   /** Returns the reason why there is no record at the offset; null if there is one. */
-  private async explainAtOffset(leader: number): Promise<Explanation | null> {
-    const { topic, partition, offset } = this.question;
-    const link = await this.admin.broker(leader);
-    const limits = { bytes: FETCH_BYTES, waitMs: 0 };
-    const place = [{ partition, offset, bytes: FETCH_BYTES }];
-    const committed = { ...limits, isolation: "read_committed" as const };
-    const [[{ errorCode, records }], [{ aborted }]] = await Promise.all([
-      fetchFrom(link, topic, place, limits),
-      fetchFrom(link, topic, place, committed),
-    ]);
-    if (errorCode !== ErrorCode.NONE || records === null) {
-      this.addEvidence("Fetch", errorName(errorCode));
-      return null;
-    }
+  private async explainAtOffset(): Promise<Explanation | null> {
+    const { offset } = this.question;
+    const [fetched, { aborted }] = await Promise.all([this.fetch(offset), this.fetch(offset, "read_committed")]);
+    const records = fetched.records ?? NO_BYTES;
     const cursor = new RecordCursor(this.ports.compression);
     const batches = new AbortedBatches(aborted, cursor);
-    for (let at = 0; at + 12 <= records.length && at + batchBytes(records, at) <= records.length; ) {
+    for (const at of batchPositions(records)) {
       const isAborted = batches.has(records, at);
       if (lastOffset(records, at) >= offset) {
         this.addEvidence("Fetch", `a batch with the offsets ${baseOffset(records, at)} to ${lastOffset(records, at)}`);
@@ -142,9 +134,10 @@ class Investigation {
           );
         cursor.reset(records, at);
         while (cursor.next()) if (cursor.offset === offset) return null;
+        if (cursor.flaw !== null)
+          throw new Failure(`The batch at ${nameOf(this.question)}@${offset} cannot be read: ${cursor.flaw}.`);
         break;
       }
-      at += batchBytes(records, at);
     }
     return this.explanation(
       "compacted",
@@ -156,13 +149,13 @@ class Investigation {
   async explainByGroup(watchMs: number): Promise<Explanation> {
     const { group, offset } = this.question;
     const name = nameOf(this.question);
-    let found: GroupState;
-    try {
-      found = await describeGroupWithoutLags(this.admin, group);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      this.addEvidence("DescribeGroups", error.message);
-      return this.explanation("no-group", `${error.message} Its consumers have neither joined nor committed anything.`);
+    const found = await describeIfExists(this.admin, group);
+    if (found === null) {
+      this.addEvidence("DescribeGroups", `there is no group ${group}`);
+      return this.explanation(
+        "no-group",
+        `Group ${group} does not exist. Its consumers have neither joined nor committed anything.`,
+      );
     }
     const { state, members } = found;
     const committed = this.committedIn(found);
@@ -185,7 +178,7 @@ class Investigation {
         "no-members",
         `${group} has no members, so no consumer reads the record. Are its consumers running?`,
       );
-    if (/Rebalance|Assigning|Reconciling/.test(state))
+    if (isRebalancing(found))
       return this.explanation(
         "rebalancing",
         `${group} is rebalancing. Its members read again once all of them have rejoined.`,
@@ -197,11 +190,13 @@ class Investigation {
         `No member of ${group} is assigned ${name}. Do they subscribe to the topic?`,
       );
     this.addEvidence("DescribeGroups", `${owner.clientId} on ${owner.host} is assigned ${name}`);
-    if (committed === null)
+    if (committed === null) {
+      const hint = await this.describeEmptyBatch(this.start);
       return this.explanation(
         "nothing-committed",
-        `${owner.clientId} is assigned ${name}, but the group has committed nothing there. Without a committed offset, auto.offset.reset decides where it starts: with latest, it skips existing records.`,
+        `${owner.clientId} is assigned ${name}, but the group has committed nothing there. Without a committed offset, auto.offset.reset decides where it starts: with latest, it skips existing records.${hint === null ? "" : ` ${hint}`}`,
       );
+    }
     return this.explainByProgress(committed, owner.clientId, watchMs);
   }
 
@@ -250,15 +245,36 @@ class Investigation {
     if (now > committed)
       return this.explanation(
         "behind",
-        `${client} is still reading earlier records: ${offset - now} offsets are left before this one.`,
+        `${client} is still reading earlier records: ${offset - now === 1 ? "1 offset is" : `${offset - now} offsets are`} left before this one.`,
       );
+    const hint = await this.describeEmptyBatch(now);
+    if (hint !== null) return this.explanation("empty-batch", `${client} waits at offset ${now}. ${hint}`);
     return this.explanation(
       "stuck",
       `${client} is assigned the partition, but has committed nothing for ${watchMs / 1000} s. It waits at offset ${now}: does it fail there, process slowly, or not commit?`,
     );
   }
 
-  private committedIn({ committed }: Pick<GroupState, "committed">): number | null {
+  /**
+   * Returns advice if a fetch from `position` contains only batches that compaction emptied, which
+   * kafkajs fetches again and again. Returns null otherwise.
+   */
+  private async describeEmptyBatch(position: number): Promise<string | null> {
+    if (position < this.start) return null;
+    const records = (await this.fetch(position)).records ?? NO_BYTES;
+    const batches = batchPositions(records);
+    if (batches.length === 0 || batches.some((at) => recordCount(records, at) > 0)) return null;
+    const next = lastOffset(records, batches[batches.length - 1]) + 1;
+    this.addEvidence("Fetch", `the batches from offset ${position} to ${next - 1} contain no records`);
+    return `Compaction left an empty batch at offset ${position}, and kafkajs never gets past such a batch. Make the consumer seek to offset ${next}.`;
+  }
+
+  private fetch(offset: number, isolation?: Isolation): Promise<FetchedPartition> {
+    const limits = { bytes: FETCH_BYTES, waitMs: 0, isolation };
+    return fetchPartition(this.admin, this.leader, { ...this.question, offset }, limits);
+  }
+
+  private committedIn({ committed }: ExistingGroup): number | null {
     const name = nameOf(this.question);
     return committed.find((each) => nameOf(each) === name)?.committed ?? null;
   }
@@ -270,4 +286,17 @@ class Investigation {
   private explanation(reason: Explanation["reason"], message: string): Explanation {
     return { reason, message, evidence: this.evidence };
   }
+}
+
+/** Returns the positions of the complete batches in fetched bytes. */
+function batchPositions(records: Uint8Array): number[] {
+  const positions: number[] = [];
+  for (
+    let at = 0;
+    at + 12 <= records.length && at + batchBytes(records, at) <= records.length;
+    at += batchBytes(records, at)
+  ) {
+    positions.push(at);
+  }
+  return positions;
 }

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { deleteRecords, planDeletion } from "../../src/admin/delete-records.js";
-import { commitOffsets } from "../../src/admin/groups.js";
+import { callCoordinator, commitOffsets } from "../../src/admin/groups.js";
 import { recordPorts } from "../../src/admin/record-ports.js";
+import { THIS_PROCESS } from "../../src/admin/this-process.js";
 import { why } from "../../src/admin/why.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
 import { engine, until } from "../support/cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
@@ -69,6 +71,38 @@ test("`why` distinguishes a group that never committed an offset from a group th
   }
 });
 
+test("a group whose committed offset advances is reported as behind", async () => {
+  await commitOffsets(admin, "slow", [{ topic: "orders", partition: 0, before: null, after: 0 }]);
+  const consumer = kafkaJs(cluster.bootstrapServers).consumer({ groupId: "slow", maxWaitTimeInMs: 50 });
+  await consumer.connect();
+  await consumer.subscribe({ topic: "orders" });
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+  await cluster.waitFor("group", { group: "slow", state: "Stable", members: 1 });
+  // The consumer commits when `why` pauses between two looks at the group.
+  const pause = () => consumer.commitOffsets([{ topic: "orders", partition: 0, offset: "1" }]);
+  const watcher = await Admin.connect(cluster.bootstrapServers, undefined, undefined, { ...THIS_PROCESS, pause });
+  try {
+    const question = { topic: "orders", partition: 0, offset: 2, group: "slow" };
+    const found = await why(watcher, await recordPorts(), question, 60_000);
+    assert.equal(found.reason, "behind");
+    assert.match(found.message, /1 offset is left/);
+  } finally {
+    watcher.close();
+    await consumer.disconnect();
+  }
+});
+
+test("a group whose member has joined but has no assignment yet is reported as rebalancing", async () => {
+  const protocols = [{ name: "range", metadata: new Uint8Array(0) }];
+  const timeouts = { sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
+  const request = { groupId: "joining", memberId: "", protocolType: "test", protocols, ...timeouts };
+  // Version 3 is the last one with which a new member joins in a single request.
+  await callCoordinator(admin, "joining", async (link) => {
+    return { errorCode: (await link.call(Apis.JoinGroup, request, 60_000, 3)).errorCode, result: null };
+  });
+  assert.equal(await reason("orders", 0, 2, "joining"), "rebalancing");
+});
+
 test("a group that reads other topics is reported as not assigned", async () => {
   const consumer = kafkaJs(cluster.bootstrapServers).consumer({ groupId: "elsewhere" });
   await consumer.connect();
@@ -118,15 +152,80 @@ test("`why` recognizes open transactions, aborted records and transaction marker
   await producer.disconnect();
 });
 
-test("`why` recognizes a partition without a leader", async () => {
-  const alone = await Holdfast.start({ engine, brokers: 3, topics: [{ name: "single", replicationFactor: 1 }] });
+test("`why` recognizes a partition without a leader, and a record that is not replicated", async () => {
+  const topics = [
+    { name: "single", replicationFactor: 1 },
+    { name: "strict", replicationFactor: 3, configs: { "min.insync.replicas": "3" } },
+  ];
+  const alone = await Holdfast.start({ engine, brokers: 3, topics });
   const other = await Admin.connect(alone.bootstrapServers);
   try {
-    await (await alone.leader("single")).kill();
+    const killed = await alone.leader("single");
+    await killed.kill();
     const query = { topic: "single", partition: 0, offset: 0, group: "g" };
     assert.equal((await why(other, await recordPorts(), query, 0)).reason, "no-leader");
+
+    // The high watermark does not advance while fewer than `min.insync.replicas` are in sync.
+    await alone.waitFor("leader", { topic: "strict", not: killed.id }, 60_000);
+    const producer = kafkaJs(alone.bootstrapServers).producer();
+    await producer.connect();
+    await producer.send({ topic: "strict", acks: 1, messages: [{ value: "a" }] });
+    await producer.disconnect();
+    assert.equal((await why(other, await recordPorts(), { ...query, topic: "strict" }, 0)).reason, "not-replicated");
   } finally {
     other.close();
     await alone.stop();
+  }
+});
+
+// Only Holdfast can inject errors and skip time, so these tests use it with either engine.
+
+test("`why` fails with the broker's error if a request is rejected, instead of guessing a reason", async () => {
+  await using denying = await Holdfast.start({ brokers: 1, topics: ["orders"] });
+  await denying.produce("orders", ["a"]);
+  const client = await Admin.connect(denying.bootstrapServers, "asker", 0);
+  try {
+    for (const [api, error] of [
+      ["Metadata", "TOPIC_AUTHORIZATION_FAILED"],
+      ["Fetch", "TOPIC_AUTHORIZATION_FAILED"],
+      ["FindCoordinator", "GROUP_AUTHORIZATION_FAILED"],
+      ["FindCoordinator", "COORDINATOR_NOT_AVAILABLE"],
+    ] as const) {
+      await using _ = await denying.fault({ type: "error", api, error, clientId: "asker" });
+      const question = { topic: "orders", partition: 0, offset: 0, group: "g" };
+      await assert.rejects(why(client, await recordPorts(), question, 0), new RegExp(error), api);
+    }
+  } finally {
+    client.close();
+  }
+});
+
+test("`why` recognizes that kafkajs waits at a batch that compaction emptied", async () => {
+  const topics = [{ name: "prices", configs: { "cleanup.policy": "compact" } }];
+  await using compacting = await Holdfast.start({ brokers: 1, topics });
+  await compacting.produce("prices", [{ key: "tea", value: "1" }]);
+  await compacting.produce("prices", [{ key: "coffee", value: null }]);
+  await compacting.advance({ days: 8 });
+  await compacting.produce("prices", [{ key: "milk", value: "2" }]);
+  const client = await Admin.connect(compacting.bootstrapServers);
+  const consumer = kafkaJs(compacting.bootstrapServers).consumer({ groupId: "shop", maxWaitTimeInMs: 50 });
+  try {
+    let fetches = 0;
+    consumer.on("consumer.fetch", () => fetches++);
+    await consumer.connect();
+    await consumer.subscribe({ topic: "prices", fromBeginning: true });
+    await consumer.run({ eachMessage: async () => {} });
+    await until("kafkajs has fetched the empty batch several times", 60_000, async () => fetches > 5);
+    const found = await why(
+      client,
+      await recordPorts(),
+      { topic: "prices", partition: 0, offset: 2, group: "shop" },
+      0,
+    );
+    assert.equal(found.reason, "empty-batch");
+    assert.match(found.message, /kafkajs.* offset 2\./);
+  } finally {
+    client.close();
+    await consumer.disconnect();
   }
 });
