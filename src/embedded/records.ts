@@ -1,7 +1,7 @@
 import type { Admin } from "../admin/admin.js";
 import { Failure } from "../admin/failure.js";
-import { committedOffsets } from "../admin/groups.js";
 import type { Isolation } from "../admin/isolation.js";
+import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
 import { LATEST, offsetsAt } from "../admin/partition-offsets.js";
 import { keyPartition } from "../admin/partitioner.js";
 import { ProducerTransaction } from "../admin/producer-transaction.js";
@@ -70,7 +70,8 @@ export interface RecordMatch {
 
 /**
  * Condition "caught-up": the group has committed the offsets of all records that its topics
- * contained at the time of the call. With `topic`, only that topic counts.
+ * contained at the time of the call. Its topics are those with a committed offset or an assigned
+ * partition. With `topic`, only that topic counts.
  */
 export interface CaughtUpMatch {
   readonly group: string;
@@ -236,19 +237,26 @@ export async function waitForCaughtUp(
   const known = new Set<string>();
   let last = "the group has committed nothing";
   while (!isStopped()) {
-    const committed = await committedOffsetsOf(admin, group);
-    const topics = topic === undefined ? [...new Set(committed.map((each) => each.topic))] : [topic];
+    const found = await describeIfExists(admin, group);
+    const committed = (found?.committed ?? []).map((each) => ({
+      topic: each.topic,
+      partition: each.partition,
+      offset: each.committed,
+    }));
+    const read = [...committed, ...(found?.members ?? []).flatMap(({ partitions }) => partitions)];
+    const topics = topic === undefined ? [...new Set(read.map((each) => each.topic))] : [topic];
     for (const name of topics.filter((each) => !known.has(each))) {
+      // Members keep the partitions of a deleted topic until their next rebalance.
+      if (topic === undefined && !(await topicExists(admin, name))) continue;
       for (const each of await endOffsetsOf(admin, name)) ends.set(nameOf(each), each);
       known.add(name);
     }
-    const left = committed.length === 0 ? null : await firstUnread(admin, committed, [...ends.values()]);
-    if (committed.length > 0 && left === null)
-      return {
-        group,
-        offsets: committed.filter((each) => known.has(each.topic)),
-      };
-    if (left !== null) last = `it has not committed ${left}`;
+    if (found !== null && committed.length > 0) {
+      const left = await firstUnread(admin, committed, [...ends.values()]);
+      if (left !== null) last = `it has not committed ${left}`;
+      else if (topic === undefined && isRebalancing(found)) last = "it is rebalancing, so its topics are not known";
+      else return { group, offsets: committed.filter((each) => known.has(each.topic)) };
+    }
     if (performance.now() >= deadline) break;
     await pause(POLL_MS);
   }
@@ -257,14 +265,6 @@ export async function waitForCaughtUp(
     "TIMEOUT",
     `The group ${formatValue(group)} did not catch up within ${timeoutMs} ms: ${last}.`,
   );
-}
-
-async function committedOffsetsOf(admin: Admin, group: string): Promise<CaughtUpGroup["offsets"]> {
-  const found = await committedOffsets(admin, group);
-  return [...found].map(([name, offset]) => {
-    const at = name.lastIndexOf("-");
-    return { topic: name.slice(0, at), partition: Number(name.slice(at + 1)), offset };
-  });
 }
 
 async function endOffsetsOf(admin: Admin, topic: string) {

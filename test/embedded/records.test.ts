@@ -73,6 +73,28 @@ test("waitFor resolves when a group has read all records, even if a transaction 
   await consumer.disconnect();
 });
 
+test("a group has not caught up while it has committed nothing in one of its topics", async () => {
+  for (const topic of ["fast", "slow"]) {
+    await cluster.createTopic(topic);
+    await cluster.produce(topic, ["a"]);
+  }
+  const consumer = kafkaJs(cluster.bootstrapServers).consumer({ groupId: "both", maxWaitTimeInMs: 50 });
+  await consumer.connect();
+  try {
+    await consumer.subscribe({ topics: ["fast", "slow"], fromBeginning: true });
+    await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+    await consumer.commitOffsets([{ topic: "fast", partition: 0, offset: "1" }]);
+    await assert.rejects(cluster.waitFor("caught-up", { group: "both" }, 50), {
+      code: "TIMEOUT",
+      message: /it has not committed slow-0@0/,
+    });
+    await consumer.commitOffsets([{ topic: "slow", partition: 0, offset: "1" }]);
+    assert.equal((await cluster.waitFor("caught-up", { group: "both" })).offsets.length, 2);
+  } finally {
+    await consumer.disconnect();
+  }
+});
+
 test("`why` names the reason why a group has not read a record", async () => {
   const { reason, message } = await cluster.why({ topic: "jobs", offset: 0, group: "nobody" });
   assert.deepEqual([reason, /does not exist/.test(message)], ["no-group", true]);
