@@ -23,6 +23,7 @@ interface PageSearch {
   topic?: string;
   partition?: string;
   from?: string;
+  offset?: string;
   group?: string;
   broker?: string;
   kind?: string;
@@ -42,6 +43,7 @@ const SEARCH = [
   "topic",
   "partition",
   "from",
+  "offset",
   "group",
   "broker",
   "kind",
@@ -86,6 +88,7 @@ const routes = root.addChildren([
     path: "/transactions",
     component: pollingPage(() => import("./pages/transactions")),
   }),
+  createRoute({ ...page, path: "/why", component: pollingPage(() => import("./pages/why")) }),
   createRoute({ ...page, path: "/brokers", component: pollingPage(() => import("./pages/brokers")) }),
   createRoute({ ...page, path: "/access", component: pollingPage(() => import("./pages/access")) }),
   createRoute({ ...page, path: "/schemas", component: pollingPage(() => import("./pages/schemas")) }),
