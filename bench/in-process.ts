@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { noteTurn } from "./longest-turns.js";
 
-const LIBRARY = new URL("../lib/index.js", import.meta.url).href;
+export const LIBRARY = new URL("../lib/index.js", import.meta.url).href;
 
 /**
  * Code that measures the event loop. The program does this itself, because the brokers run in its
  * event loop.
  */
-const WATCH_EVENT_LOOP = `
+export const WATCH_EVENT_LOOP = `
   import { monitorEventLoopDelay } from "node:perf_hooks";
   const delay = monitorEventLoopDelay({ resolution: 10 });
   delay.enable();
@@ -109,8 +109,13 @@ export async function manyClusters(): Promise<ManyClusters> {
 }
 
 /** Returns the times from `Holdfast.start()` until three brokers are ready, in ms. */
-export async function inProcessStarts(): Promise<{ first: number; others: number[] }> {
-  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", STARTS_PROGRAM]);
+export function inProcessStarts(): Promise<{ first: number; others: number[] }> {
+  return runProgram(STARTS_PROGRAM);
+}
+
+/** Runs a program in a new process, and returns the figures that it prints. */
+export async function runProgram<T>(program: string): Promise<T> {
+  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
   return parseFigures(stdout);
 }
 

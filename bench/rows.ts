@@ -92,6 +92,21 @@ export const ROWS: Readonly<Record<string, Row>> = {
       };
     },
   },
+  restore: {
+    isOnDemand: true,
+    figures: {
+      "100 tests that each restore three brokers": { unit: "s", better: "lower", bound: "≤ 15" },
+      "a restore of 100 MB on each of three brokers": { unit: "ms", better: "lower", bound: "≤ 200" },
+    },
+    measure: async (engine): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const { hundredTestsMs, largeMs } = await (await import("./restores.js")).restoreTimes();
+      return {
+        "100 tests that each restore three brokers": hundredTestsMs / 1000,
+        "a restore of 100 MB on each of three brokers": median(largeMs),
+      };
+    },
+  },
   memory: {
     figures: { "memory of a broker when idle": { unit: "MB", better: "lower", bound: "≤ 80" } },
     measure: (engine) =>
