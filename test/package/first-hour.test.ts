@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { guideExamplesFor } from "./guide-examples.js";
 import { ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer.js";
 
 // Tests what the README and the guides promise to new users, on each supported Node version. These
@@ -101,6 +102,22 @@ for (const version of NODES) {
     place.asNewcomer(node, project, ["node", "--test", own]);
   });
 }
+
+test("the guides' examples for skipped time, snapshots and records pass in Vitest and in Jest", () => {
+  const version = NODES[NODES.length - 1];
+  for (const [runner, ...options] of [
+    ["vitest", "run", "--no-color", "--hookTimeout=60000"],
+    ["jest", "--ci"],
+  ] as const) {
+    const at = join(project, `guides-${runner}`);
+    mkdirSync(at);
+    writeFileSync(join(at, "package.json"), JSON.stringify({ type: runner === "vitest" ? "module" : "commonjs" }));
+    writeFileSync(join(at, "guides.test.js"), guideExamplesFor(runner));
+    // Jest prints its results to standard error.
+    const command = `npx ${runner} ${options.join(" ")} ${TIMEOUT_OPTION} 2>&1`;
+    assert.match(place.asNewcomer(place.node(version), at, ["sh", "-c", command]), /Tests:? +8 passed/);
+  }
+});
 
 test("an archive committed to a project, as described in the guide to continuous integration, is installed by npm ci alone", () => {
   const at = place.project("team-project");

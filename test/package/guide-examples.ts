@@ -1,0 +1,35 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "./newcomer.js";
+
+/** Guides whose examples run in every test runner, with a pattern for their headings. */
+const GUIDES = [
+  ["time", /./],
+  ["snapshots", /./],
+  ["recipes", /^Records, without a client/],
+] as const;
+const EXAMPLE = /^## (.*)\n(?:(?!^## )[\s\S])*?```ts\n([\s\S]*?)```/gm;
+const IMPORT = /^import (.*) from (".*");\n/gm;
+
+/**
+ * Returns one test file with the guides' examples for skipped time, snapshots and records. An
+ * example without tests becomes a test. The file for Jest is CommonJS.
+ */
+export function guideExamplesFor(runner: "vitest" | "jest"): string {
+  const imports = new Set(
+    runner === "vitest" ? ['import { afterAll, beforeAll, beforeEach, describe, test } from "vitest";'] : [],
+  );
+  const tests: string[] = [];
+  for (const [guide, headings] of GUIDES) {
+    for (const [, title, code] of readFileSync(join(root, `docs/guide/${guide}.md`), "utf8").matchAll(EXAMPLE)) {
+      if (!headings.test(title)) continue;
+      for (const [, names, from] of code.matchAll(IMPORT)) {
+        if (from === '"node:test"') continue;
+        imports.add(runner === "vitest" ? `import ${names} from ${from};` : `const ${names} = require(${from});`);
+      }
+      const start = code.includes('"node:test"') ? "describe(TITLE, () => {" : "test(TITLE, async () => {";
+      tests.push(`${start.replace("TITLE", JSON.stringify(title))}\n${code.replace(IMPORT, "")}});`);
+    }
+  }
+  return [...imports, "const [before, after] = [beforeAll, afterAll];", ...tests].join("\n");
+}
