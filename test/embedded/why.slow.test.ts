@@ -93,6 +93,8 @@ test("a group whose committed offset advances is reported as behind", async () =
 });
 
 test("a group whose member has joined but has no assignment yet is reported as rebalancing", async () => {
+  // Apache Kafka describes a group only after it has written a record about it.
+  await commitOffsets(admin, "joining", [{ topic: "orders", partition: 0, before: null, after: 0 }]);
   const protocols = [{ name: "range", metadata: new Uint8Array(0) }];
   const timeouts = { sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
   const request = { groupId: "joining", memberId: "", protocolType: "test", protocols, ...timeouts };
