@@ -216,6 +216,7 @@ export interface Explanation {
     | "not-assigned"
     | "nothing-committed"
     | "behind"
+    | "empty-batch"
     | "stuck";
   readonly message: string;
   /** Observations that support the explanation: each request, and what its response showed. */
@@ -261,7 +262,7 @@ export interface TransactionReport {
 }
 
 export interface TransactionsReport {
-  /** Time of the report, in ms since 1970. */
+  /** Time of the report on the brokers' clocks, in ms since 1970. */
   readonly now: number;
   /** Transactions that have not ended, oldest first. */
   readonly transactions: readonly TransactionReport[];

@@ -299,8 +299,8 @@ export class Holdfast implements AsyncDisposable {
 
   /**
    * Skips time on the brokers' clocks. Resolves when everything that became due is done: expired
-   * records and offsets are deleted, and transactions that timed out are aborted. Group members
-   * keep their sessions, unless `clients` is "silent".
+   * records and offsets are deleted, logs are compacted, and transactions that timed out are
+   * aborted. Group members keep their sessions, unless `clients` is "silent".
    */
   async advance(spec: AdvanceSpec): Promise<void> {
     const { ms, areSilent } = resolveAdvance(spec);

@@ -50,9 +50,21 @@ const AUTHORIZER = {
   "super.users": "User:ANONYMOUS",
 };
 
+/**
+ * Replicas forget idle producers at different times, and then accept any sequence number, as in
+ * Apache Kafka. The checkers allow for neither, so runs that skip days keep their producers. They
+ * also keep the records of topics without a retention time of their own, which are read at the end.
+ */
+const LONG_LIVED = { "producer.id.expiration.ms": String(2 ** 31 - 1), "log.retention.ms": "-1" };
+
+function skipsADay({ faults }: Scenario): boolean {
+  return faults.reduce((minutes, { kind, a }) => minutes + (kind === "skip-time" ? a : 0), 0) >= 24 * 60;
+}
+
 function propertiesOf(scenario: Scenario): Record<string, string> {
   return {
     "holdfast.ack.after": scenario.ackAfter,
+    ...(skipsADay(scenario) ? LONG_LIVED : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.setsTimeouts ? timeoutsOf(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in

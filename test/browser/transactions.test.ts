@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
+import { commitOffsets } from "../../src/admin/groups.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";
@@ -81,6 +82,47 @@ for (const size of SIZES) {
     await page.keyboard.press("Enter");
     await dialog.waitFor({ state: "detached" });
     await page.getByRole("heading", { name: "No open transactions" }).waitFor();
+    await page.context().close();
+  });
+}
+
+for (const size of SIZES) {
+  test(`${size.width} pixels: the page Why is reached from a group and from a record, and names the transaction in the way`, async () => {
+    const topic = await makeTopic(stage.cluster, `refunds-${size.width}:1:3`);
+    const group = `accounts-${size.width}`;
+    const transactionalId = `refunder-${size.width}`;
+    const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
+      transactionalId,
+      transactionTimeout: 600_000,
+      maxInFlightRequests: 1,
+    });
+    await producer.connect();
+    const transaction = await producer.transaction();
+    await transaction.send({ topic, messages: [{ value: "half" }] });
+    await withAdmin(stage.cluster, (admin) =>
+      commitOffsets(admin, group, [{ topic, partition: 0, before: null, after: 0 }]),
+    );
+
+    const page = await stage.page(`groups?group=${group}`, size);
+    await page.getByRole("link", { name: "Ask why a record has not arrived" }).click();
+    await page
+      .locator("[data-reason=transaction-open]", { hasText: `the transaction of ${transactionalId}` })
+      .waitFor();
+    await page.getByRole("cell", { name: "the committed offset is 0" }).waitFor();
+    assert.equal(await axe(page), "");
+    assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
+    await stage.shot(page, `why-${size.width}`);
+
+    await transaction.commit();
+    await producer.disconnect();
+    await page.getByRole("link", { name: "Show the record" }).click();
+    await page.locator("[data-offset='0'] .record-line").click();
+    await page.getByRole("link", { name: "Ask why it has not arrived" }).click();
+    await page.getByLabel("Group", { exact: true }).fill("misspelt");
+    await page.keyboard.press("Enter");
+    await page.locator("[data-reason=no-group]").waitFor();
+    await page.goto(`${stage.server.url}why?group=${group}&topic=${topic}&offset=x`);
+    await page.getByRole("alert").getByText("offset must be a whole number.").waitFor();
     await page.context().close();
   });
 }

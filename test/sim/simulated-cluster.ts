@@ -1,4 +1,5 @@
 import { EventFeed } from "../../src/core/base/events.js";
+import { SkippedTime } from "../../src/core/base/skipped-time.js";
 import type { CallHandler, NoResponse } from "../../src/core/client/peer-link.js";
 import { PeerLink } from "../../src/core/client/peer-link.js";
 import type { HostPort } from "../../src/core/config/node-config.js";
@@ -11,7 +12,7 @@ import { HoldfastNode } from "../../src/core/server/node.js";
 import { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import { Machine } from "../../src/sim/kernel/machine.js";
 import type { SimProcess } from "../../src/sim/kernel/process.js";
-import { Simulation } from "../../src/sim/kernel/simulation.js";
+import { Simulation, START_WALL_MS } from "../../src/sim/kernel/simulation.js";
 import { formatLine, LogRing } from "../../src/sim/log-ring.js";
 import { SimNetwork } from "../../src/sim/network/sim-network.js";
 import { createSimPorts } from "../../src/sim/ports.js";
@@ -45,6 +46,7 @@ export class SimulatedCluster {
   readonly network: SimNetwork;
   readonly ring: LogRing;
   private readonly hosts: Host[];
+  private readonly skipped = new SkippedTime();
   private readonly properties: Readonly<Record<string, string>>;
   private readonly controllers: number | null;
   private readonly client: Machine;
@@ -73,6 +75,7 @@ export class SimulatedCluster {
         frozenUntilUs: 0,
       });
       machine.disk = disk;
+      machine.skipped = this.skipped;
       this.hosts.push({ machine, disk, process: null, node: null, stopReason: null });
     }
     this.client = new Machine("client", "10.0.1.1", count, 1, 0);
@@ -231,6 +234,22 @@ export class SimulatedCluster {
     this.simulation.killProcess(process, false);
     host.process = null;
     return host.stopReason as string;
+  }
+
+  /** Skips time on the nodes' wall clocks, and waits until the work that became due is done. */
+  skipTime(ms: number): void {
+    this.skipped.skips = [...this.skipped.skips, { atMs: START_WALL_MS + this.nowMs, ms }];
+    const isDone = (): boolean => {
+      let unfinished = 0;
+      for (const { process, node } of this.hosts) {
+        if (process === null || node === null) continue;
+        this.simulation.runAs(process, () => {
+          if (node.runDueChecks() !== null) unfinished++;
+        });
+      }
+      return unfinished === 0;
+    };
+    this.until(isDone, 15_000, "the work that became due is done");
   }
 
   get nowMs(): number {

@@ -9,6 +9,7 @@ import { FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { addTopicRoutes } from "./topic-routes.js";
 import { addTransactionRoutes } from "./transaction-routes.js";
+import { addWhyRoute } from "./why-route.js";
 
 /** A function that adds routes from another folder for the same cluster. */
 export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
@@ -42,6 +43,7 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
   addReassignmentRoutes(app, cluster);
   addGroupRoutes(app, cluster);
   addTransactionRoutes(app, cluster);
+  addWhyRoute(app, cluster);
   addMessageRoutes(app, cluster, (action) => audit(feed, action));
   addMore(app, cluster);
   app.all("/api/*", (context) => context.json({ error: `Unknown route: ${context.req.path}`, advice: "" }, 404));

@@ -18,6 +18,12 @@ const PAGES = [
   ["/connect", "Connect"],
   ["/events", "Events"],
 ] as const;
+/** Pages that the navigation does not list. */
+const UNLISTED_PAGES = [
+  ["/learn", "Learn"],
+  ["/glossary", "Glossary"],
+  ["/why", "Why"],
+] as const;
 
 /**
  * Address of the console that served this page, if the page runs its own brokers. Undefined
@@ -28,9 +34,7 @@ const CLUSTER = document.documentElement.dataset.cluster;
 export function Shell() {
   const { pathname } = useLocation();
   const isLearning = pathname === "/learn";
-  const name = isLearning
-    ? "Learn"
-    : (PAGES.find(([path]) => path === pathname)?.[1] ?? (pathname === "/glossary" ? "Glossary" : "Holdfast"));
+  const name = [...PAGES, ...UNLISTED_PAGES].find(([path]) => path === pathname)?.[1] ?? "Holdfast";
   useEffect(() => {
     document.title = `${name} · Holdfast`;
     // On a phone, the navigation is wider than the window, so scroll to the current page's link.

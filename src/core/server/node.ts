@@ -211,12 +211,19 @@ export class HoldfastNode
 
   /**
    * Runs the checks that are due by the wall clock without waiting for their next regular run:
-   * aborts transactions that timed out, and deletes expired offsets, unused transactional ids and
-   * old records. Returns a description of unfinished work, or null. Call it again until it returns
-   * null.
+   * aborts transactions that timed out, deletes expired offsets, unused transactional ids and old
+   * records, and compacts logs. Returns a description of unfinished work, or null. Call it again
+   * until it returns null.
    */
   runDueChecks(): string | null {
     return this.parts?.broker?.runDueChecks() ?? null;
+  }
+
+  /** Returns the states of the transactions whose markers this node's coordinator is writing. */
+  endingTransactions(): readonly object[] {
+    const shards = this.parts?.broker?.transactions.coordinator.shards() ?? [];
+    const all = shards.flatMap((shard) => [...(shard?.transactions.values() ?? [])]);
+    return all.filter(({ isEnding }) => isEnding).map(({ fields }) => fields);
   }
 
   get status(): NodeStatus {

@@ -98,8 +98,20 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
       {lines.length === 0 ? null : (
         <Table label="Lag per partition" columns={COLUMNS} rows={lines} isStacked rowKey={partitionName} />
       )}
+      <p>
+        <Link to="/why" search={{ group: group.group, ...nextUnread(lines) }}>
+          Ask why a record has not arrived
+        </Link>
+      </p>
     </section>
   );
+}
+
+/** Returns the address of the first record that the group has not read, if there is one. */
+function nextUnread(lines: readonly Line[]) {
+  const line = lines.find(({ lag }) => lag > 0);
+  if (line === undefined) return {};
+  return { topic: line.topic, partition: String(line.partition), offset: String(line.next?.offset ?? line.committed) };
 }
 
 const WIDTH = 56;

@@ -1,4 +1,5 @@
 import { useMutation } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useMemo, useRef, useState } from "react";
 import { indentedJson, isJson } from "../../json-text";
@@ -168,6 +169,9 @@ function OpenRecord({ record, topic, onResend }: { record: Message; topic: strin
             Send again …
           </button>
         )}
+        <Link className="button" to="/why" search={{ topic, partition: String(partition), offset: String(offset) }}>
+          Ask why it has not arrived
+        </Link>
         {/* There is no link to a record of a simulated cluster, which exists only in this page. */}
         {backend.isInPage ? null : (
           <Copy

@@ -1,4 +1,5 @@
 import { topicNameError } from "../../metadata/topic-names.js";
+import type { Clock } from "../../ports/index.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import type { DescribeProducersResponse } from "../../protocol/messages/61-describe-producers.js";
@@ -24,7 +25,7 @@ export const describeProducers = handler({
           error = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
         }
         const partitions = partitionIndexes.map((index) =>
-          error === ErrorCode.NONE ? describe(replicas, name, index) : failed(index, error),
+          error === ErrorCode.NONE ? describe(replicas, scope.ports.clock, name, index) : failed(index, error),
         );
         return { name, partitions };
       }),
@@ -38,7 +39,7 @@ function failed(partitionIndex: number, errorCode: number): PartitionResponse {
   return { partitionIndex, errorCode, errorMessage: isAbsent ? null : errorMessage(errorCode) };
 }
 
-function describe(replicas: ReplicaManager, topic: string, partitionIndex: number): PartitionResponse {
+function describe(replicas: ReplicaManager, clock: Clock, topic: string, partitionIndex: number): PartitionResponse {
   const partition = replicas.partition(topic, partitionIndex);
   let errorCode: number = ErrorCode.NONE;
   if (partition === null) errorCode = replicas.missingReplicaError(topic, "", partitionIndex);
@@ -50,7 +51,7 @@ function describe(replicas: ReplicaManager, topic: string, partitionIndex: numbe
       producerId: producer.producerId,
       producerEpoch: producer.epoch,
       lastSequence: producer.lastSequence,
-      lastTimestamp: producer.lastTimestamp,
+      lastTimestamp: clock.clusterTimeOf(producer.lastTimestamp),
       coordinatorEpoch: producer.coordinatorEpoch,
       currentTxnStartOffset: producer.transactionFirstOffset,
     });
