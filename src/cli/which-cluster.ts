@@ -34,11 +34,23 @@ export interface ClusterAccess {
  */
 export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess> {
   const bootstrapServers = await chosenBootstrapServers(choice);
-  const known = (await runningClusters()).find((each) => each.bootstrapServers === bootstrapServers);
+  const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
   const file = choice.commandConfig ?? known?.clientProperties;
   if (file === undefined) return { bootstrapServers, runtime: undefined };
   const { runtimeFromFile } = await import("../admin/client-security.js");
   return { bootstrapServers, runtime: runtimeFromFile(file) };
+}
+
+const LOOPBACK_HOSTS = ["localhost", "127.0.0.1", "::1"];
+
+/**
+ * Returns whether all addresses are those of a cluster's brokers. The port alone does not suffice,
+ * because the cluster's login must not be used for another machine.
+ */
+export function ownsAddresses({ brokers }: Pick<ClusterRecord, "brokers">, bootstrapServers: string): boolean {
+  return parseBootstrapServers(bootstrapServers).every(
+    ({ host, port }) => LOOPBACK_HOSTS.includes(host.toLowerCase()) && brokers.some((each) => each.port === port),
+  );
 }
 
 /** Connects to the chosen cluster. */

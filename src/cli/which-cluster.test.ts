@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ownsAddresses } from "./which-cluster.js";
+
+const brokers = [9092, 9093].map((port, id) => ({ id, host: "127.0.0.1", port, httpPort: null, dataDir: "" }));
+
+test("a cluster's login is used for any spelling of its addresses, and for no other address", () => {
+  for (const own of ["127.0.0.1:9092,127.0.0.1:9093", "localhost:9092", "[::1]:9093, LOCALHOST:9092"]) {
+    assert.equal(ownsAddresses({ brokers }, own), true, own);
+  }
+  for (const other of ["kafka.example:9092", "localhost:9094", "localhost:9092,kafka.example:9092"]) {
+    assert.equal(ownsAddresses({ brokers }, other), false, other);
+  }
+});
