@@ -10,10 +10,12 @@ import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { nodeProblem } from "../runtime/node-version.js";
 import { performance } from "../runtime/time/real-time.js";
+import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
 import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { clusterFaultsOf, type Fault, type FaultSpec, faultOf, resolveFault } from "./faults.js";
+import { type Login, type LoginOptions, Logins } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
 import {
@@ -39,6 +41,7 @@ import {
   waitForCaughtUp,
   waitForRecord,
 } from "./records.js";
+import { type AclSpec, type ResolvedSecure, resolveAcl, resolveSecure } from "./secure-options.js";
 import { readSnapshot, type Snapshot, snapshotOf, stateOf } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
@@ -74,11 +77,15 @@ export class Holdfast implements AsyncDisposable {
   /** Address of the web console, if the option `console` is set. */
   readonly consoleUrl?: string;
   readonly clusterId: string;
-  /** TLS and login settings for clients, if the option `secure` is set. */
+  /** TLS and login settings of the user "admin", if the option `secure` is set. */
   readonly clientSettings?: ClientSettings;
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
+  /** Passwords of the users in the option `secure`, by name. */
+  readonly #users: ReadonlyMap<string, string>;
+  /** Source of clients' settings; null if the cluster is not secured. */
+  readonly #logins: Logins | null;
   readonly #log: EventLog;
   readonly #views: BrokerViews;
   readonly #console: ConsoleHandle | null;
@@ -133,13 +140,20 @@ export class Holdfast implements AsyncDisposable {
     }
   };
 
-  private constructor(cluster: LocalOrInProcessCluster, options: ResolvedOptions, console: ConsoleHandle | null) {
+  private constructor(
+    cluster: LocalOrInProcessCluster,
+    options: ResolvedOptions,
+    secure: ResolvedSecure | null,
+    console: ConsoleHandle | null,
+  ) {
     const { host, brokers, clusterId, security } = cluster.plan;
     this.brokerList = brokers.map(({ port }) => `${host}:${port}`);
     this.bootstrapServers = this.brokerList.join(",");
     if (console !== null) this.consoleUrl = console.url;
     this.clusterId = clusterId;
     if (security) this.clientSettings = clientSettings(security);
+    this.#users = secure?.users ?? new Map();
+    this.#logins = security ? new Logins(security, this.#users, host, this.brokerList) : null;
     this.#cluster = cluster;
     this.#options = options;
     this.#log = new EventLog(cluster);
@@ -157,13 +171,15 @@ export class Holdfast implements AsyncDisposable {
     const problem = nodeProblem();
     if (problem !== null) throw new HoldfastError("UNSUPPORTED", problem);
     const resolved = resolveOptions(await withSnapshot(options));
-    const running = await withHoldfastErrors(() => startCluster(resolved));
+    const secure = resolveSecure(options.secure);
+    const running = await withHoldfastErrors(() => startCluster(resolved, secure !== null));
     let console: ConsoleHandle | null = null;
     try {
       console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort);
-      const cluster = new Holdfast(running, resolved, console);
+      const cluster = new Holdfast(running, resolved, secure, console);
       try {
         await Promise.all(resolved.topics.map((topic) => cluster.#createInSync(topic, true, resolved.readyTimeoutMs)));
+        if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
         await cluster.#closeAdmin();
@@ -241,6 +257,32 @@ export class Holdfast implements AsyncDisposable {
       ]);
       return why(await this.#connectedAdmin(), await recordPorts(), { topic, partition, offset, group });
     });
+  }
+
+  /**
+   * Returns the addresses and settings for a client of a secured cluster. With a `problem`, the
+   * client fails to connect, and other clients are not affected.
+   */
+  async login(options: LoginOptions = {}): Promise<Login> {
+    const named = namedOptions(options, "user", "problem");
+    return this.#run(() => this.#requireSecured("login").create(named));
+  }
+
+  /**
+   * Adds an entry to the access control lists of a secured cluster. Resolves when all running
+   * brokers enforce it, for clients that are already connected too.
+   */
+  async createAcl(acl: AclSpec): Promise<void> {
+    this.#requireSecured("createAcl");
+    const resolved = resolveAcl("The ACL", acl, this.#users, "INVALID_ARGUMENT");
+    await this.#run(async () => (await this.#accessControl(WAIT_TIMEOUT_MS)).createAcl(resolved));
+  }
+
+  /** Deletes the entry that equals `acl`. Resolves when no running broker enforces it any more. */
+  async deleteAcl(acl: AclSpec): Promise<void> {
+    this.#requireSecured("deleteAcl");
+    const resolved = resolveAcl("The ACL", acl, this.#users, "INVALID_ARGUMENT");
+    await this.#run(async () => (await this.#accessControl(WAIT_TIMEOUT_MS)).deleteAcl(resolved));
   }
 
   /** Returns a new namespace, whose topics and groups share a prefix. Its `reset` deletes them. */
@@ -411,6 +453,7 @@ export class Holdfast implements AsyncDisposable {
     await this.#log.close();
     this.#views.close();
     await this.#closeAdmin();
+    await this.#logins?.close();
     await this.#console?.close();
     await (dataDir !== null && keepData !== false ? this.#cluster.stop() : this.#cluster.stopNow());
     if (dataDir !== null && keepData === false) {
@@ -444,6 +487,22 @@ export class Holdfast implements AsyncDisposable {
       if (!(error instanceof Failure)) throw error;
       return error.message.replace(/\.$/, "");
     }
+  }
+
+  async #createUsersAndAcls({ users, acls }: ResolvedSecure): Promise<void> {
+    const access = await this.#accessControl(this.#options.readyTimeoutMs);
+    await Promise.all([...users].map(([name, password]) => access.createUser(name, password)));
+    await Promise.all(acls.map((acl) => access.createAcl(acl)));
+  }
+
+  async #accessControl(timeoutMs: number): Promise<AccessControl> {
+    const { AccessControl } = await import("./access-control.js");
+    return new AccessControl(this.#cluster.plan, await this.#connectedAdmin(), this.#views, timeoutMs);
+  }
+
+  #requireSecured(method: string): Logins {
+    if (this.#logins !== null) return this.#logins;
+    throw new HoldfastError("UNSUPPORTED", `\`${method}()\` requires a secured cluster. Pass \`secure\` to \`start\`.`);
   }
 
   async #createInSync(topic: ReturnType<typeof resolveTopic>, ifNotExists: boolean, timeoutMs: number): Promise<void> {
@@ -506,8 +565,8 @@ export class Holdfast implements AsyncDisposable {
   }
 }
 
-async function startCluster(options: ResolvedOptions): Promise<LocalOrInProcessCluster> {
-  const { brokers, dataDir, from, ports, properties, readyTimeoutMs, secure } = options;
+async function startCluster(options: ResolvedOptions, secure: boolean): Promise<LocalOrInProcessCluster> {
+  const { brokers, dataDir, from, ports, properties, readyTimeoutMs } = options;
   if (options.mode === "in-process") {
     const { InProcessCluster } = await import("../cluster/in-process/in-process-cluster.js");
     return InProcessCluster.start({ brokers, dataDir, from, ports, properties, readyTimeoutMs, secure });

@@ -5,7 +5,7 @@
 import { Holdfast } from "./holdfast.js";
 import type { Namespace } from "./namespace.js";
 import type { ClusterOptions } from "./options.js";
-import { openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
+import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
 
 /**
  * Key of the global property with which the global setup passes its stop function to the global
@@ -63,12 +63,12 @@ export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = glo
 /**
  * Opens a namespace on the shared cluster for the test file, and deletes its topics and groups
  * afterwards. Call this outside the tests. Within tests, the returned function returns the
- * namespace.
+ * namespace. A string is the option `prefix`.
  */
-export function useNamespace(prefix?: string, hooks: JestHooks = globalHooks()): () => Namespace {
+export function useNamespace(options?: string | NamespaceOptions, hooks: JestHooks = globalHooks()): () => Namespace {
   let opened: { namespace: Namespace; close(): Promise<void> } | null = null;
   hooks.beforeAll(async () => {
-    opened = await openNamespace(sharedBootstrapServers(), prefix);
+    opened = await openNamespace(sharedBootstrapServers(), options);
   }, HOOK_TIMEOUT_MS);
   hooks.afterAll(async () => {
     await opened?.namespace.reset();
@@ -86,4 +86,5 @@ function globalHooks(): JestHooks {
   return globalThis as unknown as JestHooks;
 }
 
+export { sharedClientSettings } from "./shared-login.js";
 export { sharedBootstrapServers } from "./test-setup.js";

@@ -2,6 +2,7 @@ import { Failure, messageOf } from "../admin/failure.js";
 import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topic-spec.js";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
+import type { SecureOptions } from "./secure-options.js";
 import { readSnapshot, type Snapshot, stateOf } from "./snapshot.js";
 
 /**
@@ -47,10 +48,10 @@ export interface ClusterOptions {
    */
   readonly topics?: readonly (string | TopicSpec)[];
   /**
-   * Whether clients must use TLS and log in. The settings for them are in
-   * `Holdfast.clientSettings`. Default: false.
+   * Whether clients must use TLS and log in, and optionally their users and rights. The settings
+   * for clients are in `Holdfast.clientSettings` and `Holdfast.login`. Default: false.
    */
-  readonly secure?: boolean;
+  readonly secure?: boolean | SecureOptions;
   /**
    * Whether to serve the web console, and optionally its port (default: any free port). Default:
    * false.
@@ -64,7 +65,7 @@ export interface ResolvedTopic extends ParsedTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** Validated options, including defaults. */
+/** Validated options, including defaults. `resolveSecure` validates the option `secure`. */
 export interface ResolvedOptions {
   /**
    * Number of brokers; null for the number in the data directory, or for three if the directory is
@@ -80,7 +81,6 @@ export interface ResolvedOptions {
   readonly topics: readonly ResolvedTopic[];
   /** Port of the console; null for no console, 0 for any free port. */
   readonly consolePort: number | null;
-  readonly secure: boolean;
   readonly readyTimeoutMs: number;
 }
 
@@ -162,7 +162,6 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
     properties: resolveProperties(options.properties),
     topics: resolveTopics(options.topics, brokers ?? ports?.length ?? 3),
     consolePort: resolveConsole(options.console),
-    secure: resolveSecure(options.secure),
     readyTimeoutMs:
       options.readyTimeoutMs === undefined
         ? engine === "kafka"
@@ -170,11 +169,6 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
           : 30_000
         : checkCount("readyTimeoutMs", options.readyTimeoutMs, 3_600_000),
   };
-}
-
-function resolveSecure(given: unknown): boolean {
-  if (given === undefined || typeof given === "boolean") return given === true;
-  throw invalidValue("The option `secure`", given, "true or false");
 }
 
 /**

@@ -1,10 +1,12 @@
 import { Admin } from "../admin/admin.js";
+import type { ClientRuntime } from "../admin/client-runtime.js";
 import { pause } from "../admin/readiness.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { Holdfast } from "./holdfast.js";
 import { Namespace } from "./namespace.js";
-import type { ClusterOptions } from "./options.js";
+import { type ClusterOptions, invalidValue, isPlainObject, namedOptions } from "./options.js";
+import { type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
 
 /**
  * Environment variable that contains the addresses of the shared cluster, for test files in other
@@ -12,19 +14,46 @@ import type { ClusterOptions } from "./options.js";
  */
 export const BROKERS_VARIABLE = "KAFKA_BROKERS";
 
+/** Options of a namespace on the shared cluster. */
+export interface NamespaceOptions {
+  /** Beginning of the namespace's prefix. Default: "test". */
+  readonly prefix?: string;
+  /**
+   * Path of a Kafka client properties file with the settings for TLS and login. Default: the
+   * variable `HOLDFAST_COMMAND_CONFIG`, which the global setup and `holdfast exec --secure` set.
+   */
+  readonly commandConfig?: string;
+}
+
 /**
- * Starts the cluster that all test files share, and sets `BROKERS_VARIABLE`. Returns a function
- * that stops it.
+ * Starts the cluster that all test files share, and sets `BROKERS_VARIABLE` and `CONFIG_VARIABLE`.
+ * Returns a function that stops it.
  */
 export async function startSharedCluster(options: ClusterOptions): Promise<() => Promise<void>> {
-  const before = process.env[BROKERS_VARIABLE];
   const cluster = await Holdfast.start(options);
-  process.env[BROKERS_VARIABLE] = cluster.bootstrapServers;
-  return async () => {
-    if (before === undefined) delete process.env[BROKERS_VARIABLE];
-    else process.env[BROKERS_VARIABLE] = before;
+  let file: ClientFile | undefined;
+  try {
+    if (cluster.clientSettings !== undefined) file = await writeClientFile(cluster.clientSettings);
+  } catch (error) {
     await cluster.stop();
+    throw error;
+  }
+  const brokersBefore = setVariable(BROKERS_VARIABLE, cluster.bootstrapServers);
+  // An inherited file belongs to another cluster, so it is hidden even if this one is not secured.
+  const configBefore = setVariable(CONFIG_VARIABLE, file?.path);
+  return async () => {
+    setVariable(BROKERS_VARIABLE, brokersBefore);
+    setVariable(CONFIG_VARIABLE, configBefore);
+    await Promise.all([cluster.stop(), file?.remove()]);
   };
+}
+
+/** Sets an environment variable, or deletes it if `value` is undefined. Returns its old value. */
+function setVariable(name: string, value: string | undefined): string | undefined {
+  const before = process.env[name];
+  if (value === undefined) delete process.env[name];
+  else process.env[name] = value;
+  return before;
 }
 
 /**
@@ -46,9 +75,13 @@ export function sharedBootstrapServers(): string {
  */
 export async function openNamespace(
   bootstrapServers: string,
-  prefix?: string,
+  options?: string | NamespaceOptions,
 ): Promise<{ namespace: Namespace; close(): Promise<void> }> {
-  const admin = await withHoldfastErrors(() => Admin.connect(bootstrapServers));
+  const { prefix, commandConfig }: NamespaceOptions = isPlainObject(options)
+    ? namedOptions(options as NamespaceOptions, "prefix", "commandConfig")
+    : { prefix: options as string | undefined };
+  const runtime = await withHoldfastErrors(() => runtimeFor(commandConfig));
+  const admin = await withHoldfastErrors(() => Admin.connect(bootstrapServers, undefined, undefined, runtime));
   const { brokers } = await withHoldfastErrors(() => admin.metadata([]));
   const host = {
     size: brokers.length,
@@ -57,6 +90,17 @@ export async function openNamespace(
   };
   const namespace = new Namespace(host, prefix);
   return { namespace, close: async () => admin.close() };
+}
+
+/** Returns access to the brokers with a client properties file; undefined if there is none. */
+async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
+  if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {
+    throw invalidValue("The option `commandConfig`", commandConfig, "the path of a client properties file");
+  }
+  const path = commandConfig ?? process.env[CONFIG_VARIABLE];
+  if (!path) return undefined;
+  const { runtimeFromFile } = await import("../admin/client-security.js");
+  return runtimeFromFile(path);
 }
 
 const IN_SYNC_TIMEOUT_MS = 15_000;

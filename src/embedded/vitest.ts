@@ -5,7 +5,7 @@
 import { Holdfast } from "./holdfast.js";
 import type { Namespace } from "./namespace.js";
 import type { ClusterOptions } from "./options.js";
-import { openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
+import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
 
 /**
  * Returns a global setup with options. Use it as the default export of a file: `export default
@@ -41,12 +41,12 @@ export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
 
 /**
  * Fixture: a namespace on the shared cluster for each test. Its topics and groups are deleted
- * afterwards.
+ * afterwards. A string is the option `prefix`.
  */
-export function namespace(prefix?: string): Fixture<Namespace> {
+export function namespace(options?: string | NamespaceOptions): Fixture<Namespace> {
   // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter
   return async ({}, use) => {
-    const opened = await openNamespace(sharedBootstrapServers(), prefix);
+    const opened = await openNamespace(sharedBootstrapServers(), options);
     try {
       await use(opened.namespace);
       await opened.namespace.reset();
@@ -56,4 +56,5 @@ export function namespace(prefix?: string): Fixture<Namespace> {
   };
 }
 
+export { sharedClientSettings } from "./shared-login.js";
 export { sharedBootstrapServers } from "./test-setup.js";

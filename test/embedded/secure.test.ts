@@ -1,52 +1,96 @@
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import kafkajs from "kafkajs";
-import { type ClientSettings, Holdfast } from "../../src/index.js";
+import { existsSync } from "node:fs";
+import { test } from "node:test";
+import * as jest from "../../src/embedded/jest.js";
+import * as vitest from "../../src/embedded/vitest.js";
+import { type ClusterOptions, Holdfast, HoldfastError } from "../../src/index.js";
+import { kafkaJsWith, loginTests, topicsOf } from "../support/embedded-logins.js";
 
-let cluster: Holdfast;
-let settings: ClientSettings;
+loginTests("in-process");
 
-before(async () => {
-  cluster = await Holdfast.start({ secure: true, topics: ["orders:1"] });
-  settings = cluster.clientSettings as ClientSettings;
-});
-after(() => cluster?.stop());
-
-function client(changes: object = {}): InstanceType<typeof kafkajs.Kafka> {
-  const { logLevel } = kafkajs;
-  const options = { brokers: cluster.brokerList, logLevel: logLevel.NOTHING, retry: { retries: 0 } };
-  // kafkajs modifies the object `sasl`, so each client gets its own copy.
-  return new kafkajs.Kafka({ ...options, ...structuredClone(settings.kafkajs), ...changes });
-}
-
-async function topicsOf(kafka: InstanceType<typeof kafkajs.Kafka>): Promise<string[]> {
-  const admin = kafka.admin();
-  try {
-    await admin.connect();
-    return await admin.listTopics();
-  } finally {
-    await admin.disconnect();
+test("the error for an invalid option `secure` names the mistake, but no password", async () => {
+  const users = { shop: "canary" };
+  const withAcl = (changes: object) => ({ users, acls: [{ user: "shop", operation: "read", topic: "a", ...changes }] });
+  const invalid: readonly [unknown, RegExp][] = [
+    [[{ users }], /`secure` has the type array, but must be true, false or \{ users, acls \}/],
+    [{ user: users }, /has the field `user`, but each field must be one of users, acls/],
+    [{ users: [users] }, /`secure.users` has the type array, but must be an object with passwords/],
+    [{ users: new Map([["shop", "canary"]]) }, /`secure.users` has the type Map/],
+    [{ users: { shop: { password: "canary" } } }, /for shop, has the type object, but must be a password/],
+    [{ users: { shop: "" } }, /for shop, is "", but must be a password/],
+    [{ users: { "a b": "canary" } }, /is "a b", but must be letters/],
+    [{ users: { admin: "canary" } }, /must not contain "admin"/],
+    [{ users: { broker: "canary" } }, /must not contain "broker"/],
+    [{ acls: {} }, /`secure.acls` is \{\}, but must be an array/],
+    [{ acls: ["a"] }, /`secure.acls\[0\]` is "a", but must be an object/],
+    [withAcl({ user: "shap" }), /user is "shap", but must be "\*" or a name in `secure.users` \(shop\)/],
+    [withAcl({ user: "admin" }), /ACLs do not apply to "admin"/],
+    [withAcl({ operation: "any" }), /operation is "any", but must be one of all, read, write/],
+    [withAcl({ group: "g" }), /exactly one of topic, group, transactionalId, cluster/],
+    [withAcl({ topic: undefined }), /exactly one of/],
+    [withAcl({ topic: "" }), /topic is "", but must be a name/],
+    [withAcl({ topic: undefined, cluster: "yes" }), /cluster is "yes", but must be true/],
+    [withAcl({ deny: 1 }), /deny is 1, but must be true or false/],
+    [withAcl({ host: "a" }), /has the field `host`/],
+  ];
+  for (const [secure, message] of invalid) {
+    await assert.rejects(Holdfast.start({ secure } as ClusterOptions), (error: unknown) => {
+      assert.ok(error instanceof HoldfastError, String(error));
+      assert.equal(error.code, "INVALID_OPTION");
+      assert.match(error.message, message);
+      assert.doesNotMatch(error.message, /canary/);
+      return true;
+    });
   }
-}
-
-test("a client with the cluster's settings sends records", async () => {
-  const producer = client().producer();
-  await producer.connect();
-  const [{ baseOffset }] = await producer.send({ topic: "orders", messages: [{ value: "a" }] });
-  await producer.disconnect();
-  assert.equal(baseOffset, "0");
 });
 
-test("a client with a wrong password, or without TLS, cannot connect", async () => {
-  const sasl = { ...settings.kafkajs.sasl, password: "wrong" };
-  await assert.rejects(topicsOf(client({ sasl })), /invalid credentials/);
-  await assert.rejects(topicsOf(client({ ssl: false })));
+test("logins and ACLs require a secured cluster", async () => {
+  const cluster = await Holdfast.start({ brokers: 1 });
+  try {
+    const error = { code: "UNSUPPORTED", message: /requires a secured cluster/ };
+    await assert.rejects(cluster.login(), error);
+    await assert.rejects(cluster.createAcl({ user: "*", operation: "read", topic: "a" }), error);
+  } finally {
+    await cluster.stop();
+  }
 });
 
-test("the cluster stays usable after a broker is killed and restarted", async () => {
-  const leader = await cluster.leader("orders");
-  await leader.kill();
-  await leader.restart();
-  await cluster.waitFor("isr", { topic: "orders", isr: [1, 2, 3] });
-  assert.deepEqual(await topicsOf(client({ retry: { retries: 5 } })), ["orders"]);
+test("with a secured global setup, namespaces log in and test files get the settings", async () => {
+  const stop = await vitest.globalSetup({ secure: true, brokers: 1 })();
+  const commandConfig = process.env.HOLDFAST_COMMAND_CONFIG as string;
+  try {
+    const { kafkajs } = vitest.sharedClientSettings();
+    const kafka = kafkaJsWith({ brokerList: vitest.sharedBootstrapServers().split(","), kafkajs });
+    await vitest.namespace()({}, async (namespace) => {
+      const topic = await namespace.createTopic("orders");
+      assert.deepEqual(await topicsOf(kafka), [topic]);
+    });
+
+    delete process.env.HOLDFAST_COMMAND_CONFIG;
+    assert.throws(jest.sharedClientSettings, /HOLDFAST_COMMAND_CONFIG is not set/);
+    const hooks: (() => Promise<void>)[] = [];
+    const add = (hook: () => Promise<void>): void => void hooks.push(hook);
+    const namespace = jest.useNamespace({ prefix: "own", commandConfig }, { beforeAll: add, afterAll: add });
+    await hooks[0]();
+    assert.match(await namespace().createTopic("orders"), /^own-\w+-orders$/);
+    await hooks[1]();
+
+    const missing = vitest.namespace({ commandConfig: `${commandConfig}.missing` })({}, async () => undefined);
+    await assert.rejects(missing, { code: "INVALID_OPTION", message: /client\.properties\.missing cannot be read/ });
+  } finally {
+    await stop();
+  }
+  assert.equal(existsSync(commandConfig), false);
+});
+
+test("a global setup without `secure` hides the login to another cluster until its teardown", async () => {
+  process.env.HOLDFAST_COMMAND_CONFIG = "elsewhere.properties";
+  const stop = await vitest.globalSetup({ brokers: 1 })();
+  try {
+    await vitest.namespace("plain")({}, async ({ prefix }) => assert.match(prefix, /^plain-/));
+  } finally {
+    await stop();
+  }
+  assert.equal(process.env.HOLDFAST_COMMAND_CONFIG, "elsewhere.properties");
+  delete process.env.HOLDFAST_COMMAND_CONFIG;
 });

@@ -1,0 +1,87 @@
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../admin/acls.js";
+import type { Admin } from "../admin/admin.js";
+import type { BrokerViews } from "../admin/broker-views.js";
+import { securedRuntime } from "../admin/client-security.js";
+import { Failure } from "../admin/failure.js";
+import { pause, waitForBrokers } from "../admin/readiness.js";
+import { setPassword } from "../admin/users.js";
+import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/cluster-security.js";
+import type { ClusterPlan } from "../cluster/plan.js";
+import { wallMs } from "../runtime/time/real-time.js";
+import { formatValue, HoldfastError } from "./error.js";
+
+const POLL_MS = 5;
+
+/**
+ * Changes the users and ACLs of a secured cluster. Each change resolves when it is in effect on all
+ * running brokers, so that a test can rely on it with its next request.
+ */
+export class AccessControl {
+  private readonly plan: ClusterPlan;
+  private readonly admin: Admin;
+  private readonly views: BrokerViews;
+  private readonly timeoutMs: number;
+
+  constructor(plan: ClusterPlan, admin: Admin, views: BrokerViews, timeoutMs: number) {
+    this.plan = plan;
+    this.admin = admin;
+    this.views = views;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /** Creates a user for both SCRAM mechanisms, or changes the password. All brokers must be up. */
+  async createUser(username: string, password: string): Promise<void> {
+    const { host, brokers, security } = this.plan;
+    const link = await this.admin.anyWithController();
+    // Brokers apply changes in order, so a login with the last mechanism proves that both work.
+    for (const mechanism of ["SCRAM-SHA-256", CLIENT_MECHANISM]) await setPassword(link, username, password, mechanism);
+    const settings = javaSettings({ ...(security as ClusterSecurity), username, password });
+    const runtime = securedRuntime(new Map(Object.entries(settings)), `The settings of ${username}`);
+    const addresses = brokers.map(({ port }) => ({ host, port }));
+    const watch = { runtime, deadline: wallMs() + this.timeoutMs, check: async () => undefined };
+    const reason = await waitForBrokers(addresses, watch);
+    if (reason !== null) throw this.notReady(`The user ${username}`, reason);
+  }
+
+  async createAcl(acl: Acl): Promise<void> {
+    await createAcl(this.admin, acl);
+    await this.waitForAcl(acl, true);
+  }
+
+  /** Throws a `HoldfastError` if the entry does not exist. */
+  async deleteAcl(acl: Acl): Promise<void> {
+    if ((await deleteAcls(this.admin, acl)).length === 0) {
+      throw new HoldfastError("INVALID_ARGUMENT", `The ACL ${formatValue(acl)} does not exist.`);
+    }
+    await this.waitForAcl(acl, false);
+  }
+
+  private async waitForAcl(acl: Acl, exists: boolean): Promise<void> {
+    const deadline = wallMs() + this.timeoutMs;
+    for (;;) {
+      const reasons = await Promise.all(this.views.runningBrokers().map((id) => this.whyOutdated(id, acl, exists)));
+      const reason = reasons.find((each) => each !== null);
+      if (reason === undefined) return;
+      if (wallMs() > deadline) throw this.notReady("The change of the ACL", reason);
+      await pause(POLL_MS);
+    }
+  }
+
+  /** Returns why a broker is not known to have applied the change of an entry, or null. */
+  private async whyOutdated(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
+    try {
+      const found = await describeAcls({ any: () => this.views.link(broker) }, acl);
+      return found.length > 0 === exists ? null : `broker ${broker} has not received it`;
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return error.message.replace(/\.$/, "");
+    }
+  }
+
+  private notReady(subject: string, reason: string): HoldfastError {
+    return new HoldfastError(
+      "NOT_READY",
+      `${subject} did not reach all brokers within ${this.timeoutMs} ms: ${reason}.`,
+    );
+  }
+}

@@ -1,0 +1,87 @@
+import { CertificateAuthority } from "../cluster/certificates.js";
+import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/cluster-security.js";
+import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.js";
+import { invalidValue } from "./options.js";
+
+/**
+ * A reason why a client cannot connect:
+ *
+ * - `wrong-password`: the brokers reject the login
+ * - `untrusted-certificate`: the client trusts another authority than that of the brokers
+ * - `expired-certificate`: the address is that of a port with an expired certificate
+ */
+export type LoginProblem = "wrong-password" | "untrusted-certificate" | "expired-certificate";
+
+/** Options of `Holdfast.login`. */
+export interface LoginOptions {
+  /** A name in `secure.users`. Default: "admin", who may do everything. */
+  readonly user?: string;
+  /** Makes connections with these settings fail. Default: no problem. */
+  readonly problem?: LoginProblem;
+}
+
+/** The addresses and settings for one client of a secured cluster. */
+export interface Login extends ClientSettings {
+  /** Addresses to connect to, separated by commas. */
+  readonly bootstrapServers: string;
+  /** The same addresses as a list. */
+  readonly brokerList: string[];
+}
+
+const PROBLEMS: readonly LoginProblem[] = ["wrong-password", "untrusted-certificate", "expired-certificate"];
+
+/** Creates the settings with which clients log in to a secured cluster, or fail to. */
+export class Logins {
+  private readonly security: ClusterSecurity;
+  private readonly passwords: ReadonlyMap<string, string>;
+  private readonly host: string;
+  private readonly brokerList: readonly string[];
+  private expired: Promise<ExpiredEndpoint> | null = null;
+
+  constructor(
+    security: ClusterSecurity,
+    users: ReadonlyMap<string, string>,
+    host: string,
+    brokerList: readonly string[],
+  ) {
+    this.security = security;
+    this.passwords = new Map([[security.username, security.password], ...users]);
+    this.host = host;
+    this.brokerList = brokerList;
+  }
+
+  /** Returns new settings. Rejects with a `HoldfastError` if an option is invalid. */
+  async create({ user = this.security.username, problem }: LoginOptions): Promise<Login> {
+    const password = this.passwords.get(user);
+    if (password === undefined) {
+      throw invalidValue("`user`", user, `one of ${[...this.passwords.keys()].join(", ")}`, "INVALID_ARGUMENT");
+    }
+    const valid = { ...this.security, username: user, password };
+    switch (problem) {
+      case undefined:
+        return loginOf(valid, this.brokerList);
+      case "wrong-password":
+        return loginOf({ ...valid, password: password === "wrong" ? "incorrect" : "wrong" }, this.brokerList);
+      case "untrusted-certificate": {
+        const authority = new CertificateAuthority("Another CA").certificate;
+        return loginOf({ ...valid, authority, directory: null }, this.brokerList);
+      }
+      case "expired-certificate": {
+        this.expired ??= openExpiredEndpoint(this.host);
+        const { address, authority } = await this.expired;
+        return loginOf({ ...valid, authority, directory: null }, [address]);
+      }
+      default:
+        throw invalidValue("`problem`", problem, `one of ${PROBLEMS.join(", ")}`, "INVALID_ARGUMENT");
+    }
+  }
+
+  async close(): Promise<void> {
+    // If the port could not be opened, `create` has reported that.
+    await (await this.expired?.catch(() => null))?.close();
+  }
+}
+
+function loginOf(security: ClusterSecurity, brokerList: readonly string[]): Login {
+  return { ...clientSettings(security), bootstrapServers: brokerList.join(","), brokerList: [...brokerList] };
+}

@@ -1,0 +1,146 @@
+import { OPERATIONS } from "../admin/acl-operations.js";
+import type { Acl } from "../admin/acls.js";
+import { BROKER_USER, CLIENT_USER } from "../cluster/cluster-security.js";
+import { HoldfastError, type HoldfastErrorCode } from "./error.js";
+import { invalidValue, isPlainObject } from "./options.js";
+
+/** Users and rights of a secured cluster, in addition to the user "admin", who may do everything. */
+export interface SecureOptions {
+  /** Passwords by user name. These users log in with SCRAM, and may do only what ACLs allow. */
+  readonly users?: Readonly<Record<string, string>>;
+  /** Entries of the access control lists (ACLs) to create before `start` resolves. */
+  readonly acls?: readonly AclSpec[];
+}
+
+/** An operation, such as "read", "write", "describe" or "all", as in `holdfast acl`. */
+export type AclOperation = Exclude<keyof typeof OPERATIONS, "any">;
+
+/**
+ * An entry of the access control lists. It has exactly one of `topic`, `group`, `transactionalId`
+ * and `cluster`. The name "*" matches all names.
+ */
+export interface AclSpec {
+  /** A name in `secure.users`, or "*" for all of them. */
+  readonly user: string;
+  readonly operation: AclOperation;
+  readonly topic?: string;
+  readonly group?: string;
+  readonly transactionalId?: string;
+  readonly cluster?: true;
+  /** Whether the entry applies to all names that begin with the given one. Default: false. */
+  readonly prefixed?: boolean;
+  /** Whether the entry denies the operation, even if another entry allows it. Default: false. */
+  readonly deny?: boolean;
+}
+
+/** The validated option `secure`. */
+export interface ResolvedSecure {
+  /** Passwords by user name. */
+  readonly users: ReadonlyMap<string, string>;
+  readonly acls: readonly Acl[];
+}
+
+/** Resource types, by the field of `AclSpec` that selects them. */
+const RESOURCE_TYPES = { topic: "topic", group: "group", transactionalId: "transactional-id", cluster: "cluster" };
+const RESOURCE_FIELDS = Object.keys(RESOURCE_TYPES) as (keyof typeof RESOURCE_TYPES)[];
+const ACL_FIELDS = ["user", "operation", ...RESOURCE_FIELDS, "prefixed", "deny"];
+const OPERATION_NAMES = Object.keys(OPERATIONS).filter((name) => name !== "any");
+const CLUSTER_NAME = "kafka-cluster";
+
+/**
+ * Validates the option `secure`. Returns null if it is off. Throws a `HoldfastError`, whose message
+ * never contains a password.
+ */
+export function resolveSecure(given: unknown): ResolvedSecure | null {
+  if (given === undefined || given === false) return null;
+  if (given === true) return { users: new Map(), acls: [] };
+  if (!isPlainObject(given)) throw invalidSecret("The option `secure`", given, "true, false or { users, acls }");
+  requireFields("The option `secure`", given, ["users", "acls"], "INVALID_OPTION");
+  const users = resolveUsers(given.users);
+  const { acls = [] } = given;
+  if (!Array.isArray(acls)) {
+    const example = '[{ user: "billing", operation: "read", topic: "orders" }]';
+    throw invalidValue("The option `secure.acls`", acls, `an array such as ${example}`);
+  }
+  return { users, acls: acls.map((acl, index) => resolveAcl(`The option \`secure.acls[${index}]\``, acl, users)) };
+}
+
+function resolveUsers(given: unknown = {}): ReadonlyMap<string, string> {
+  const subject = "The option `secure.users`";
+  if (!isPlainObject(given) || given instanceof Map) {
+    throw invalidSecret(subject, given, 'an object with passwords by name, such as { billing: "secret" }');
+  }
+  const users = new Map<string, string>();
+  for (const [name, password] of Object.entries(given)) {
+    if (!/^[\w.@-]+$/.test(name)) {
+      throw invalidValue("A name in the option `secure.users`", name, 'letters, digits, ".", "_", "@" and "-"');
+    }
+    if (name === CLIENT_USER || name === BROKER_USER) {
+      const text = `${subject} must not contain "${name}", because the cluster creates this user. Choose another name.`;
+      throw new HoldfastError("INVALID_OPTION", text);
+    }
+    if (typeof password !== "string" || password === "") {
+      throw invalidSecret(`${subject}, for ${name},`, password, "a password of at least one character");
+    }
+    users.set(name, password);
+  }
+  return users;
+}
+
+/** Converts an `AclSpec` for one of `users`. Throws a `HoldfastError` if it is invalid. */
+export function resolveAcl(
+  subject: string,
+  given: unknown,
+  users: ReadonlyMap<string, string>,
+  code: HoldfastErrorCode = "INVALID_OPTION",
+): Acl {
+  if (!isPlainObject(given)) throw invalidValue(subject, given, "an object with a user, operation and resource", code);
+  requireFields(subject, given, ACL_FIELDS, code);
+  const invalidField = (field: string, allowed: string): HoldfastError =>
+    invalidValue(`${subject}.${field}`, given[field], allowed, code);
+  const { user, operation, prefixed = false, deny = false } = given;
+  if (typeof user !== "string" || !(user === "*" || users.has(user))) {
+    const reason = user === CLIENT_USER ? `, because ACLs do not apply to "${CLIENT_USER}"` : "";
+    throw invalidField(
+      "user",
+      `"*" or a name in \`secure.users\` (${[...users.keys()].join(", ") || "none"})${reason}`,
+    );
+  }
+  if (typeof operation !== "string" || !OPERATION_NAMES.includes(operation)) {
+    throw invalidField("operation", `one of ${OPERATION_NAMES.join(", ")}`);
+  }
+  if (typeof prefixed !== "boolean") throw invalidField("prefixed", "true or false");
+  if (typeof deny !== "boolean") throw invalidField("deny", "true or false");
+  const [field, ...others] = RESOURCE_FIELDS.filter((each) => given[each] !== undefined);
+  if (field === undefined || others.length > 0) {
+    throw invalidValue(subject, given, `an entry with exactly one of ${RESOURCE_FIELDS.join(", ")}`, code);
+  }
+  if (field === "cluster" && given.cluster !== true) throw invalidField(field, "true");
+  const resourceName = field === "cluster" ? CLUSTER_NAME : given[field];
+  if (typeof resourceName !== "string" || resourceName === "") throw invalidField(field, 'a name, or "*"');
+  return {
+    resourceType: RESOURCE_TYPES[field],
+    resourceName,
+    patternType: prefixed ? "prefixed" : "literal",
+    principal: `User:${user}`,
+    host: "*",
+    operation,
+    permission: deny ? "deny" : "allow",
+  };
+}
+
+function requireFields(subject: string, given: object, fields: readonly string[], code: HoldfastErrorCode): void {
+  const unknown = Object.keys(given).find((name) => !fields.includes(name));
+  if (unknown === undefined) return;
+  throw new HoldfastError(
+    code,
+    `${subject} has the field \`${unknown}\`, but each field must be one of ${fields.join(", ")}.`,
+  );
+}
+
+/** Like `invalidValue`, for a value that may contain passwords. Only its type is reported. */
+function invalidSecret(subject: string, value: unknown, allowed: string): HoldfastError {
+  if (value === "" || value === null || value === undefined) return invalidValue(subject, value, allowed);
+  const type = value instanceof Map ? "Map" : Array.isArray(value) ? "array" : typeof value;
+  return new HoldfastError("INVALID_OPTION", `${subject} has the type ${type}, but must be ${allowed}.`);
+}

@@ -1,0 +1,3 @@
+import { loginTests } from "../support/embedded-logins.js";
+
+loginTests("processes");
