@@ -4,6 +4,7 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import type { ConnectionHandler, ListenHandler, Network, NetworkListener, TlsStores } from "../../core/ports/index.js";
 import type { NodeLoop } from "../time/loop.js";
 import type { NodeTimers } from "../time/timers.js";
+import { Handshakes } from "./handshakes.js";
 import { ReceiveBuffers } from "./receive-buffers.js";
 import {
   acceptSocket,
@@ -85,6 +86,7 @@ interface SecuredListener {
 
 class Listener implements NetworkListener {
   private readonly server: Server;
+  private readonly handshakes: Handshakes;
   private isClosed: boolean;
 
   constructor(
@@ -95,12 +97,13 @@ class Listener implements NetworkListener {
     handler: ListenHandler,
   ) {
     this.isClosed = false;
+    this.handshakes = new Handshakes(handler);
     const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     const accept = (socket: Socket): void => acceptSocket(loop, buffers, socket, handler);
     this.server =
       tls === null
         ? createServer({ ...options, pauseOnConnect: true }, accept)
-        : tlsServer(tls, options, accept, handler);
+        : tlsServer(tls, options, accept, handler, this.handshakes);
     this.server.once("error", (error: NodeJS.ErrnoException) => {
       if (!this.isClosed) handler.onListenError(networkError(error));
     });
@@ -115,6 +118,7 @@ class Listener implements NetworkListener {
     if (this.isClosed) return;
     this.isClosed = true;
     this.server.close();
+    this.handshakes.abortAll();
   }
 }
 
@@ -124,11 +128,13 @@ function tlsServer(
   socketOptions: ServerOpts,
   accept: (socket: Socket) => void,
   handler: ListenHandler,
+  handshakes: Handshakes,
 ): Server {
   const options = contexts.server(name);
   // Loaded only for TLS, because it would delay the start of every other node.
   const { createServer: createTlsServer } = process.getBuiltinModule("node:tls");
   const server = createTlsServer({ ...options, ...socketOptions }, (socket: TLSSocket) => {
+    if (!handshakes.complete(socket)) return void socket.destroy();
     const hasCertificate = socket.getPeerX509Certificate() !== undefined;
     // Node leaves two checks to the server. It lets a client resume a session without the required
     // certificate, and it accepts an invalid certificate that was only requested.
@@ -141,6 +147,7 @@ function tlsServer(
     }
   });
   contexts.keepCurrent(name, server);
+  server.on("connection", (socket: Socket) => handshakes.start(socket));
   server.on("tlsClientError", (error, socket) => {
     // Health checks and port scanners only open and close a connection, so do not report them.
     const isProbe = (error as NodeJS.ErrnoException).code === "ECONNRESET";

@@ -1,18 +1,23 @@
 import assert from "node:assert/strict";
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
+import { EventEmitter, on, once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { connect as connectTls } from "node:tls";
 import { CertificateAuthority } from "../../cluster/certificates.js";
 import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import type { Connection, NetworkError } from "../../core/ports/index.js";
+import type { Connection, Handshake, ListenHandler, NetworkError } from "../../core/ports/index.js";
 import { certificateSubject } from "../../core/security/certificate-subject.js";
 import { NodeClock } from "../time/clock.js";
 import { NodeLoop } from "../time/loop.js";
 import { NodeTimers } from "../time/timers.js";
+import { KEY_STORES } from "./key-stores.test.support.js";
 import { NodeNetwork } from "./network.js";
 import { TlsContexts } from "./tls-contexts.js";
+import { ownCertificate } from "./tls-settings.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-tls-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -21,14 +26,20 @@ const authority = new CertificateAuthority("CA");
 const server = authority.issue("broker", ["127.0.0.1"]);
 
 /** Writes a file and returns its path. */
-function file(name: string, text: string): string {
+function file(name: string, content: string | Uint8Array): string {
   const path = join(folder, name);
-  writeFileSync(path, text);
+  writeFileSync(path, content);
   return path;
 }
 
 const trusted = file("ca.pem", authority.certificate);
 const store = file("broker.pem", server.key + server.certificate);
+
+/** Returns the settings for one of `KEY_STORES`. */
+function pkcs12(name: keyof typeof KEY_STORES, password = "canary"): Record<string, string> {
+  const location = file(`${name}.p12`, Buffer.from(KEY_STORES[name], "base64"));
+  return { "ssl.keystore.type": "PKCS12", "ssl.keystore.location": location, "ssl.keystore.password": password };
+}
 
 /** Returns the TLS contexts of a node whose brokers use TLS. */
 function contexts(properties: Readonly<Record<string, string>>): TlsContexts {
@@ -56,6 +67,8 @@ test("the error for an unusable TLS setting contains its value, but never a secr
   const encrypted = file("locked.pem", `${locked}${server.certificate}`);
   const other = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "pkcs8", format: "pem" });
   const expired = authority.issue("broker", ["127.0.0.1"], -1);
+  const jks = file("a.jks", Buffer.from("feedfeed00000002", "hex"));
+  const truncated = Buffer.from(KEY_STORES.keytool, "base64").subarray(0, 500);
   const wrong: readonly [Record<string, string>, RegExp][] = [
     [{}, /^listener\.name\.ssl\.ssl\.keystore\.location: a listener with TLS needs it/],
     [
@@ -72,7 +85,12 @@ test("the error for an unusable TLS setting contains its value, but never a secr
     [{ "ssl.keystore.location": encrypted, "ssl.key.password": "canary2" }, /^ssl\.key\.password: it is wrong/],
     [{ "ssl.keystore.location": file("other.pem", `${other}${server.certificate}`) }, /none of its certificates/],
     [{ "ssl.keystore.location": file("old.pem", expired.key + expired.certificate) }, /its certificate expired on/],
-    [{ "ssl.keystore.location": file("a.jks", "\xfe\xed\xfe\xed") }, /certificate|private key|JKS/],
+    [{ "ssl.keystore.location": jks }, /^ssl\.keystore\.location=.*a\.jks: .*JKS is not supported.*keytool -import/],
+    [{ "ssl.keystore.location": store, "ssl.truststore.location": jks }, /^ssl\.truststore\.location=.*JKS is not/],
+    [pkcs12("keytool", "canary2"), /^ssl\.keystore\.password: it is not the password of .*keytool\.p12/],
+    [pkcs12("openssl", "canary2"), /^ssl\.keystore\.password: it is not the password of .*openssl\.p12/],
+    [pkcs12("expired"), /^ssl\.keystore\.location=.*expired\.p12: its certificate expired on Jan +[12] .* 2020/],
+    [{ "ssl.keystore.location": file("cut.p12", truncated) }, /cut\.p12: the PKCS#12 file cannot be read/],
     [{ "ssl.keystore.key": server.key }, /keystore\.certificate\.chain: it is required/],
     [
       { "ssl.keystore.location": store, "ssl.client.auth": "required" },
@@ -106,12 +124,13 @@ interface Outcome {
   readonly subject: string | null;
 }
 
+function networkWith(tls: TlsContexts): NodeNetwork {
+  const clock = new NodeClock();
+  return new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), { connectTimeoutMs: 10_000, backlog: 10, tls });
+}
+
 /** Connects with the client's settings and sends a string. Rejects if either side fails. */
 function exchange(server: TlsContexts, client: TlsContexts): Promise<Outcome> {
-  const clock = new NodeClock();
-  const loop = new NodeLoop(clock);
-  const networkWith = (tls: TlsContexts): NodeNetwork =>
-    new NodeNetwork(loop, new NodeTimers(clock), { connectTimeoutMs: 10_000, backlog: 10, tls });
   return new Promise((resolve, reject) => {
     const fail = (error: NetworkError | null): void => {
       listener.close();
@@ -174,6 +193,66 @@ test("inline certificates work like files", async () => {
     "ssl.truststore.certificates": authority.certificate,
   };
   assert.equal((await exchange(contexts(inline), contexts(inline))).received, "hello");
+});
+
+for (const tool of ["keytool", "openssl"] as const) {
+  test(`a PKCS#12 key store written by ${tool} works for servers and clients`, async () => {
+    const certificate = String(ownCertificate(contexts(pkcs12(tool)).server("SSL")));
+    const mutual = contexts({
+      ...pkcs12(tool),
+      "ssl.truststore.certificates": certificate,
+      "ssl.client.auth": "required",
+    });
+    assert.deepEqual(await exchange(mutual, mutual), { received: "hello", subject: "CN=broker" });
+  });
+}
+
+test("a listener reports each handshake from the connection on, and can abort it", async () => {
+  const reports = new EventEmitter();
+  const reported = on(reports, "report");
+  const report = (name: string) => (detail: unknown) => void reports.emit("report", name, detail);
+  /** Asserts the name of the next report, and returns its detail. */
+  const next = async <T>(name: string): Promise<T> => {
+    const { value } = await reported.next();
+    assert.equal(value[0], name);
+    return value[1];
+  };
+  const handler: ListenHandler = {
+    onListening: report("listening"),
+    onListenError: report("error"),
+    onHandshakeStarted: report("started"),
+    onHandshakeEnded: report("ended"),
+    onAccept(connection) {
+      report("accepted")(connection);
+      return { onOpen() {}, onDrain() {}, onData: report("data"), onClose() {} };
+    },
+  };
+  const listener = networkWith(contexts(plain)).listen("127.0.0.1", 0, handler, "SSL");
+  const address = { host: "127.0.0.1", port: await next<number>("listening") };
+
+  const secured = connectTls({ ...address, ca: authority.certificate });
+  const completed = await next<Handshake>("started");
+  assert.equal(completed.remoteAddress, "127.0.0.1");
+  assert.equal(await next("ended"), completed);
+  await next("accepted");
+  completed.abort();
+  secured.end("the connection outlives its handshake");
+  await next("data");
+
+  const ends: ((client: Socket, handshake: Handshake) => void)[] = [
+    (client) => client.end(),
+    (_, handshake) => handshake.abort(),
+    () => listener.close(),
+  ];
+  for (const end of ends) {
+    const silent = connect(address).resume();
+    const closed = once(silent, "close");
+    const handshake = await next<Handshake>("started");
+    end(silent, handshake);
+    assert.equal(await next("ended"), handshake);
+    await closed;
+  }
+  secured.destroy();
 });
 
 test("a certificate from another authority is rejected, on both sides", async () => {
