@@ -23,6 +23,7 @@ export interface Authenticator {
   accept(connection: Connection): Authentication | null;
 }
 
+const SALT_KEY_BYTES = 16;
 const ANONYMOUS_AUTHENTICATION = new FixedAuthentication(ANONYMOUS);
 
 /** Creates the authenticator of a listener from its configs, which must be valid. */
@@ -30,12 +31,11 @@ export function authenticatorOf(
   { name, securityProtocol }: Pick<ListenerConfig, "name" | "securityProtocol">,
   ports: Ports,
   config: NodeConfig,
-  clusterId: string,
   image: () => MetadataImage,
 ): Authenticator {
   if (securityProtocol === 0) return { accept: () => ANONYMOUS_AUTHENTICATION };
   if (usesSasl(securityProtocol)) {
-    const offered = offeredMechanisms(name, ports, config, clusterId, image);
+    const offered = offeredMechanisms(name, ports, config, image);
     return { accept: () => new SaslAuthentication(offered, ports.clock.monotonicMs()) };
   }
   const mapping = PrincipalMapping.parse(new ListenerValues(config, name).text("ssl.principal.mapping.rules"));
@@ -52,16 +52,28 @@ function offeredMechanisms(
   listener: string,
   ports: Ports,
   config: NodeConfig,
-  clusterId: string,
   image: () => MetadataImage,
 ): OfferedMechanism[] {
   const find: FindCredential = (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null;
-  // All brokers must use the same key, so that an unknown user gets the same salt from each of
-  // them.
-  const saltKey = textBytes(clusterId);
   return listenerMechanisms(config, listener).map(({ name, users, sessionMs }) => {
     const scram = scramMechanismOf(name);
-    const start = () => (scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, saltKey));
+    const start = () =>
+      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, saltKeyOf(image(), ports));
     return { name, sessionMs, start };
   });
+}
+
+/**
+ * Returns the secret from which the salts of unknown users are derived. Like real salts, they must
+ * be the same on all brokers and after a restart, so the secret is the random id of the first
+ * broker's log directory. Only clients that may list the users can read that id. A key derived from
+ * a credential would let strangers test guesses of its password.
+ */
+function saltKeyOf({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
+  const first = cluster.brokers.get(Math.min(...cluster.brokers.keys()));
+  // Before metadata.version 3.7-IV2, brokers register without directories.
+  if (first !== undefined) return textBytes(first.directories[0] ?? first.incarnationId);
+  const key = new Uint8Array(SALT_KEY_BYTES);
+  random.fill(key);
+  return key;
 }

@@ -133,3 +133,27 @@ test("a client that does not authenticate in time is disconnected", () => {
   front.testPorts.advance(20_000);
   assert.equal(client.isClosed, true);
 });
+
+test("the salt of an unknown user depends on the mechanism and on a secret that all brokers share", () => {
+  const scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;";
+  /** Returns the salts that a broker sends, in a cluster whose first broker has this directory. */
+  const saltsOf = (directoryId: string, otherBrokers: readonly number[]): (string | undefined)[] => {
+    const front = bench({
+      "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+      "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config": scram,
+      "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config": scram,
+    });
+    for (const id of otherBrokers) front.cluster.join(id);
+    front.cluster.join(1, { logDirs: [directoryId] });
+    return ["SCRAM-SHA-256", "SCRAM-SHA-512"].map((mechanism) => {
+      const client = front.connect();
+      client.call(Apis.SaslHandshake, 1, { mechanism });
+      const { authBytes } = client.call(Apis.SaslAuthenticate, 1, { authBytes: textBytes("n,,n=nobody,r=abc") });
+      return /,s=([^,]+)/.exec(Buffer.from(authBytes).toString())?.[1];
+    });
+  };
+  const salts = saltsOf("b3JpZ2luYWwgZGlyIGlkIQ", []);
+  assert.notEqual(salts[0], salts[1]);
+  assert.deepEqual(saltsOf("b3JpZ2luYWwgZGlyIGlkIQ", [2, 3]), salts);
+  assert.notEqual(saltsOf("YW5vdGhlciBkaXIgaWQhIQ", [])[0], salts[0], "the cluster id is the same, and public");
+});

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NodeSecrets } from "../../../runtime/process/secrets.js";
 import { SeededRandom } from "../../base/random.js";
-import { SCRAM_MECHANISMS, type ScramMechanism, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
+import {
+  clientKeyOf,
+  SCRAM_MECHANISMS,
+  type ScramMechanism,
+  scramKeysOf,
+} from "../../protocol/sasl/scram-mechanisms.js";
 import { textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
 import type { SaslClient, SaslServer } from "./exchange.js";
@@ -14,10 +19,12 @@ const secrets = new NodeSecrets();
 const ports = { secrets, random: new SeededRandom(1) };
 const SALT = textBytes("salt and pepper");
 
+function saltedPasswordOf({ hash }: ScramMechanism, password: string): Promise<Uint8Array> {
+  return new Promise((resolve) => secrets.derive({ hash, password, salt: SALT, iterations: 4096 }, resolve));
+}
+
 async function credentialOf(mechanism: ScramMechanism, password: string): Promise<ScramCredential> {
-  const derived = await new Promise<Uint8Array>((resolve) =>
-    secrets.derive({ hash: mechanism.hash, password, salt: SALT, iterations: 4096 }, resolve),
-  );
+  const derived = await saltedPasswordOf(mechanism, password);
   return { ...scramKeysOf(secrets, mechanism.hash, derived), salt: SALT, iterations: 4096 };
 }
 
@@ -66,23 +73,24 @@ for (const mechanism of SCRAM_MECHANISMS) {
   });
 
   // Apache Kafka did not check this nonce before the fix for CVE-2024-56128.
-  test(`${mechanism.name}: a final message with a wrong nonce is rejected`, async () => {
+  test(`${mechanism.name}: a final message with a wrong nonce is rejected, even if its proof is valid`, async () => {
+    const { hash } = mechanism;
     const credential = await credentialOf(mechanism, "x");
-    const client = new ScramClient(
-      mechanism,
-      ports,
-      { username: "al=i,ce", password: "x" },
-      new SaltedPasswords(secrets),
-    );
-    const server = serverOf(credential);
-    const tamperingServer: SaslServer = {
-      user: null,
-      evaluate: (token) => {
-        const text = Buffer.from(token).toString();
-        return server.evaluate(text.startsWith("c=") ? textBytes(text.replace(/r=[^,]+/, "r=other")) : token);
-      },
+    const clientKey = clientKeyOf(secrets, hash, await saltedPasswordOf(mechanism, "x"));
+    const loginWith = (change: (nonce: string) => string): string | null => {
+      const server = serverOf(credential);
+      const clientFirst = "n=al=3Di=2Cce,r=abc";
+      const serverFirst = Buffer.from(server.evaluate(textBytes(`n,,${clientFirst}`))).toString();
+      const withoutProof = `c=biws,r=${change(serverFirst.slice(2, serverFirst.indexOf(",")))}`;
+      const authMessage = textBytes(`${clientFirst},${serverFirst},${withoutProof}`);
+      const proof = secrets.hmac(hash, credential.storedKey, authMessage).map((byte, at) => byte ^ clientKey[at]);
+      server.evaluate(textBytes(`${withoutProof},p=${toBase64(proof)}`));
+      return server.user;
     };
-    await assert.rejects(exchange(client, tamperingServer), /invalid credentials/);
+    assert.equal(loginWith(String), "al=i,ce");
+    for (const change of [() => "abc", (nonce: string) => `abc${nonce}`, (nonce: string) => `${nonce}x`]) {
+      assert.throws(() => loginWith(change), /invalid credentials/);
+    }
   });
 
   test(`${mechanism.name}: a client may not act as another user`, async () => {

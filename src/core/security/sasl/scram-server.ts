@@ -114,7 +114,9 @@ export class ScramServer implements SaslServer {
   }
 
   private saltForUnknownUser(user: string): Uint8Array {
-    return this.ports.secrets.hmac("sha256", this.saltKey, textBytes(user)).subarray(0, SALT_BYTES);
+    // A real user has a different salt for each mechanism.
+    const name = textBytes(`${this.mechanism.name}:${user}`);
+    return this.ports.secrets.hmac("sha256", this.saltKey, name).subarray(0, SALT_BYTES);
   }
 
   private keysForUnknownUser(): ScramKeys {
