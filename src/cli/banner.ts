@@ -1,6 +1,7 @@
 import { type ClusterSecurity, clientFileOf, clientSettings } from "../cluster/cluster-security.js";
 import type { LocalCluster } from "../cluster/local-cluster.js";
 import { bracketed } from "../cluster/plan.js";
+import { formatProperties } from "../core/config/properties.js";
 import { bold, counted, dim } from "./output.js";
 
 /** Returns the text that `up` prints when the cluster is ready. */
@@ -30,23 +31,23 @@ export function banner(cluster: LocalCluster, consoleUrl: string | null, readyMs
 }
 
 /** Returns the settings that clients need, in a form that users can paste into their code. */
-function securityLines(security: ClusterSecurity): string[] {
+export function securityLines(security: ClusterSecurity): string[] {
   const { java, librdkafka, kafkajs } = clientSettings(security);
-  const pairs = (settings: Readonly<Record<string, string>>): string[] =>
-    Object.entries(settings).map(([name, value]) => `    ${name}=${value}`);
+  const indented = (line: string): string => `    ${line}`;
   const { mechanism, username, password } = kafkajs.sasl;
   return [
     `  ${bold("Clients need TLS and a login.")} Settings for Java, also in ${clientFileOf(security)}:`,
     "",
-    ...pairs(java),
+    ...formatProperties(java).trimEnd().split("\n").map(indented),
     "",
     "  For librdkafka:",
     "",
-    ...pairs(librdkafka),
+    // Unlike Java's properties files, the files of librdkafka's tools have no escapes.
+    ...Object.entries(librdkafka).map(([name, value]) => indented(`${name}=${value}`)),
     "",
     "  For kafkajs:",
     "",
-    `    ssl: { ca: [readFileSync("${librdkafka["ssl.ca.location"]}", "utf8")] },`,
+    `    ssl: { ca: [readFileSync(${JSON.stringify(librdkafka["ssl.ca.location"])}, "utf8")] },`,
     `    sasl: { mechanism: "${mechanism}", username: "${username}", password: "${password}" },`,
     "",
   ];

@@ -1,47 +1,43 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { type ClientSettings, type ClusterSecurity, clientSettings } from "../../src/cluster/cluster-security.js";
+import { banner } from "../../src/cli/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { kcat } from "../support/kcat.js";
+import { printedSettings } from "../support/printed-settings.js";
 
 // Tests librdkafka with the settings that `holdfast up --secure` prints.
 
 // This kcat may have an old librdkafka that cannot log in with SCRAM, not even to Apache Kafka.
-const PLAIN = { "sasl.mechanism": "PLAIN" };
+const PLAIN = "sasl.mechanism=PLAIN";
 const LINES = ["one", "two", "three"];
 let cluster: LocalCluster;
-let settings: ClientSettings;
+/** The printed lines, each with a name and a value. */
+let settings: string[];
 
 before(async () => {
   cluster = await startCluster({ secure: true });
-  settings = clientSettings(cluster.plan.security as ClusterSecurity);
+  settings = printedSettings(banner(cluster, null, 0))
+    .librdkafka.trim()
+    .split("\n");
 });
 after(() => cluster.stop());
 
+/** Returns kcat's options for the printed settings. Later settings replace earlier ones. */
+function loginWith(...changes: string[]): string[] {
+  return [...settings, PLAIN, ...changes].flatMap((setting) => ["-X", setting]);
+}
+
 test("librdkafka: a client with the printed password produces and consumes with PLAIN", async () => {
   const topic = await makeTopic(cluster, "librdkafka:1:3");
-  const login = Object.entries({ ...settings.librdkafka, ...PLAIN }).flatMap(([name, value]) => [
-    "-X",
-    `${name}=${value}`,
-  ]);
-  const common = ["-q", "-b", cluster.bootstrapServers, "-t", topic, "-p", "0", ...login];
+  const common = ["-q", "-b", cluster.bootstrapServers, "-t", topic, "-p", "0", ...loginWith()];
   await kcat(["-P", ...common], LINES);
   assert.deepEqual(await kcat(["-C", "-o", "beginning", "-e", ...common]), LINES);
 });
 
 test("a wrong password, an unknown CA and a client without TLS are rejected", async () => {
-  const attempt = (changes: Readonly<Record<string, string>>): Promise<string[]> => {
-    const login = Object.entries({ ...settings.librdkafka, ...PLAIN, ...changes }).flatMap(([name, value]) => [
-      "-X",
-      `${name}=${value}`,
-    ]);
-    return kcat(["-L", "-m", "3", "-b", cluster.bootstrapServers, ...login]);
-  };
-  await assert.rejects(attempt({ "sasl.password": "wrong" }), /Authentication failed|authentication/i);
-  await assert.rejects(
-    attempt({ "ssl.ca.location": "/etc/ssl/certs/ca-certificates.crt" }),
-    /certificate verify failed/,
-  );
-  await assert.rejects(attempt({ "security.protocol": "PLAINTEXT" }), /Failed to acquire metadata/);
+  const attempt = (change: string) => kcat(["-L", "-m", "3", "-b", cluster.bootstrapServers, ...loginWith(change)]);
+  await assert.rejects(attempt("sasl.password=wrong"), /Authentication failed|authentication/i);
+  await assert.rejects(attempt("ssl.ca.location=/etc/ssl/certs/ca-certificates.crt"), /certificate verify failed/);
+  await assert.rejects(attempt("security.protocol=PLAINTEXT"), /Failed to acquire metadata/);
 });

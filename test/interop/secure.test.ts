@@ -1,28 +1,24 @@
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import {
-  type ClientSettings,
-  type ClusterSecurity,
-  clientFileOf,
-  clientSettings,
-} from "../../src/cluster/cluster-security.js";
+import { banner } from "../../src/cli/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
+import { type PrintedSettings, printedSettings } from "../support/printed-settings.js";
 
 // Tests clients with the settings that `holdfast up --secure` prints.
 
 const LINES = ["one", "two", "three"];
 let cluster: LocalCluster;
-let settings: ClientSettings;
-let security: ClusterSecurity;
+let settings: PrintedSettings;
 let tools: KafkaTools;
 
 before(async () => {
   cluster = await startCluster({ secure: true });
-  security = cluster.plan.security as ClusterSecurity;
-  settings = clientSettings(security);
+  settings = printedSettings(banner(cluster, null, 0));
   tools = await KafkaTools.start();
 });
 after(async () => {
@@ -33,7 +29,9 @@ after(async () => {
 test("Java: a client with the printed settings produces and consumes", async () => {
   const topic = await makeTopic(cluster, "java:1:3");
   const common = ["--bootstrap-server", cluster.bootstrapServers, "--topic", topic];
-  const config = ["--command-config", clientFileOf(security)];
+  const file = join(cluster.plan.directory, "pasted.properties");
+  await writeFile(file, settings.java);
+  const config = ["--command-config", file];
   await tools.run("org.apache.kafka.tools.ConsoleProducer", [...common, ...config], `${LINES.join("\n")}\n`);
   const reading = [...common, ...config, "--from-beginning", "--max-messages", String(LINES.length)];
   const read = await tools.run("org.apache.kafka.tools.consumer.ConsoleConsumer", reading);
@@ -47,8 +45,7 @@ test("kafkajs: a client with the printed settings produces and consumes", async 
   const kafka = new kafkajs.Kafka({
     brokers: cluster.bootstrapServers.split(","),
     logLevel: kafkajs.logLevel.NOTHING,
-    ssl: { ca: [...settings.kafkajs.ssl.ca] },
-    sasl: { ...settings.kafkajs.sasl, mechanism: "scram-sha-512" },
+    ...settings.kafkajs,
   });
   const producer = kafka.producer();
   await producer.connect();
