@@ -12,6 +12,8 @@ import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.j
 
 const skip = engine === "kafka" ? "Apache Kafka's brokers have no HTTP endpoints" : false;
 const CANARY = "canary-of-a-wrong-password";
+/** The topic that is created last, so its events follow all others. */
+const LAST_TOPIC = "last-topic";
 const BROKER_RESOURCE = 4;
 let cluster: LocalCluster;
 let security: ClusterSecurity;
@@ -33,32 +35,61 @@ test("a wrong password is reported to the client, with the user's name", { skip 
   await assert.rejects(connectWith(CANARY), /the login of admin with SCRAM-SHA-512 failed: Authentication failed/);
 });
 
-test("passwords and keys appear in no log, response, metric or page", { skip }, async () => {
+/**
+ * Starts reading a stream of events. Returns a function that resolves with the stream's text once
+ * that contains `LAST_TOPIC`.
+ */
+async function watch(url: string): Promise<() => Promise<string>> {
+  const { status, body } = await fetch(url, { headers: { "Last-Event-ID": "0" } });
+  assert.equal(status, 200, url);
+  return async () => {
+    let text = "";
+    for await (const chunk of body ?? []) {
+      text += Buffer.from(chunk).toString();
+      if (text.includes(LAST_TOPIC)) return text;
+    }
+    assert.fail(`${url} ended early`);
+  };
+}
+
+test("passwords and keys appear in no log, response, metric, event or page", { skip }, async () => {
   await makeTopic(cluster, "orders:3:3");
   const texts: [string, string][] = [];
-  for (const { plan } of cluster.brokers) {
-    texts.push([plan.logFile, readFileSync(plan.logFile, "utf8")]);
-    const metrics = await fetch(`http://127.0.0.1:${plan.httpPort}/metrics`);
-    texts.push(["/metrics", await metrics.text()]);
-  }
-  await withAdmin(cluster, async (admin) => {
-    const link = await admin.broker(1);
-    const resources = [{ resourceType: BROKER_RESOURCE, resourceName: "1", configurationKeys: null }];
-    const request = { resources, includeSynonyms: true, includeDocumentation: true };
-    const configs = await link.call(Apis.DescribeConfigs, request);
-    assert.match(JSON.stringify(configs), /listener\.name\.sasl_ssl\.plain\.sasl\.jaas\.config/);
-    texts.push(["DescribeConfigs", JSON.stringify(configs)], ["users", JSON.stringify(await describeUsers(admin))]);
-  });
+  const scan = async (url: string, body?: object): Promise<void> => {
+    const headers = { "Content-Type": "application/json" };
+    const response = await fetch(
+      url,
+      body === undefined ? {} : { method: "POST", headers, body: JSON.stringify(body) },
+    );
+    assert.equal(response.status, 200, url);
+    texts.push([url, await response.text()]);
+  };
+  const brokerUrls = cluster.brokers.map(({ plan }) => `http://127.0.0.1:${plan.httpPort}/`);
   const console = await serveConsole(cluster, "127.0.0.1", 0);
   try {
-    for (const path of ["", "api/status", "api/brokers", "api/brokers/1/configs", "api/topics"]) {
-      const response = await fetch(`${console.url}${path}`);
-      assert.equal(response.status, 200, path);
-      texts.push([path, await response.text()]);
+    const streams = [...brokerUrls.map((url) => `${url}events`), `${console.url}api/events`];
+    const readers = await Promise.all(streams.map(watch));
+    await assert.rejects(connectWith(CANARY), (error: Error) => texts.push(["error", String(error.stack)]) > 0);
+    await scan(`${console.url}api/users`, { name: "alice", password: CANARY, mechanism: "SCRAM-SHA-512" });
+    const access = ["api/users", "api/acls", "api/quotas", "api/topics/orders/access", "api/groups/billing/access"];
+    for (const path of ["", "api/status", "api/brokers", "api/brokers/1/configs", "api/topics", ...access]) {
+      await scan(`${console.url}${path}`);
     }
+    await withAdmin(cluster, async (admin) => {
+      const link = await admin.broker(1);
+      const resources = [{ resourceType: BROKER_RESOURCE, resourceName: "1", configurationKeys: null }];
+      const request = { resources, includeSynonyms: true, includeDocumentation: true };
+      const configs = await link.call(Apis.DescribeConfigs, request);
+      assert.match(JSON.stringify(configs), /listener\.name\.sasl_ssl\.plain\.sasl\.jaas\.config/);
+      texts.push(["DescribeConfigs", JSON.stringify(configs)], ["users", JSON.stringify(await describeUsers(admin))]);
+    });
+    await scan(`${console.url}api/topics`, { name: LAST_TOPIC, partitions: 3, replicationFactor: 3 });
+    for (const [index, read] of readers.entries()) texts.push([streams[index], await read()]);
   } finally {
     await console.close();
   }
+  for (const url of brokerUrls) await scan(`${url}metrics`);
+  for (const { plan } of cluster.brokers) texts.push([plan.logFile, readFileSync(plan.logFile, "utf8")]);
   const key = security.broker.key.split("\n")[1];
   for (const secret of [CANARY, security.password, security.brokerPassword, key]) {
     for (const [where, text] of texts) assert.ok(!text.includes(secret), `${where} has a secret`);

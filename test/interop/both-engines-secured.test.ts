@@ -29,6 +29,7 @@ const MODULES = "org.apache.kafka.common.security";
 const SCRAM = `${MODULES}.scram.ScramLoginModule required`;
 const PLAIN = `${MODULES}.plain.PlainLoginModule required`;
 const PARTITIONS = 6;
+const SESSION_MS = 3_600_000;
 const STORE = "node.pem";
 const authority = new CertificateAuthority("CA");
 let nodes: NodeGroup;
@@ -63,6 +64,7 @@ function nodeSpec(id: number, ports: FreePorts, engine: EngineName): NodeSpec {
       "listener.name.clients.plain.sasl.jaas.config": `${PLAIN} user_admin="${PASSWORD}";`,
       "listener.name.clients.scram-sha-256.sasl.jaas.config": `${SCRAM};`,
       "listener.name.clients.scram-sha-512.sasl.jaas.config": `${SCRAM};`,
+      "connections.max.reauth.ms": String(SESSION_MS),
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:NODE;User:admin",
     },
@@ -107,13 +109,14 @@ async function assertOneMoreRecord(admin: kafkajs.Admin): Promise<void> {
   assert.deepEqual(new Set(ends.map(({ high }) => high)), new Set([String(sent)]));
 }
 
-function kafkajsWith(mechanism: string): kafkajs.Kafka {
+function kafkajsWith(mechanism: string, changes: Partial<kafkajs.KafkaConfig> = {}): kafkajs.Kafka {
   const name = mechanism.toLowerCase() as "plain";
   return new kafkajs.Kafka({
     brokers: nodes.bootstrapServers.split(","),
     logLevel: kafkajs.logLevel.NOTHING,
     ssl: { ca: [authority.certificate] },
     sasl: { mechanism: name, username: "admin", password: PASSWORD },
+    ...changes,
   });
 }
 
@@ -124,12 +127,43 @@ for (const mechanism of MECHANISMS) {
     // other partitions, too. An idempotent producer does not duplicate them.
     const [producer, admin] = [kafka.producer({ idempotent: true }), kafka.admin()];
     await Promise.all([producer.connect(), admin.connect()]);
-    const messages = Array.from({ length: PARTITIONS }, (_, partition) => ({ partition, value: "x" }));
+    // The records have the format of the test programs, which read them later.
+    const messages = Array.from({ length: PARTITIONS }, (_, partition) => ({
+      partition,
+      value: `${partition} x`,
+      headers: { sequence: String(partition) },
+    }));
     await producer.send({ topic, acks: -1, messages });
     await assertOneMoreRecord(admin);
     await Promise.all([producer.disconnect(), admin.disconnect()]);
   });
 }
+
+test("kafkajs authenticates again on its open connections to both engines (KIP-368)", async () => {
+  /** Number of logins minus the number of connections, by the broker's address. */
+  const renewals = new Map<string, number>();
+  const count = (broker: string, change: number) => renewals.set(broker, (renewals.get(broker) ?? 0) + change);
+  const admin = kafkajsWith("SCRAM-SHA-512", {
+    // kafkajs renews a session this long before its end. Brokers allow that once per second.
+    reauthenticationThreshold: SESSION_MS - 1500,
+    logLevel: kafkajs.logLevel.DEBUG,
+    logCreator:
+      () =>
+      ({ log }) => {
+        if (log.message === "Connecting") count(log.broker, -1);
+        if (log.message.endsWith("authentication successful")) count(log.broker, 1);
+      },
+  }).admin();
+  await admin.connect();
+  try {
+    await until("every broker has renewed a session", 60_000, async () => {
+      assert.equal((await admin.fetchTopicOffsets(topic)).length, PARTITIONS);
+      return nodes.bootstrapServers.split(",").every((broker) => (renewals.get(broker) ?? 0) > 0);
+    });
+  } finally {
+    await admin.disconnect();
+  }
+});
 
 test("Apache Kafka's tools reach both engines with every mechanism", async () => {
   const tools = await KafkaTools.start();
@@ -146,12 +180,15 @@ test("Apache Kafka's tools reach both engines with every mechanism", async () =>
   }
 });
 
-/** Runs a test program once with each SASL mechanism. It sends one record to each partition. */
-async function produceWith(
+/**
+ * Runs a test program once with each SASL mechanism, to send one record to each partition. Then
+ * reads all records with the last mechanism.
+ */
+async function exchangeWith(
   start: (args: readonly string[], environment: Record<string, string>) => ExchangeClient,
   more: (mechanism: string) => Readonly<Record<string, string>> = () => ({}),
 ): Promise<void> {
-  for (const mechanism of MECHANISMS) {
+  const run = async (mechanism: string, ...args: (string | number)[]): Promise<ExchangeClient> => {
     const settings = {
       "security.protocol": "SASL_SSL",
       "sasl.mechanism": mechanism,
@@ -160,12 +197,18 @@ async function produceWith(
       "ssl.ca.location": join(nodes.directory, "ca.pem"),
       ...more(mechanism),
     };
-    const args = ["produce", nodes.bootstrapServers, topic, PARTITIONS, PARTITIONS, 10, "none", 0].map(String);
-    const client = start(args, { CLIENT_SETTINGS: JSON.stringify(settings) });
+    const client = start(args.map(String), { CLIENT_SETTINGS: JSON.stringify(settings) });
     await client.ended;
+    return client;
+  };
+  const target = [nodes.bootstrapServers, topic, PARTITIONS];
+  for (const mechanism of MECHANISMS) {
+    const client = await run(mechanism, "produce", ...target, PARTITIONS, 10, "none", 0);
     assert.deepEqual([client.complaints, client.acknowledged.length], [[], PARTITIONS], mechanism);
     sent++;
   }
+  const reader = await run(MECHANISMS[MECHANISMS.length - 1], "read", ...target, sent * PARTITIONS);
+  assert.deepEqual([reader.complaints, reader.read.length], [[], sent * PARTITIONS]);
 }
 
 function reasonIfMissing({ status }: SpawnSyncReturns<Buffer>, tool: string): string | false {
@@ -173,18 +216,20 @@ function reasonIfMissing({ status }: SpawnSyncReturns<Buffer>, tool: string): st
 }
 
 const noPython = reasonIfMissing(spawnSync("python3", ["-m", "pip", "--version"]), "Python's pip");
-test("librdkafka produces to both engines with every mechanism", { skip: noPython }, async () => {
+test("librdkafka produces to both engines with every mechanism, and consumes", { skip: noPython }, async () => {
   const program = join(repositoryRoot(), "test", "interop", "python", "exchange_librdkafka.py");
   const path = pythonPath(await pythonClients());
-  await produceWith((args, settings) => ExchangeClient.start("python3", [program, ...args], { ...path, ...settings }));
+  await exchangeWith((args, settings) => ExchangeClient.start("python3", [program, ...args], { ...path, ...settings }));
 });
 
 const noGo = reasonIfMissing(spawnSync("go", ["version"]), "Go");
-test("sarama produces to both engines with every mechanism, and with SaslHandshake v0", { skip: noGo }, async () => {
+test("sarama produces to both engines with every mechanism and SaslHandshake v0, and consumes", {
+  skip: noGo,
+}, async () => {
   const program = await goProgram();
   const start = (args: readonly string[], settings: Record<string, string>): ExchangeClient =>
     ExchangeClient.start(program, args, settings);
-  await produceWith(start, (mechanism) => ({ "sasl.handshake.version": mechanism === "SCRAM-SHA-512" ? "1" : "0" }));
+  await exchangeWith(start, (mechanism) => ({ "sasl.handshake.version": mechanism === "SCRAM-SHA-512" ? "1" : "0" }));
 });
 
 /** Returns the serial number of the certificate that a node presents to clients. */
