@@ -5,3 +5,4 @@ export declare const globalTeardown: typeof api.globalTeardown;
 export declare const useHoldfast: typeof api.useHoldfast;
 export declare const useNamespace: typeof api.useNamespace;
 export declare const sharedBootstrapServers: typeof api.sharedBootstrapServers;
+export declare const sharedClientSettings: typeof api.sharedClientSettings;

@@ -33,13 +33,15 @@ await cluster.stop();
 `;
 
 const SHARED =
-  "In test files, `sharedBootstrapServers()` returns the addresses of the cluster that the global setup started.";
+  "In test files, `sharedBootstrapServers()` returns the addresses of the cluster that the global setup started. If it is secured, `sharedClientSettings()` returns its [`ClientSettings`](#clientsettings).";
 
 /** Sections of the page. Each lists types and functions of one module, in this order. */
 const SECTIONS = [
   { title: "Clusters", module: "holdfast", names: ["Holdfast", "WhyQuestion"] },
   { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec"] },
   { title: "Security", module: "../cluster/cluster-security", names: ["ClientSettings"] },
+  { title: "Users and rights", module: "secure-options", names: ["SecureOptions", "AclSpec", "AclOperation"] },
+  { title: "Logins", module: "logins", names: ["Login", "LoginOptions", "LoginProblem"] },
   { title: "Brokers", module: "broker-handle", names: ["BrokerHandle"] },
   {
     title: "Faults",
@@ -80,6 +82,7 @@ const SECTIONS = [
     ],
   },
   { title: "Namespaces", module: "namespace", names: ["Namespace"] },
+  { title: "Namespaces on a shared cluster", module: "test-setup", names: ["NamespaceOptions"] },
   { title: "Errors", module: "error", names: ["HoldfastError", "HoldfastErrorCode"] },
   {
     title: "Vitest",

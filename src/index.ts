@@ -34,6 +34,7 @@ export type {
   SlowDiskFault,
 } from "./embedded/faults.js";
 export { Holdfast, type WhyQuestion } from "./embedded/holdfast.js";
+export type { Login, LoginOptions, LoginProblem } from "./embedded/logins.js";
 export { Namespace } from "./embedded/namespace.js";
 export type { ClusterOptions, TopicSpec } from "./embedded/options.js";
 export type {
@@ -46,7 +47,9 @@ export type {
   RecordsOptions,
   TopicRecord,
 } from "./embedded/records.js";
+export type { AclOperation, AclSpec, SecureOptions } from "./embedded/secure-options.js";
 export type { Snapshot } from "./embedded/snapshot.js";
+export type { NamespaceOptions } from "./embedded/test-setup.js";
 export type { AdvanceSpec } from "./embedded/time.js";
 export type {
   GroupMatch,

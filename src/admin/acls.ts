@@ -31,7 +31,7 @@ export interface Acl {
   readonly permission: string;
 }
 
-export async function describeAcls(admin: Admin, filter: Acl): Promise<Acl[]> {
+export async function describeAcls(admin: Pick<Admin, "any">, filter: Acl): Promise<Acl[]> {
   const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
   const link = await admin.any();
   const response = await link.call(Apis.DescribeAcls, {

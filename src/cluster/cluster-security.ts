@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
+import { jaasValue } from "../core/config/jaas.js";
 import { formatProperties } from "../core/config/properties.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
@@ -25,6 +26,9 @@ export interface ClusterSecurity {
   readonly directory: string | null;
 }
 
+/** The part of `ClusterSecurity` that clients need. */
+type ClientSecurity = Pick<ClusterSecurity, "authority" | "directory" | "username" | "password">;
+
 /** Settings that clients of a secured cluster can use unchanged. */
 export interface ClientSettings {
   /** Properties of Apache Kafka's own clients and tools. */
@@ -39,8 +43,8 @@ export interface ClientSettings {
 }
 
 export const CLIENT_MECHANISM = "SCRAM-SHA-512";
-const BROKER_USER = "broker";
-const CLIENT_USER = "admin";
+export const BROKER_USER = "broker";
+export const CLIENT_USER = "admin";
 const PASSWORD_BYTES = 18;
 const RENEW_BEFORE_EXPIRY_MS = 30 * 86_400_000;
 const SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required";
@@ -141,7 +145,7 @@ export function securityProperties(
  * Returns the settings for clients. They name the certificate's file if there is one, and otherwise
  * contain the certificate.
  */
-export function clientSettings(security: ClusterSecurity): ClientSettings {
+export function clientSettings(security: ClientSecurity): ClientSettings {
   const { authority, directory, username, password } = security;
   return {
     java: javaSettings(security),
@@ -156,11 +160,11 @@ export function clientSettings(security: ClusterSecurity): ClientSettings {
   };
 }
 
-export function javaSettings({ authority, directory, username, password }: ClusterSecurity): Record<string, string> {
+export function javaSettings({ authority, directory, username, password }: ClientSecurity): Record<string, string> {
   return {
     "security.protocol": "SASL_SSL",
     "sasl.mechanism": CLIENT_MECHANISM,
-    "sasl.jaas.config": `${SCRAM_MODULE} username="${username}" password="${password}";`,
+    "sasl.jaas.config": `${SCRAM_MODULE} username=${jaasValue(username)} password=${jaasValue(password)};`,
     "ssl.truststore.type": "PEM",
     ...(directory === null
       ? { "ssl.truststore.certificates": authority }

@@ -86,7 +86,7 @@ const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> =
   properties: ["{}"],
   topics: ["[]"],
   console: [true, false, "{}"],
-  secure: [true, false],
+  secure: [true, false, "{}"],
   readyTimeoutMs: [],
 };
 const CANDIDATES = [

@@ -60,6 +60,8 @@ export class GatedNetwork implements Network {
     const gated: ListenHandler = {
       onListening: (bound) => gate.run(() => handler.onListening(bound)),
       onListenError: (error) => gate.run(() => handler.onListenError(error)),
+      onHandshakeStarted: (handshake) => gate.run(() => handler.onHandshakeStarted?.(handshake)),
+      onHandshakeEnded: (handshake) => gate.run(() => handler.onHandshakeEnded?.(handshake)),
       onHandshakeFailed: (address, error) => gate.run(() => handler.onHandshakeFailed?.(address, error)),
       onAccept: (socket) => {
         const accepted = new GatedConnection(gate, sockets);

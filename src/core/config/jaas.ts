@@ -57,6 +57,11 @@ export function parseJaas(line: string): JaasEntry | string {
   return { module, options };
 }
 
+/** Returns a value in quotes, as Java and `parseJaas` read it in a JAAS line. */
+export function jaasValue(text: string): string {
+  return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
+}
+
 /** Splits the line into tokens. Returns null if it contains characters that no token can have. */
 function tokenize(line: string): Token[] | null {
   const tokens: Token[] = [];

@@ -5,6 +5,7 @@ import type { Ports, TimerTask } from "../ports/index.js";
 import { Apis } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
+import { PlainSecrets } from "../security/plain-secrets.js";
 import { bootstrapRecords } from "./bootstrap.js";
 import { createAcls, deleteAcls } from "./controller/acls.js";
 import { alterPartition } from "./controller/alter-partition.js";
@@ -21,6 +22,7 @@ import type { ControllerLog, ControllerOptions } from "./controller/options.js";
 import { allocateProducerIds } from "./controller/producer-ids.js";
 import { alterPartitionReassignments, listPartitionReassignments } from "./controller/reassignments.js";
 import { registerBroker, registerController } from "./controller/registration.js";
+import { alterUserScramCredentials } from "./controller/scram.js";
 import { createTopics, deleteTopics } from "./controller/topics.js";
 import { SUPPORTED_FEATURES } from "./feature-levels.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, type TopicImage } from "./image.js";
@@ -49,6 +51,7 @@ export class TestPorts {
       return { cancel: () => {} };
     },
   };
+  readonly secrets = new PlainSecrets(this.timers);
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed);
@@ -125,6 +128,7 @@ export const HANDLERS: ReadonlyMap<number, ControllerHandler> = new Map(
     { api: Apis.BrokerRegistration, decide: registerBroker },
     { api: Apis.BrokerHeartbeat, decide: brokerHeartbeat },
     { api: Apis.UnregisterBroker, decide: unregisterBroker },
+    { api: Apis.AlterUserScramCredentials, decide: alterUserScramCredentials },
     { api: Apis.AllocateProducerIds, decide: allocateProducerIds },
     { api: Apis.ControllerRegistration, decide: registerController },
     { api: Apis.AssignReplicasToDirs, decide: assignReplicasToDirectories },

@@ -54,6 +54,7 @@ export type { LogFields, Logger } from "./logger.js";
 export {
   type Connection,
   type ConnectionHandler,
+  type Handshake,
   type ListenHandler,
   type Network,
   NetworkError,

@@ -22,6 +22,10 @@ export interface NetworkListener {
 export interface ListenHandler {
   onListening(port: number): void;
   onListenError(error: NetworkError): void;
+  /** Called when a client has connected to a listener with TLS, before its handshake. */
+  onHandshakeStarted?(handshake: Handshake): void;
+  /** Called once for each handshake, however it ends, and before `onAccept` if it succeeds. */
+  onHandshakeEnded?(handshake: Handshake): void;
   /** Called when a client failed the TLS handshake. Its connection is closed. */
   onHandshakeFailed?(remoteAddress: string, error: NetworkError): void;
   /**
@@ -29,6 +33,13 @@ export interface ListenHandler {
    * called, because the connection is already open.
    */
   onAccept(connection: Connection): ConnectionHandler;
+}
+
+/** A client's connection whose TLS handshake is not complete. */
+export interface Handshake {
+  readonly remoteAddress: string;
+  /** Closes the connection, unless the handshake has ended. */
+  abort(): void;
 }
 
 export interface ConnectionHandler {

@@ -6,6 +6,7 @@ import type {
   Clock,
   Connection,
   ConnectionHandler,
+  Handshake,
   ListenHandler,
   Loop,
   Network,
@@ -74,6 +75,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
    * connections have closed.
    */
   private readonly waiting: Set<ServerConnection>;
+  /** TLS handshakes in progress, which count towards the connection limits. */
+  private readonly handshakes: Set<Handshake>;
   private readonly served: Set<ListenerKind>;
   private nextConnectionId: number;
   private timer: Timer | null;
@@ -102,6 +105,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     this.acceptors = [];
     this.connections = new Set();
     this.waiting = new Set();
+    this.handshakes = new Set();
     this.served = new Set();
     this.nextConnectionId = 0;
     this.timer = null;
@@ -130,7 +134,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
         served: this.dispatcher.servedApis(kind),
       };
       const { ports, config, scope } = this;
-      const authenticator = authenticatorOf(listener, ports, config, scope.clusterId, () => scope.image);
+      const authenticator = authenticatorOf(listener, ports, config, () => scope.image);
       const acceptor = new Acceptor(this, info, isProtected, authenticator, observer);
       this.acceptors.push(acceptor);
       acceptor.open(ports.network, listener);
@@ -204,6 +208,25 @@ export class ServerFront implements ConnectionFront, TimerTask {
     socket.pause();
     this.timers.schedule(pauseMs, { onTimer: () => socket.destroy() });
     return true;
+  }
+
+  /** Counts a handshake like a connection, or aborts it if there are too many. */
+  admitHandshake({ info, isProtected }: Acceptor, handshake: Handshake): void {
+    const address = plainAddress(handshake.remoteAddress);
+    const mayWait = this.waiting.size + this.handshakes.size < WAITING_MAX;
+    if (this.limits.admits(address) && (isProtected || this.limits.hasRoom || mayWait)) {
+      this.handshakes.add(handshake);
+      this.limits.add(address);
+    } else {
+      this.reportRefusal(info, address);
+      handshake.abort();
+    }
+  }
+
+  onHandshakeEnded(handshake: Handshake): void {
+    if (!this.handshakes.delete(handshake)) return;
+    this.limits.remove(plainAddress(handshake.remoteAddress));
+    this.admitWaiting();
   }
 
   /**
@@ -396,6 +419,14 @@ class Acceptor implements ListenHandler, TimerTask {
   onListenError(error: NetworkError): void {
     this.socket = null;
     this.observer.onListenFailed(this.info, error);
+  }
+
+  onHandshakeStarted(handshake: Handshake): void {
+    this.front.admitHandshake(this, handshake);
+  }
+
+  onHandshakeEnded(handshake: Handshake): void {
+    this.front.onHandshakeEnded(handshake);
   }
 
   onHandshakeFailed(remoteAddress: string, error: NetworkError): void {

@@ -8,6 +8,7 @@ import type { Log } from "../../storage/log.js";
 import { batchOf } from "../../storage/testing/batches.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 
+// Such records bypassed the ACLs of Apache Kafka before the fix for CVE-2018-17196.
 test("transactional records without a transactional id fail the whole request", () => {
   const bench = new FrontBench();
   bench.startReplicas();
