@@ -1,0 +1,114 @@
+import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { GROUP_COORDINATOR } from "../core/metadata/coordinator-types.js";
+import { ProtocolError } from "../core/protocol/protocol-error.js";
+import { baseOffset, batchBytes, lastOffset, maxTimestamp, recordCount } from "../core/protocol/records/batch.js";
+import { type Admin, throwIfError } from "./admin.js";
+import { Failure } from "./failure.js";
+import { fetchPartition, recordsIn } from "./fetch-records.js";
+import { changeOf, type GroupBatch, lastRebalanceIn } from "./group-log.js";
+import type { RebalanceReport } from "./group-rebalance-report.js";
+import { logOffsets } from "./partition-offsets.js";
+import type { RecordPorts } from "./record-sender.js";
+
+/** Maximum size of the batches to search, in bytes. Most of them contain committed offsets. */
+const SEARCH_BYTES_MAX = 4 * 1024 * 1024;
+const FETCH_BYTES = 256 * 1024;
+/** Number of offsets in the newest range of the log. Each earlier range is twice as long. */
+const FIRST_RANGE = 512;
+/** Size of a batch's offset and length, in bytes. */
+const BATCH_PREFIX_BYTES = 12;
+
+/**
+ * Searches the end of the coordinator's log for a group's last rebalance. No request of Kafka's
+ * protocol returns it. The client needs permission to read `__consumer_offsets`.
+ */
+export async function findRebalance(admin: Admin, group: string, ports: RecordPorts): Promise<RebalanceReport> {
+  let since = admin.runtime.wallMs();
+  try {
+    const log = await logOf(admin, group);
+    let batches: GroupBatch[] = [];
+    let found = lastRebalanceIn(batches);
+    let bytesLeft = SEARCH_BYTES_MAX;
+    for (let to = log.end, length = FIRST_RANGE; to > log.start && !found.isFinal; length *= 2) {
+      const from = Math.max(log.start, to - length);
+      const range = await readRange(admin, log, from, to, bytesLeft);
+      if (range === null) break;
+      for (const batch of range) {
+        bytesLeft -= batch.length;
+        since = Math.min(since, maxTimestamp(batch, 0));
+      }
+      batches = [...range.map((batch) => groupBatchOf(group, batch, ports)), ...batches];
+      found = lastRebalanceIn(batches);
+      to = range.length === 0 ? from : Math.min(from, baseOffset(range[0], 0));
+    }
+    return { last: found.last, since, problem: null };
+  } catch (error) {
+    if (!(error instanceof Failure || error instanceof ProtocolError)) throw error;
+    return { last: null, since, problem: error.message };
+  }
+}
+
+interface GroupLog extends TopicPartition {
+  readonly leader: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+async function logOf(admin: Admin, group: string): Promise<GroupLog> {
+  const { topic } = GROUP_COORDINATOR;
+  const [{ errorCode, partitions }] = (await admin.metadata([topic])).topics;
+  throwIfError(errorCode, null, `Topic ${topic}`);
+  const place = { topic, partition: GROUP_COORDINATOR.partitionOf(group, partitions.length) };
+  const leader = partitions.find(({ partitionIndex }) => partitionIndex === place.partition)?.leaderId ?? -1;
+  const offsets = leader < 0 ? undefined : (await logOffsets(admin, [{ ...place, leader }])).get(nameOf(place));
+  if (offsets === undefined) throw new Failure(`No leader of ${nameOf(place)} responds.`);
+  return { ...place, leader, ...offsets };
+}
+
+/**
+ * Returns the batches that contain the offsets from `from` up to `to`, exclusive. Returns null if
+ * they are larger than `bytesMax`.
+ */
+async function readRange(
+  admin: Admin,
+  log: GroupLog,
+  from: number,
+  to: number,
+  bytesMax: number,
+): Promise<Uint8Array[] | null> {
+  const batches: Uint8Array[] = [];
+  let size = 0;
+  for (let offset = from; offset < to; ) {
+    const { records } = await fetchPartition(admin, log.leader, { ...log, offset }, { bytes: FETCH_BYTES, waitMs: 0 });
+    const fetched = completeBatches(records ?? new Uint8Array(0));
+    if (fetched.length === 0) throw new Failure(`Broker ${log.leader} returned nothing for ${nameOf(log)}@${offset}.`);
+    for (const batch of fetched) {
+      if (baseOffset(batch, 0) >= to) return batches;
+      size += batch.length;
+      if (size > bytesMax) return null;
+      batches.push(batch);
+      offset = lastOffset(batch, 0) + 1;
+    }
+  }
+  return batches;
+}
+
+/** Splits fetched bytes into batches. Omits a last batch that the broker has truncated. */
+function completeBatches(bytes: Uint8Array): Uint8Array[] {
+  const batches: Uint8Array[] = [];
+  for (let at = 0; at + BATCH_PREFIX_BYTES <= bytes.length; ) {
+    const end = at + batchBytes(bytes, at);
+    if (end > bytes.length) break;
+    batches.push(bytes.subarray(at, end));
+    at = end;
+  }
+  return batches;
+}
+
+function groupBatchOf(group: string, batch: Uint8Array, ports: RecordPorts): GroupBatch {
+  const { records } = recordsIn(batch, 0, Number.POSITIVE_INFINITY, ports);
+  return {
+    isCompacted: recordCount(batch, 0) <= lastOffset(batch, 0) - baseOffset(batch, 0),
+    changes: records.flatMap((record) => changeOf(group, record) ?? []),
+  };
+}
