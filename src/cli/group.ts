@@ -23,7 +23,7 @@ export function define(): Command {
   forCluster(
     group
       .command("describe")
-      .description("show members, committed offsets and lag")
+      .description("show members, committed offsets, lag and the last rebalance")
       .argument("<group...>", "names of the groups", each(nonEmptyName("group")))
       .addHelpText("after", '\nExample:\n  holdfast group describe billing --json | jq ".[0].offsets[].lag"'),
   ).action(describe);
@@ -45,7 +45,7 @@ export function define(): Command {
       .argument("<group>", "name of the group", nonEmptyName("group"))
       .argument("<name=value...>", "the new values", each(assignment(""))),
   )
-    .addHelpText("after", "\nExample:\n  holdfast group alter billing consumer.session.timeout.ms=30000")
+    .addHelpText("after", "\nExample:\n  holdfast group alter billing consumer.session.timeout.ms=60000")
     .action(alter);
   forCluster(
     group
@@ -105,34 +105,18 @@ async function list(options: CommonOptions): Promise<void> {
 
 async function describe(names: readonly string[], options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ describeGroup }, { counted, print, printJson, table }] = await Promise.all([
+    const [{ describeGroup }, { findRebalance }, { groupText }, { print, printJson }, ports] = await Promise.all([
       import("../admin/group-description.js"),
+      import("../admin/group-rebalance.js"),
+      import("./group-text.js"),
       import("./output.js"),
+      admin.runtime.recordPorts(),
     ]);
     const groups = [];
-    for (const name of names) groups.push(await describeGroup(admin, name));
-    if (options.json) return printJson(groups.map((each) => withFormerNames(each, { positions: "offsets" })));
-    for (const each of groups) {
-      const count = counted(each.members.length, "member");
-      const epoch = each.epoch === null ? "" : `, epoch ${each.epoch}`;
-      print(`${each.group}: ${each.state}, ${count}${epoch}, coordinator ${each.coordinator}\n`);
-      const clientOf = new Map(each.members.map((member) => [member.memberId, `${member.clientId} ${member.host}`]));
-      const rows = each.offsets.map(({ topic, partition, committed, end, lag, memberIds }) => [
-        topic,
-        partition,
-        String(committed ?? "-"),
-        end,
-        String(lag ?? "-"),
-        memberIds.length === 0 ? "-" : memberIds.map((id) => clientOf.get(id) ?? id).join(", "),
-      ]);
-      if (rows.length > 0) print(`${table(["topic", "partition", "committed", "end", "lag", "read by"], rows)}\n`);
-      const behind = each.members.filter(({ epoch }) => epoch !== each.assignmentEpoch);
-      for (const { clientId, host, epoch } of behind) {
-        print(
-          `${clientId} ${host} is at epoch ${epoch}, but the latest assignment has epoch ${each.assignmentEpoch}\n`,
-        );
-      }
-    }
+    for (const name of names)
+      groups.push({ ...(await describeGroup(admin, name)), rebalance: await findRebalance(admin, name, ports) });
+    if (options.json) printJson(groups.map((each) => withFormerNames(each, { positions: "offsets" })));
+    else for (const each of groups) print(`${groupText(each, each.rebalance)}\n`);
   });
 }
 

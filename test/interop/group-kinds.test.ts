@@ -1,16 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Admin } from "../../src/admin/admin.js";
+import { findRebalance } from "../../src/admin/group-rebalance.js";
+import type { RebalanceReport } from "../../src/admin/group-rebalance-report.js";
 import { recordPorts } from "../../src/admin/record-ports.js";
 import { RecordSender } from "../../src/admin/record-sender.js";
-import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
+import { createTopic } from "../../src/admin/topics.js";
+import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
+import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaTool } from "../support/java.js";
 
 const CONSUMERS = "org.apache.kafka.tools.consumer";
 /** Holdfast does not support share groups yet. */
 const KINDS = engine === "kafka" ? ["classic", "consumer", "share"] : ["classic", "consumer"];
 
-test("every group that `group list` shows can be described, whichever group protocol its consumers use", async () => {
+test("every group that `group list` shows can be described, whichever group protocol its consumers use", async (t) => {
   const cluster = await startCluster();
   const line = await CommandLine.open();
   try {
@@ -43,6 +48,7 @@ test("every group that `group list` shows can be described, whichever group prot
     const described = (await json("group", "describe", ...KINDS)) as {
       group: string;
       state: string;
+      rebalance: RebalanceReport;
       positions: { committed: number | null; end: number }[];
     }[];
     assert.deepEqual(
@@ -57,8 +63,45 @@ test("every group that `group list` shows can be described, whichever group prot
           [1, 1],
         ],
       );
+    for (const { rebalance } of described.slice(0, 2))
+      assert.match(rebalance.last?.cause ?? "", /^\S+ left or was removed$/, JSON.stringify(rebalance));
+    await t.test("`group describe` shows members, epochs and the cause of each rebalance", () =>
+      withAdmin(cluster, (admin) =>
+        checkRebalances(admin, topic, () =>
+          line.out("group", "describe", "busy", "--bootstrap-server", cluster.bootstrapServers),
+        ),
+      ),
+    );
   } finally {
     await line.close();
     await cluster.stop();
   }
 });
+
+/** Changes the group "busy" in every way that makes it rebalance. `describe` runs the command. */
+async function checkRebalances(admin: Admin, topic: string, describe: () => Promise<string>): Promise<void> {
+  const ports = await recordPorts();
+  const lastCause = async () => (await findRebalance(admin, "busy", ports)).last?.cause;
+  const heartbeat = (member: string, epoch: number, topics = [topic]) =>
+    sendHeartbeat(admin, "busy", member, epoch, topics);
+
+  let epoch = await heartbeat("ann", 0);
+  assert.equal(await lastCause(), "ann joined");
+  await heartbeat("ben", 0);
+  const text = await describe();
+  assert.match(text, /^busy: \w+, 2 members, epoch 3, coordinator \d\nLast rebalanced at .*: ben joined\.$/m);
+  assert.match(text, /^member +client +host +epoch +assigned$/m);
+  assert.match(text, /^ann +\S+ +\S+ +2 +read:0,1$/m);
+  assert.match(text, /^ben +\S+ +\S+ +[23] +-$/m, "a member without partitions is listed");
+
+  await heartbeat("ben", -1);
+  assert.equal(await lastCause(), "ben left or was removed");
+  epoch = await heartbeat("ann", epoch);
+  epoch = await heartbeat("ann", epoch, [topic, "later"]);
+  assert.equal(await lastCause(), "ann changed its subscription");
+  await createTopic(admin, { name: "later", partitions: 1, replicationFactor: null }, {}, false);
+  await until("the coordinator notices the new topic", 30_000, async () => {
+    epoch = await heartbeat("ann", epoch, [topic, "later"]);
+    return (await lastCause()) === "the partitions of its topics changed";
+  });
+}
