@@ -1,5 +1,6 @@
 import type { ClientRuntime, ScheduledCall } from "../../admin/client-runtime.js";
 import { type ClockReading, probeClock } from "../../admin/clock-probe.js";
+import type { Rebalance } from "../../admin/group-rebalance-report.js";
 import type { RunningBroker } from "../../cluster/running-cluster.js";
 import type { BrokerEvent } from "../../core/base/events.js";
 import { clientText } from "../../core/base/text.js";
@@ -31,14 +32,6 @@ export interface Watcher {
   /** Partition to poll if the brokers publish no events. */
   readonly partition: number;
   onEvent(event: ConsoleEvent): void;
-}
-
-/** The time and cause of a group's last observed rebalance. */
-export interface Rebalance {
-  /** Start of the rebalance, in ms since 1970. */
-  readonly at: number;
-  readonly cause: string;
-  readonly generation: number;
 }
 
 /**
@@ -171,11 +164,15 @@ export class ConsoleFeed {
   }
 
   private recordRebalance({ cause = "", detail = {}, tNs }: Timed): void {
-    if (detail.state !== "PreparingRebalance") return;
+    const hasNewEpoch = detail.rebalance === true;
+    if (detail.state !== "PreparingRebalance" && !hasNewEpoch) return;
+    // A classic group keeps its generation until the rebalance ends, but a consumer group begins
+    // the rebalance with a new epoch.
+    const generation = Number(detail.generation) - (hasNewEpoch ? 1 : 0);
     const at = Math.round(this.runtime.wallMs() - (this.runtime.monotonicNs() - tNs) / 1e6);
     const group = String(detail.group);
     this.rebalances.delete(group);
-    this.rebalances.set(group, { at, cause, generation: Number(detail.generation) });
+    this.rebalances.set(group, { at, cause, generation });
     dropOldest(this.rebalances, STORED_CAUSES_MAX);
   }
 

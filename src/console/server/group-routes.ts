@@ -3,12 +3,14 @@ import { Failure } from "../../admin/failure.js";
 import { lagsOf, type WantedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
 import { GROUPS_PER_ROUND_MAX } from "../lag-rounds.js";
+import { GroupRebalances } from "./group-rebalances.js";
 import { describeGroup, listGroups, resetFrom, resetGroup, resetText } from "./groups.js";
 import { expectTyped } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** Adds the routes that list, show, delete and reset consumer groups. */
 export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void {
+  const rebalances = new GroupRebalances(target, feed);
   app.get("/api/groups", async (context) => context.json(await target.ask(listGroups)));
   app.post("/api/group-lags", async (context) => {
     const { groups } = await context.req.json<{ groups: WantedGroup[] }>();
@@ -21,8 +23,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
     // Start to observe rebalances first, because one may begin while the group is described.
     if (feed.source === "events") feed.rebalanceOf(group);
     const found = await target.ask((admin) => describeGroup(admin, group, target.recordPorts()));
-    const rebalance = feed.source === "events" ? feed.rebalanceOf(group) : null;
-    return context.json({ ...found, rebalance });
+    return context.json({ ...found, rebalance: await rebalances.lastOf(found) });
   });
   app.post("/api/groups/:group/delete", async (context) => {
     const group = context.req.param("group");

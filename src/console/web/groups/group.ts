@@ -1,4 +1,5 @@
 import { useQuery, useQueryClient } from "@tanstack/react-query";
+import type { RebalanceReport } from "../../../admin/group-rebalance-report";
 import { addReadings, type History, type Reading } from "../../why-lag";
 import { ask } from "../ui/api";
 
@@ -21,14 +22,7 @@ export interface Group {
   readonly epoch: number | null;
   readonly members: readonly Member[];
   readonly partitions: readonly Reading[];
-  /**
-   * Last observed rebalance, and the time since which rebalances have been observed; null if the
-   * brokers publish no events. Times are in ms since 1970.
-   */
-  readonly rebalance: {
-    readonly last: { readonly at: number; readonly cause: string; readonly generation: number } | null;
-    readonly since: number;
-  } | null;
+  readonly rebalance: RebalanceReport;
 }
 
 /** A group with the offsets of the last minute. */

@@ -1,14 +1,16 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
+import { rebalanceText } from "../../../admin/group-rebalance-report";
 import type { GroupLag } from "../../shapes";
 import { lagText } from "../../why-lag";
 import { ResourceAccess } from "../access/resource-access";
-import { type Group, type Member, useGroup } from "../groups/group";
+import { type Member, useGroup } from "../groups/group";
 import { useLags } from "../groups/lags";
 import { ResetForm } from "../groups/reset-form";
 import { WhyLag } from "../groups/why-lag";
 import { ask } from "../ui/api";
+import { backend } from "../ui/backend";
 import { DeleteDialog } from "../ui/delete-dialog";
 import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -199,7 +201,7 @@ function Detail({ name }: { name: string }) {
         <>
           <WhyLag group={group.data} />
           <p className="note" data-rebalance>
-            {rebalanceText(group.data.rebalance)}
+            {rebalanceText(group.data.rebalance, dayAndTime)}
           </p>
           <section className="card">
             <header>
@@ -229,10 +231,9 @@ function Detail({ name }: { name: string }) {
   );
 }
 
-function rebalanceText(rebalance: Group["rebalance"]): string {
-  if (rebalance === null) return "The last rebalance is unknown, because these brokers publish no events.";
-  const { last, since } = rebalance;
-  if (last === null)
-    return `The group has not rebalanced since ${clockTime(since)}. Earlier rebalances were not observed.`;
-  return `Last rebalanced at ${clockTime(last.at)}, after generation ${last.generation}: ${last.cause}.`;
+/** Formats a time, with its date unless that is today. */
+function dayAndTime(ms: number): string {
+  const day = (date: Date): string => date.toLocaleDateString("en", { dateStyle: "medium" });
+  const isToday = day(new Date(ms)) === day(new Date(backend.now()));
+  return isToday ? clockTime(ms) : `${clockTime(ms)} on ${day(new Date(ms))}`;
 }

@@ -266,14 +266,17 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
     return { records, replays: true, isAtomic: true, completion: { onCommitted, onFailed: () => {} } };
   }
 
-  /** Publishes the group's state to the event feed if it has changed or the group rebalances. */
+  /**
+   * Publishes the group's state to the event feed if it has changed or the group rebalances. The
+   * state does not show that a rebalance begins, so such an event has the detail `rebalance`.
+   */
   private publishState(group: ConsumerGroup, reason: string | null): void {
-    if (reason !== null) group.rebalanceReason = reason;
     if (!this.events.active) return;
     const { groupId, state, epoch: generation, members } = group;
     if (reason === null && state === group.publishedState) return;
     group.publishedState = state;
     const cause = reason ?? "its members' partitions have changed";
-    this.events.emit({ kind: "group", cause, detail: { group: groupId, state, generation, members: members.size } });
+    const detail = { group: groupId, state, generation, members: members.size };
+    this.events.emit({ kind: "group", cause, detail: reason === null ? detail : { ...detail, rebalance: true } });
   }
 }

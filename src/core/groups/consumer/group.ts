@@ -85,11 +85,6 @@ export class ConsumerGroup implements Group {
    */
   isMetadataStale: boolean;
   /**
-   * Reason for the last increase of `epoch`. This is not in the log, so it is null after a
-   * failover.
-   */
-  rebalanceReason: string | null;
-  /**
    * Progress of matching regular expressions. This is not in the log, so a new coordinator starts
    * again.
    */
@@ -111,7 +106,6 @@ export class ConsumerGroup implements Group {
     this.targets = new Map();
     this.regexes = new Map();
     this.isMetadataStale = true;
-    this.rebalanceReason = null;
     this.regexProgress = { isRunning: false, startedMs: Number.NEGATIVE_INFINITY, hasNewTopics: false };
     this.publishedState = null;
     this.owners = new Map();

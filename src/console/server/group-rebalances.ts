@@ -1,0 +1,53 @@
+import { findRebalance } from "../../admin/group-rebalance.js";
+import type { RebalanceReport } from "../../admin/group-rebalance-report.js";
+import { dropOldest } from "./committed-changes.js";
+import type { ConsoleFeed } from "./feed.js";
+import type { Target } from "./target.js";
+
+/** The parts of a group's description that show whether it has rebalanced. */
+interface DescribedGroup {
+  readonly group: string;
+  readonly state: string;
+  readonly epoch: number | null;
+  readonly members: readonly { readonly id: string }[];
+}
+
+const STORED_REPORTS_MAX = 100;
+/**
+ * Maximum age of a stored report, in ms. A classic group can rebalance without a change in its
+ * description, because the description does not contain the generation.
+ */
+const REPORT_AGE_MAX_MS = 30_000;
+
+/**
+ * Finds the last rebalance of groups for pages that poll. Prefers the brokers' events, because only
+ * they tell a member that left from one whose session expired. Otherwise searches the coordinator's
+ * log, and repeats that search only if the group has changed or the result is old.
+ */
+export class GroupRebalances {
+  private readonly target: Target;
+  private readonly feed: ConsoleFeed;
+  private readonly searched = new Map<string, { summary: string; atMs: number; report: RebalanceReport }>();
+
+  constructor(target: Target, feed: ConsoleFeed) {
+    this.target = target;
+    this.feed = feed;
+  }
+
+  async lastOf({ group, state, epoch, members }: DescribedGroup): Promise<RebalanceReport> {
+    const { target, feed, searched } = this;
+    const observed = feed.source === "events" ? feed.rebalanceOf(group) : null;
+    if (observed?.last) return { ...observed, problem: null };
+    const summary = JSON.stringify([state, epoch, members.map(({ id }) => id)]);
+    const atMs = target.runtime.wallMs();
+    const known = searched.get(group);
+    if (known?.summary === summary && atMs - known.atMs < REPORT_AGE_MAX_MS) return known.report;
+    const ports = await target.recordPorts();
+    const report = await target.ask((admin) => findRebalance(admin, group, ports));
+    searched.delete(group);
+    // A failed search is cheap, and the next one may succeed.
+    if (report.problem === null) searched.set(group, { summary, atMs, report });
+    dropOldest(searched, STORED_REPORTS_MAX);
+    return report;
+  }
+}
