@@ -30,6 +30,8 @@ export interface GroupReadOptions {
   readonly sessionTimeoutMs?: number;
   /** Interval between metadata refreshes, which find new partitions, in ms. */
   readonly metadataRefreshMs?: number;
+  /** Called with the member's partitions when it gets them, and with none before it rejoins. */
+  onPartitions?(partitions: readonly number[]): void;
 }
 
 const SESSION_TIMEOUT_MS = 10_000;
@@ -121,6 +123,7 @@ export class GroupReader {
     while (wantsMore && !this.isStopping) {
       const partitions = await this.join();
       this.needsJoin = false;
+      this.options.onPartitions?.(partitions);
       const sendHeartbeat = (): void => {
         heartbeat = this.admin.runtime.later(HEARTBEAT_MS, sendHeartbeat);
         void this.heartbeat();
@@ -135,6 +138,7 @@ export class GroupReader {
         heartbeat.cancel();
       }
       if (!this.needsJoin && !this.options.follow) break;
+      if (!this.isStopping) this.options.onPartitions?.([]);
     }
   }
 

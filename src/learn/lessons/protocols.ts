@@ -1,0 +1,158 @@
+import type { ConsoleEvent } from "../../console/event.js";
+
+// The lesson in which a consumer dies in two groups, one for each group protocol.
+
+export const PROTOCOLS_TOPIC = "lesson-protocols";
+export const PARTITION_COUNT = 6;
+export const PROTOCOLS = ["classic", "consumer"] as const;
+export type GroupProtocol = (typeof PROTOCOLS)[number];
+/** Names of the consumers in each group. */
+export const CONSUMERS = ["Ann", "Ben", "Cat"] as const;
+export const VICTIM = CONSUMERS[0];
+
+/** The detail of the `program` event that a consumer of the lesson publishes. */
+export type ConsumerReport = {
+  readonly protocol: GroupProtocol;
+  readonly group: string;
+  readonly name: string;
+  readonly state: "assigned" | "killed" | "failed";
+  /** Partitions that the coordinator's last response left the consumer, separated by commas. */
+  readonly partitions: string;
+};
+
+/** One group, as its consumers and its coordinator have reported it. */
+export interface Side {
+  readonly protocol: GroupProtocol;
+  group: string;
+  /** Partitions of each living consumer, by name. */
+  readonly owned: Map<string, readonly number[]>;
+  /** Time at which the victim was killed, in ns; null while it lives. */
+  killedNs: number | null;
+  /** Time from the kill until the survivors owned all partitions, in ns; null until then. */
+  takeoverNs: number | null;
+  /** Number of partitions that survivors gave up during the takeover. */
+  givenUp: number;
+  /** Events of the takeover, with their times after the kill in ns. */
+  readonly lines: { readonly seq: number; readonly afterNs: number; readonly text: string }[];
+  /** Reason why a consumer has failed; null if none has. */
+  problem: string | null;
+}
+
+function newSide(protocol: GroupProtocol, group: string): Side {
+  return { protocol, group, owned: new Map(), killedNs: null, takeoverNs: null, givenUp: 0, lines: [], problem: null };
+}
+
+/** Returns the latest group of each protocol according to the events. */
+export function sidesOf(events: readonly ConsoleEvent[]): Side[] {
+  return PROTOCOLS.map((protocol) => {
+    let side = newSide(protocol, "");
+    for (const event of events) {
+      const { kind, topic, detail } = event;
+      if (kind === "group" && detail?.group === side.group) applyGroupEvent(side, event);
+      if (kind !== "program" || topic !== PROTOCOLS_TOPIC || detail?.protocol !== protocol) continue;
+      const report = detail as ConsumerReport;
+      if (report.group !== side.group) side = newSide(protocol, report.group);
+      applyReport(side, event, report);
+    }
+    return side;
+  });
+}
+
+function applyGroupEvent(side: Side, event: ConsoleEvent): void {
+  const { state, rebalance, members } = event.detail ?? {};
+  if (state === "PreparingRebalance" || rebalance === true)
+    addLine(side, event, `The coordinator starts a rebalance with ${members} members.`);
+}
+
+function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
+  // The result stays as it is, even if the consumers end afterwards.
+  if (side.takeoverNs !== null) return;
+  if (state === "failed") {
+    side.problem = `${name} failed: ${event.cause}`;
+    return;
+  }
+  if (state === "killed") {
+    side.owned.delete(name);
+    side.killedNs = event.tNs;
+    addLine(side, event, `${name} is killed.`);
+    return;
+  }
+  const before = side.owned.get(name) ?? [];
+  const now = partitions === "" ? [] : partitions.split(",").map(Number);
+  side.owned.set(name, now);
+  if (side.killedNs === null) return;
+  const lost = before.filter((partition) => !now.includes(partition));
+  const gained = now.filter((partition) => !before.includes(partition));
+  side.givenUp += lost.length;
+  if (lost.length > 0) addLine(side, event, `${name} gives up ${lost.join(", ")}.`);
+  const kept = before.filter((partition) => now.includes(partition));
+  if (gained.length > 0)
+    addLine(side, event, `${name} ${kept.length > 0 ? `keeps ${kept.join(", ")} and ` : ""}gets ${gained.join(", ")}.`);
+  if (ownersOf(side).every((owner) => owner !== null)) side.takeoverNs = event.tNs - side.killedNs;
+}
+
+function addLine({ killedNs, takeoverNs, lines }: Side, { seq, tNs }: ConsoleEvent, text: string): void {
+  if (killedNs !== null && takeoverNs === null) lines.push({ seq, afterNs: tNs - killedNs, text });
+}
+
+/** Returns the living consumer that owns each partition, or null if there is none. */
+export function ownersOf({ owned }: Side): (string | null)[] {
+  return Array.from(
+    { length: PARTITION_COUNT },
+    (_, partition) => CONSUMERS.find((name) => owned.get(name)?.includes(partition)) ?? null,
+  );
+}
+
+export type Phase = "before" | "joining" | "shared" | "waiting" | "over";
+
+/** Returns how far the lesson has come in both groups. */
+export function phaseOf(sides: readonly Side[]): Phase {
+  if (sides.every(({ group }) => group === "") || sides.some(({ problem }) => problem !== null)) return "before";
+  if (sides.every(({ takeoverNs }) => takeoverNs !== null)) return "over";
+  if (sides.some(({ killedNs }) => killedNs !== null)) return "waiting";
+  const isShared = (side: Side): boolean =>
+    CONSUMERS.every(
+      (name) => ownersOf(side).filter((owner) => owner === name).length === PARTITION_COUNT / CONSUMERS.length,
+    );
+  return sides.every(isShared) ? "shared" : "joining";
+}
+
+const INTRODUCTION = {
+  heading: "A consumer dies, under both group protocols.",
+  text: "Two groups share the same six partitions. One uses the classic protocol, the other the newer consumer protocol.",
+};
+
+export const PHASE_TEXTS: Readonly<Record<Phase, { heading: string; text: string; button: string }>> = {
+  before: { ...INTRODUCTION, button: "Start both groups" },
+  joining: { ...INTRODUCTION, button: "Joining …" },
+  shared: {
+    heading: "Each consumer owns two partitions.",
+    text: "Now you kill Ann in both groups. She cannot say goodbye.",
+    button: "Kill Ann",
+  },
+  waiting: {
+    heading: "Both coordinators wait for Ann's heartbeat.",
+    text: "She may just be slow. By default, her session expires 45 seconds after her last heartbeat.",
+    button: "Waiting …",
+  },
+  over: {
+    heading: "Both groups waited. Then they rebalanced differently.",
+    text: "Classic consumers gave up everything and rejoined. With the consumer protocol, only Ann's partitions moved. Classic consumers can keep theirs too, with the cooperative-sticky assignor.",
+    button: "Start over",
+  },
+};
+
+export const PROTOCOLS_QUESTION = {
+  ask: "Where do Ben and Cat keep their partitions during the rebalance?",
+  answers: [
+    { id: "both", say: "In both groups" },
+    { id: "consumer", say: "With the consumer protocol" },
+    { id: "neither", say: "In neither" },
+  ],
+} as const;
+
+/** Returns the answer to `PROTOCOLS_QUESTION` that the groups have given. */
+export function observedAnswer(sides: readonly Side[]): string {
+  const keeping = sides.filter(({ givenUp }) => givenUp === 0);
+  return keeping.length === sides.length ? "both" : (keeping[0]?.protocol ?? "neither");
+}

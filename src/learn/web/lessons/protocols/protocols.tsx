@@ -1,0 +1,73 @@
+import { useEffect, useState } from "react";
+import { useAct } from "../../../../console/web/ui/act";
+import { ErrorNote } from "../../../../console/web/ui/parts";
+import {
+  observedAnswer,
+  PHASE_TEXTS,
+  PROTOCOLS_QUESTION,
+  PROTOCOLS_TOPIC,
+  phaseOf,
+  sidesOf,
+} from "../../../lessons/protocols";
+import { Ask } from "../ask";
+import { PrimaryButton } from "../go";
+import { useTopic } from "../topic";
+import { GroupSide } from "./group-side";
+import "../../styles/protocols.css";
+
+const TICK_MS = 250;
+
+/** A lesson that kills a consumer in a classic group and in a consumer group, side by side. */
+export function Page() {
+  const store = useTopic(PROTOCOLS_TOPIC);
+  const [guess, setGuess] = useState<string | null>(null);
+  const { busy, error, act } = useAct();
+  const sides = sidesOf(store.events);
+  const phase = phaseOf(sides);
+  useTicks(phase === "waiting");
+  const { heading, text, button } = PHASE_TEXTS[phase];
+  const press = (): Promise<void> =>
+    act(async () => {
+      if (phase === "over") setGuess(null);
+      // The page shows only events that arrive after it has connected.
+      await store.waitUntil(() => store.feed === "live");
+      await store.command(phase === "shared" ? "/api/protocols/kill" : "/api/protocols/start", {});
+    });
+  const reply = phase !== "over" || guess === null ? "" : guess === observedAnswer(sides) ? "Right." : "Not quite.";
+  return (
+    <>
+      <div className="told" role="status">
+        <h1>{heading}</h1>
+        <p className="lede">{text}</p>
+      </div>
+      <div className="act">
+        <PrimaryButton
+          isWaiting={busy || phase === "joining" || phase === "waiting"}
+          isDanger={phase === "shared"}
+          onPress={() => void press()}
+        >
+          {button}
+        </PrimaryButton>
+      </div>
+      <ErrorNote error={error ?? store.problem ?? sides.find(({ problem }) => problem !== null)?.problem} />
+      {phase === "before" || phase === "joining" ? null : (
+        <Ask question={PROTOCOLS_QUESTION} guess={guess} onGuess={setGuess} reply={reply} />
+      )}
+      <div className="protocols" data-phase={phase}>
+        {sides.map((side) => (
+          <GroupSide key={side.protocol} side={side} nowNs={store.clock.ns} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+/** Renders the component regularly while `isOn`, because no events arrive during the wait. */
+function useTicks(isOn: boolean): void {
+  const [, setTicks] = useState(0);
+  useEffect(() => {
+    if (!isOn) return;
+    const timer = setInterval(() => setTicks((ticks) => ticks + 1), TICK_MS);
+    return () => clearInterval(timer);
+  }, [isOn]);
+}

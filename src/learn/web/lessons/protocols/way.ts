@@ -1,0 +1,11 @@
+import { lazyRouteComponent } from "@tanstack/react-router";
+import type { Way } from "../ways";
+
+/** The lesson about the group protocols. It is listed with the chapters, but has its own page. */
+export const PROTOCOLS_WAY: Way = {
+  id: "protocols",
+  name: "One death, two protocols",
+  minutes: 3,
+  what: "group.protocol",
+  opens: lazyRouteComponent(() => import("./protocols"), "Page"),
+};
