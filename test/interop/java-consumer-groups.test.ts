@@ -15,4 +15,5 @@ testClients(
     codecs: [],
     start: (args) => start(args[0] === "group" ? [...args, protocol] : args),
   })),
+  { name: "java", codecs: [], start: (args) => start(args) },
 );

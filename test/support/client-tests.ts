@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { Admin } from "../../src/admin/admin.js";
 import type { BrokerLink } from "../../src/admin/broker-link.js";
+import { alterConfigs } from "../../src/admin/configs.js";
 import { listGroups } from "../../src/admin/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
@@ -11,6 +12,12 @@ import { assertExactlyOnceInOrder } from "./history.js";
 
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
+/** Session timeout of members that are killed, in ms. It outlasts a stall of the machine. */
+const SESSION_TIMEOUT_MS = 10_000;
+const SHORT_SESSIONS_ALLOWED = {
+  "group.consumer.min.session.timeout.ms": String(SESSION_TIMEOUT_MS),
+  "group.consumer.min.heartbeat.interval.ms": "1000",
+};
 
 export interface ClientUnderTest {
   readonly name: string;
@@ -27,15 +34,20 @@ export interface ClientUnderTest {
 
 /**
  * Declares the tests that every client must pass. All clients of a test file use the same cluster.
- * `prepare` downloads and builds what the clients need.
+ * `prepare` downloads and builds what the clients need. `migrating` is a client whose members take
+ * their group protocol and a classic session timeout as further arguments.
  */
-export function testClients(prepare: () => Promise<void>, clients: readonly ClientUnderTest[]): void {
+export function testClients(
+  prepare: () => Promise<void>,
+  clients: readonly ClientUnderTest[],
+  migrating?: ClientUnderTest,
+): void {
   let cluster: LocalCluster;
   const running: ExchangeClient[] = [];
 
   before(async () => {
     await prepare();
-    cluster = await startCluster();
+    cluster = await startCluster(migrating === undefined ? {} : { properties: SHORT_SESSIONS_ALLOWED });
   });
   afterEach(() => restartStopped(cluster));
   after(async () => {
@@ -135,6 +147,42 @@ export function testClients(prepare: () => Promise<void>, clients: readonly Clie
       assert.deepEqual(await committed(group, topic), new Array(GROUP_PARTITIONS).fill(3000 / GROUP_PARTITIONS));
       await cluster.restart(coordinator);
       await untilInSync(cluster, topic);
+    });
+  }
+
+  if (migrating !== undefined) {
+    const client = migrating;
+    test(`${client.name}: a group changes its protocol in both directions, and loses no record when members are killed`, async () => {
+      const group = `${client.name}-migrating`;
+      const topic = await makeTopic(cluster, `${group}:${GROUP_PARTITIONS}:3`);
+      const configs = [
+        { name: "consumer.session.timeout.ms", value: String(SESSION_TIMEOUT_MS) },
+        { name: "consumer.heartbeat.interval.ms", value: "1000" },
+      ];
+      await withAdmin(cluster, (admin) => alterConfigs(admin, { type: "group", name: group }, configs));
+      const typeOfGroup = async () => (await withAdmin(cluster, listGroups)).find((each) => each.group === group)?.type;
+      const startClassic = () => start(client, "group", topic, group, "classic", SESSION_TIMEOUT_MS);
+      const [survivor, classic] = [startClassic(), startClassic()];
+      await untilShared(survivor, classic);
+      assert.equal(await typeOfGroup(), "classic");
+
+      const producer = start(client, "produce", topic, GROUP_PARTITIONS, 3000, 100, "none", 300);
+      const migrated = start(client, "group", topic, group, "consumer");
+      const members = [survivor, classic, migrated];
+      await untilShared(...members);
+      assert.equal(await typeOfGroup(), "consumer");
+      await producer.untilAcknowledged(1000);
+
+      // Both members die at the same time, so that the test waits for only one session timeout.
+      classic.stop();
+      migrated.stop();
+      await untilShared(survivor);
+      assert.equal(await typeOfGroup(), "classic");
+      await producer.ended;
+      await until("all records are read", 60_000, async () => new Set(sequences(...members)).size === 3000);
+      await survivor.leave();
+      for (const { complaints } of [producer, ...members]) assert.deepEqual(complaints, []);
+      assert.deepEqual(await committed(group, topic), new Array(GROUP_PARTITIONS).fill(3000 / GROUP_PARTITIONS));
     });
   }
 

@@ -37,7 +37,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *                                                                   each record; before every third transaction, aborts an additional one
  * transform BOOTSTRAP FROM TO ID                                    copies committed records of FROM to the same partition of TO, and commits the offsets
  *                                                                   of group ID with them, until standard input ends
- * group   BOOTSTRAP TOPIC GROUP [PROTOCOL]                          joins the group, and prints "assigned PARTITION …" whenever its partitions change, and
+ * group   BOOTSTRAP TOPIC GROUP [PROTOCOL [SESSION_MS]]             joins the group, and prints "assigned PARTITION …" whenever its partitions change, and
  *                                                                   "record …", until standard input ends
  * </pre>
  *
@@ -197,6 +197,11 @@ public final class Exchange {
     properties.put("bootstrap.servers", args[1]);
     properties.put("group.id", args[3]);
     if (args.length > 4) properties.put("group.protocol", args[4]);
+    // Only classic members choose their session timeout.
+    if (args.length > 5) {
+      properties.put("session.timeout.ms", args[5]);
+      properties.put("heartbeat.interval.ms", "1000");
+    }
     properties.put("auto.offset.reset", "earliest");
     properties.put("auto.commit.interval.ms", "500");
     properties.put("key.deserializer", ByteArrayDeserializer.class.getName());
