@@ -59,6 +59,14 @@ export class ConsumerGroupChecker {
       if (other === null) continue;
       throw new Violation(22, `group ${name}: ${memberId} got ${partition}, which ${other} has not given up`);
     }
+    for (const [partition, epoch] of value.assigned) {
+      const last = before.lastOwners.get(partition);
+      if (last === undefined || last.owner === before.identityOf(memberId) || epoch > last.epoch) continue;
+      throw new Violation(
+        22,
+        `group ${name}: ${memberId} got ${partition} at epoch ${epoch}, but ${last.owner} had it at ${last.epoch}`,
+      );
+    }
     this.recordAssignment(name, memberId, value);
   }
 

@@ -6,7 +6,7 @@ import type { ConsumerGroupProbe } from "./probes.js";
 export type ConsumerChange =
   | { readonly what: "epoch"; readonly epoch: number | null }
   | { readonly what: "assignment epoch"; readonly epoch: number | null }
-  | { readonly what: "member"; readonly memberId: string; readonly exists: boolean }
+  | { readonly what: "member"; readonly memberId: string; readonly exists: boolean; readonly instanceId: string | null }
   | { readonly what: "assignment"; readonly memberId: string; readonly value: LoggedAssignment | null };
 
 /**
@@ -41,8 +41,10 @@ export function readConsumerChange(
       return { group: decodeRecordKey(type, key).groupId, change: { what: "assignment epoch", epoch } };
     }
     case GroupRecords.ConsumerGroupMemberMetadata.type: {
-      const { groupId, memberId } = decodeRecordKey(GroupRecords.ConsumerGroupMemberMetadata, key);
-      return { group: groupId, change: { what: "member", memberId, exists: value !== null } };
+      const type = GroupRecords.ConsumerGroupMemberMetadata;
+      const { groupId, memberId } = decodeRecordKey(type, key);
+      const instanceId = value && decodeRecordValue(type, value).value.instanceId;
+      return { group: groupId, change: { what: "member", memberId, exists: value !== null, instanceId } };
     }
     case GroupRecords.ConsumerGroupCurrentMemberAssignment.type: {
       const type = GroupRecords.ConsumerGroupCurrentMemberAssignment;
@@ -68,13 +70,52 @@ export class LoggedConsumerGroup {
   epoch = 1;
   assignmentEpoch = 1;
   readonly members: Map<string, LoggedAssignment> = new Map();
+  /** Latest owner of each partition, and the highest epoch under which the partition was held. */
+  readonly lastOwners: Map<string, { readonly owner: string; readonly epoch: number }> = new Map();
+  /** Instance ids of static members, by member id. */
+  private readonly instanceIds: Map<string, string> = new Map();
 
   apply(change: ConsumerChange): void {
     if (change.what === "epoch") this.epoch = change.epoch ?? 1;
     else if (change.what === "assignment epoch") this.assignmentEpoch = change.epoch ?? 1;
-    else if (change.what === "assignment") this.members.set(change.memberId, change.value ?? NO_ASSIGNMENT);
+    else if (change.what === "assignment") this.assign(change.memberId, change.value ?? NO_ASSIGNMENT);
     else if (!change.exists) this.members.delete(change.memberId);
-    else if (!this.members.has(change.memberId)) this.members.set(change.memberId, NO_ASSIGNMENT);
+    else {
+      if (change.instanceId !== null) this.instanceIds.set(change.memberId, change.instanceId);
+      if (!this.members.has(change.memberId)) this.members.set(change.memberId, NO_ASSIGNMENT);
+    }
+  }
+
+  private assign(memberId: string, assignment: LoggedAssignment): void {
+    this.members.set(memberId, assignment);
+    const owner = this.identityOf(memberId);
+    for (const [partition, epoch] of assignment.assigned)
+      this.lastOwners.set(partition, { owner, epoch: Math.max(epoch, this.lastOwners.get(partition)?.epoch ?? 0) });
+  }
+
+  /** Returns a member's instance id, which its replacement has too, or else its member id. */
+  identityOf(memberId: string): string {
+    return this.instanceIds.get(memberId) ?? memberId;
+  }
+
+  /**
+   * Describes why the group has not settled, or returns null if it has. In a settled group, all
+   * epochs are equal, and `memberCount` members own `partitions` in shares that differ by at most
+   * one. The uniform assignor promises this if all members have the same topics.
+   */
+  describeUnsettled(memberCount: number, partitions: readonly string[]): string | null {
+    const { epoch, assignmentEpoch, members } = this;
+    if (members.size !== memberCount) return `it has ${members.size} members instead of ${memberCount}`;
+    if (assignmentEpoch !== epoch) return `its assignment is at epoch ${assignmentEpoch} instead of ${epoch}`;
+    for (const [memberId, member] of members) {
+      if (member.epoch !== epoch) return `${memberId} is at epoch ${member.epoch} instead of ${epoch}`;
+      if (member.revoking.size > 0) return `${memberId} has not revoked ${[...member.revoking.keys()].join()}`;
+    }
+    const shares = Array.from(members.values(), ({ assigned }) => assigned);
+    const unowned = partitions.find((partition) => !shares.some((share) => share.has(partition)));
+    if (unowned !== undefined) return `${unowned} has no owner`;
+    const sizes = shares.map(({ size }) => size);
+    return Math.max(...sizes) - Math.min(...sizes) > 1 ? `its members have ${sizes.join(", ")} partitions` : null;
   }
 
   /**

@@ -8,6 +8,8 @@ import { buildBatch } from "../../core/protocol/records/builder.js";
 import { SIM_CODECS } from "../ports.js";
 import type { World } from "../world.js";
 import type { ClusterChecker } from "./cluster-checker.js";
+import { ConsumerGroupChecker } from "./consumer-group-checker.js";
+import { type ConsumerChange, LoggedConsumerGroup } from "./consumer-group-log.js";
 import { GroupChecker, OFFSETS_PARTITIONS } from "./group-checker.js";
 import { PartitionChecker } from "./partition-checker.js";
 import { Violation } from "./violation.js";
@@ -47,4 +49,51 @@ test("a member may commit with an older epoch if it has owned the partition sinc
     () => checkCommit(3),
     (error) => error instanceof Violation && error.invariant === 23,
   );
+});
+
+/** Applies the records of a group at epoch 5, in which members get partitions one after another. */
+function assignAll(
+  ...steps: readonly { memberId: string; since: number; partitions: string[]; epoch?: number; instanceId?: string }[]
+): LoggedConsumerGroup {
+  const checker = new ConsumerGroupChecker({ count() {} } as unknown as World);
+  const group = new LoggedConsumerGroup();
+  const changes: ConsumerChange[] = [
+    { what: "epoch", epoch: 5 },
+    { what: "assignment epoch", epoch: 5 },
+  ];
+  for (const { memberId, since, partitions, epoch = 5, instanceId = null } of steps) {
+    const assigned = new Map(partitions.map((partition) => [partition, since]));
+    changes.push({ what: "member", memberId, exists: true, instanceId });
+    changes.push({ what: "assignment", memberId, value: { epoch, assigned, revoking: new Map() } });
+  }
+  for (const change of changes) {
+    checker.onCommitted(GROUP, group, change);
+    group.apply(change);
+  }
+  return group;
+}
+
+test("the epoch of a partition must rise from owner to owner, except for the replacement of a static member", () => {
+  const first = { memberId: "a", since: 4, partitions: ["t:0"], instanceId: "one" };
+  const released = { ...first, partitions: [] };
+  assignAll(first, released, { memberId: "b", since: 5, partitions: ["t:0"] });
+  assignAll(first, released, { memberId: "b", since: 0, partitions: ["t:0"], instanceId: "one" });
+  assert.throws(
+    () => assignAll(first, released, { memberId: "b", since: 4, partitions: ["t:0"] }),
+    /b got t:0 at epoch 4, but one had it at 4/,
+  );
+});
+
+test("a group has settled only if its epochs are equal and its members share all partitions evenly", () => {
+  const all = ["t:0", "t:1", "t:2"];
+  const withShares = (ofA: string[], ofB: string[], epoch = 5) =>
+    assignAll({ memberId: "a", since: 4, partitions: ofA }, { memberId: "b", since: 4, partitions: ofB, epoch });
+  const settled = withShares(["t:0", "t:1"], ["t:2"]);
+  assert.equal(settled.describeUnsettled(2, all), null);
+  assert.equal(settled.describeUnsettled(1, all), "it has 2 members instead of 1");
+  assert.equal(withShares(all, []).describeUnsettled(2, all), "its members have 3, 0 partitions");
+  assert.equal(withShares(["t:0"], ["t:2"]).describeUnsettled(2, all), "t:1 has no owner");
+  assert.equal(withShares(["t:0", "t:1"], ["t:2"], 4).describeUnsettled(2, all), "b is at epoch 4 instead of 5");
+  settled.apply({ what: "epoch", epoch: 6 });
+  assert.equal(settled.describeUnsettled(2, all), "its assignment is at epoch 5 instead of 6");
 });

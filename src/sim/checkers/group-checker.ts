@@ -284,6 +284,19 @@ export class GroupChecker {
     this.consumers.checkExclusive(name, logged, memberId, partitions);
   }
 
+  /**
+   * Describes why a group on the consumer protocol has not settled according to its committed log.
+   * Returns null if it has (see `LoggedConsumerGroup.describeUnsettled`).
+   */
+  describeUnsettled(name: string, memberCount: number, partitions: readonly string[]): string | null {
+    const logged = this.truthOf(name).log.committed.groups.get(name)?.consumer ?? null;
+    if (logged === null) return "it is not a consumer group";
+    return logged.describeUnsettled(
+      memberCount,
+      partitions.map((partition) => this.idOf(partition)),
+    );
+  }
+
   /** Returns the committed offset of the group for a partition, or −1 if there is none. */
   committedOffset(name: string, partition: string): number {
     const group = this.truthOf(name);

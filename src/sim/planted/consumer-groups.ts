@@ -5,6 +5,7 @@ import { NO_PARTITIONS, type Partitions } from "../../core/groups/consumer/parti
 import { GroupPlan } from "../../core/groups/consumer/plan.js";
 import { ConsumerTimeouts } from "../../core/groups/consumer/timeouts.js";
 import { GroupCoordinator } from "../../core/groups/group-coordinator.js";
+import type { Scenario } from "../scenario.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 export const REVOCATION_NOT_AWAITED: PlantedBug = {
@@ -104,12 +105,36 @@ export const OLD_EPOCH_COMMITS: PlantedBug = {
     }),
 };
 
+/** Replaces a scenario's faults and groups, so that a member crashes with all brokers. */
+function crashMemberWithCoordinator(scenario: Scenario): Scenario {
+  const atMs = scenario.chaosToMs - 5000;
+  return {
+    ...scenario,
+    faults: [{ atMs, kind: "crash-all", target: "node", node: 0, durationMs: 1000, a: 0, b: 0 }],
+    groups: [
+      {
+        name: "c0",
+        protocol: "consumer",
+        topics: scenario.topics.map(({ name }) => name),
+        members: 2,
+        staticMembers: 0,
+        cooperative: true,
+        sessionMs: 4000,
+        rebalanceMs: 5000,
+        heartbeatMs: 500,
+        faults: [{ atMs, kind: "crash", member: 0, durationMs: 1000 }],
+      },
+    ],
+  };
+}
+
 /** Members that died with the previous coordinator keep their partitions forever. */
 export const SESSIONS_LOST_AT_LOAD: PlantedBug = {
   name: "sessions-lost-at-load",
   what: "a new coordinator starts no session timeouts for the members that it loads",
   invariants: [31],
-  within: 60,
+  within: 5,
+  focus: crashMemberWithCoordinator,
   plant: () => {
     let isLoading = false;
     return combineRemovals([

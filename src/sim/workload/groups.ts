@@ -35,7 +35,7 @@ interface GroupSeats {
   /** Number of partitions of each topic that the group consumes. */
   readonly counts: ReadonlyMap<string, number>;
   readonly seats: Seat[];
-  /** Virtual time at which all members were last in the same generation, in µs; −1 if never. */
+  /** Virtual time at which the group was last seen to be stable, in µs; −1 if never. */
   stableAtUs: number;
 }
 
@@ -145,12 +145,24 @@ export class GroupWorkload {
   /** Called when a member has its partitions and knows their committed offsets. */
   onRunning(plan: GroupPlan): void {
     for (const group of this.groups) {
-      if (group.plan === plan && isStable(group)) group.stableAtUs = this.world.simulation.nowUs;
+      if (group.plan === plan && this.describeUnstable(group) === null) group.stableAtUs = this.world.simulation.nowUs;
     }
   }
 
   /**
-   * Checks invariant 31: after healing, all members are in one generation and have consumed all
+   * Describes why a group is not stable, or returns null if it is. All members must consume in the
+   * same generation. A group on the consumer protocol must also have settled in its log.
+   */
+  private describeUnstable({ plan, counts, seats }: GroupSeats): string | null {
+    const generation = seats[0].member?.generation;
+    if (!seats.every(({ member }) => member?.phase === "run" && member.generation === generation))
+      return `its ${plan.members} members are not in the same generation`;
+    if (plan.protocol === "classic") return null;
+    return this.world.checker.groups.describeUnsettled(plan.name, plan.members, allPartitions(counts).map(nameOf));
+  }
+
+  /**
+   * Checks invariant 31: after healing, each group is stable, and its members have consumed all
    * records and committed their offsets.
    */
   finish(): void {
@@ -158,14 +170,10 @@ export class GroupWorkload {
     for (const group of this.groups) {
       const { plan, counts, stableAtUs } = group;
       if (checker.groups.isTainted(plan.name)) continue;
-      // It is enough that all members were in the same generation at some time after healing.
-      // Another rebalance may be in progress, because the network stays slow.
-      if (this.healedAtUs >= 0 && stableAtUs < this.healedAtUs && !isStable(group)) {
-        throw new Violation(
-          31,
-          `group ${plan.name}: its ${plan.members} members were never in the same generation after healing`,
-        );
-      }
+      // It is enough that the group was stable at some time after healing. Another rebalance may be
+      // in progress, because the network stays slow.
+      const unstable = stableAtUs < this.healedAtUs ? this.describeUnstable(group) : null;
+      if (unstable !== null) throw new Violation(31, `group ${plan.name} was never stable after healing: ${unstable}`);
       for (const each of allPartitions(counts)) {
         const { topic, partition } = each;
         const name = nameOf(each);
@@ -180,10 +188,4 @@ export class GroupWorkload {
       }
     }
   }
-}
-
-/** Returns whether all members consume in the same generation. */
-function isStable({ seats }: GroupSeats): boolean {
-  const generation = seats[0].member?.generation;
-  return seats.every(({ member }) => member?.phase === "run" && member.generation === generation);
 }
