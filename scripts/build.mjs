@@ -16,6 +16,7 @@ const COMPILED = ["src", "test", "bench"];
 /** Files that the console's pages import from outside the console and the course. */
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
+  "src/admin/group-rebalance-report.ts",
   "src/admin/reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",

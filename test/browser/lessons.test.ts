@@ -46,6 +46,18 @@ test("an unknown way to learn is reported with a list of the existing ways", asy
   await checkPage("nowhere");
 });
 
+test("a consumer is killed in a group of each protocol, and its partitions lose their owner in both", async () => {
+  await open("One death, two protocols");
+  await go().focus();
+  await page.keyboard.press("Enter");
+  await page.locator("[data-phase=shared]").waitFor();
+  await page.keyboard.press("Enter");
+  // test/sim/tab-protocols.test.ts covers the takeover, which comes after 45 seconds.
+  for (const protocol of ["classic", "consumer"])
+    await page.locator(`[data-protocol=${protocol}] .is-orphan`).nth(1).waitFor();
+  await checkPage("protocols");
+});
+
 test("the learner's code can send to the cluster; code that never ends is stopped and reported with its line", async () => {
   await open("Write code");
   const lines = page.getByLabel("Your lines");

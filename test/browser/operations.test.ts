@@ -14,6 +14,7 @@ import { describeGroup } from "../../src/console/server/groups.js";
 import { serveConsole, serveConsoleOf } from "../../src/console/server/serve.js";
 import { RELEASE } from "../../src/runtime/release.js";
 import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
+import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage, scriptsOf } from "./browser.js";
 
@@ -484,6 +485,13 @@ test("Groups: the page shows the lag, and resets offsets after a dry run", async
     await page.locator("[data-rebalance]", { hasText: /Last rebalanced at .* joins/ }).waitFor();
     reader.stop();
     await reading;
+    await sendHeartbeat(admin, "modern", "ann", 0, ["counted"]);
+    await page.goto(`${stage.server.url}groups?group=modern`);
+    await page.locator("[data-rebalance]", { hasText: /Last rebalanced at .*: ann joined/ }).waitFor();
+    await page.getByRole("row", { name: /counted: 0.* 2 ann$/ }).waitFor();
+    await sendHeartbeat(admin, "modern", "ben", 0, ["counted"]);
+    await page.locator("[data-rebalance]", { hasText: /Last rebalanced at .*: ben joined/ }).waitFor();
+    await page.locator(".lede", { hasText: /2 members .* epoch 3$/ }).waitFor();
   });
   await page.context().close();
   const readOnly = await serveConsole(stage.cluster, "127.0.0.1", 0, { readOnly: true });

@@ -8,6 +8,7 @@ import { CHOICES, COST_STEPS } from "./cost-steps.js";
 import { FIRST_SCENE } from "./first-scene.js";
 import { STOPS_QUESTION, WRONG_GUESS_REPLIES } from "./inside.js";
 import { proofSteps } from "./proof-steps.js";
+import { PHASE_TEXTS } from "./protocols.js";
 
 const SENTENCE_MAX = 16;
 const STEP_MAX = 40;
@@ -19,6 +20,7 @@ const STEPS: readonly (readonly string[])[] = [
   ...proofSteps(true).map(({ heading, text }) => [heading, text]),
   ...COST_STEPS.map(({ heading, text, question }) => [heading, text, question.ask]),
   ...COST_STEPS.map(({ conclusion }) => [conclusion]),
+  ...Object.values(PHASE_TEXTS).map(({ heading, text }) => [heading, text]),
   ...CHOICES.map(({ ask, why }) => [ask, why]),
   ...Object.values(THINGS).map((what) => [what]),
   ...(["send", "read", "skip", "retry"] as const).map((each) => [hintOf({ do: each, label: "" })]),

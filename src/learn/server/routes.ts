@@ -24,6 +24,7 @@ import {
 } from "./experiments.js";
 import { type KitchenRequest, runKitchen } from "./kitchen.js";
 import { type PaymentRequest, runPayment } from "./payment.js";
+import { addProtocolRoutes } from "./protocol-groups.js";
 import type { Scratch } from "./scratch.js";
 import {
   ensureTopic,
@@ -50,6 +51,7 @@ interface CourseSubject extends ServedCluster {
 export function courseRoutes(scratch: Scratch | null): MoreRoutes {
   return (app, subject) => {
     const team = new GroupMembers(subject.target, subject.feed);
+    addProtocolRoutes(app, subject);
     addStoryRoutes(app, { ...subject, scratch }, team);
     addFaultRoutes(app, { ...subject, scratch }, team);
   };

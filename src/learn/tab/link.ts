@@ -155,6 +155,8 @@ interface CommandFormat {
 const MIN_INSYNC = "min.insync.replicas";
 const RESET = /^\/api\/groups\/([^/]+)\/reset$/;
 /** Possible values of `saves` in a `cook` action, which a link contains as numbers. */
+/** Paths of commands without fields. They share a letter, because all letters are in use. */
+const BODILESS_PATHS = ["/api/experiment/stale", "/api/protocols/start", "/api/protocols/kill"];
 const COMMIT_TIMES: readonly unknown[] = ["after", "before", "never"];
 
 const encodeNumber = (value: unknown): string => (typeof value === "number" ? value.toString(36) : "");
@@ -299,9 +301,10 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
     read: (_, { topic, partition }) => ({ path: "/api/experiment/unclean", body: { topic, partition } }),
   },
   X: {
-    matches: (path) => path === "/api/experiment/stale",
-    write: () => [],
-    read: () => ({ path: "/api/experiment/stale", body: {} }),
+    matches: (path) => BODILESS_PATHS.includes(path),
+    write: (_fields, _context, path) =>
+      path === BODILESS_PATHS[0] ? [] : [encodeNumber(BODILESS_PATHS.indexOf(path))],
+    read: ([index]) => ({ path: BODILESS_PATHS[decodeNumber(index || "0", BODILESS_PATHS.length - 1)], body: {} }),
   },
   I: {
     matches: (path, { key }) => path.endsWith("/config") && key === MIN_INSYNC,

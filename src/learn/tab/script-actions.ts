@@ -49,6 +49,10 @@ export function actionText({ path, body }: Command): string {
       return `ran the program ${group}`;
     case "/api/team":
       return `${GROUP_STEP_TEXTS[String(step)] ?? String(step)} the consumer ${name}`;
+    case "/api/protocols/start":
+      return "started a group for each protocol";
+    case "/api/protocols/kill":
+      return "killed a consumer in both groups";
     case "/api/payment":
       return `sent ${(values as readonly string[]).map((each) => JSON.stringify(each)).join(" and ")} in one transaction${commits === true ? "" : ", and crashed"}`;
     case "/api/delays":

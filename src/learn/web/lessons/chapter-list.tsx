@@ -1,5 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import { CHAPTERS } from "../../chapters/chapters";
+import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** Kafka term that each chapter explains, by chapter id. */
 const TERMS: Readonly<Record<string, string>> = {
@@ -31,6 +32,11 @@ export function ChapterList() {
           </Link>
         </li>
       ))}
+      <li>
+        <Link to="/learn" search={{ way: PROTOCOLS_WAY.id }}>
+          <b>{PROTOCOLS_WAY.name}</b> <span className="minutes muted">{PROTOCOLS_WAY.what}</span>
+        </Link>
+      </li>
     </ul>
   );
 }

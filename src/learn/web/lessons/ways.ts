@@ -1,6 +1,7 @@
 import { lazyRouteComponent } from "@tanstack/react-router";
 import type { ComponentType } from "react";
 import { backend } from "../../../console/web/ui/backend";
+import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** A way to learn what the first page shows, such as a lesson or a chapter. */
 export interface Way {
@@ -96,5 +97,5 @@ export function addressElsewhere({ id, isTabOnly }: Way): string | null {
 }
 
 export function wayOf(id: string): Way | null {
-  return WAYS.find((way) => way.id === id) ?? null;
+  return [...WAYS, PROTOCOLS_WAY].find((way) => way.id === id) ?? null;
 }
