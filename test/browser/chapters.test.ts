@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { describeTopics } from "../../src/admin/topics.js";
 import { chapterOf } from "../../src/learn/chapters/chapters.js";
+import { until, withAdmin } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. This file plays some of
@@ -40,6 +42,12 @@ for (const { id, choice } of [
       await page.getByRole("heading", { name: sentencePattern(moves[at].say), level: 1 }).waitFor({ timeout: 60_000 });
     }
     await page.getByText(end).waitFor();
+    if (id === "early" || id === "late") {
+      // The former leader shows its lost message struck through, at the offset of its successor.
+      const cell = page.locator(".cell", { has: page.locator("s", { hasText: "Ann paid 20" }) });
+      await cell.locator(".tile", { hasText: "Bob paid 50" }).waitFor();
+      assert.equal(await page.locator(".clock strong").textContent(), "1 lost");
+    }
     assert.equal(await page.locator(".failure").count(), 0);
     await page.context().close();
   });
@@ -52,6 +60,20 @@ test("a chapter about acks=1 says that one replica is enough, and Enter presses 
   assert.equal(await answer.locator("dd").textContent(), "one, the leader");
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "All three replicas have it.", level: 1 }).waitFor();
+  await page.context().close();
+});
+
+test("leaving the console in the middle of a chapter starts the killed broker and deletes the topic", async () => {
+  const page = await stage.page("?chapter=alone");
+  await page.getByRole("button", { name: "Send" }).click();
+  await page.getByRole("button", { name: "Kill broker" }).click();
+  await page.locator("[data-is=dead]").waitFor();
+  // As when the tab is closed or reloaded, the document is discarded and nothing is unmounted.
+  await page.goto("about:blank");
+  await until("the chapter is cleaned up", 60_000, async () => {
+    const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, null));
+    return stage.cluster.brokers.every(({ isUp }) => isUp) && !topics.some(({ name }) => name === "lesson-alone");
+  });
   await page.context().close();
 });
 

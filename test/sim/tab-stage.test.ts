@@ -1,48 +1,241 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
+import { type ChapterRun, topicOf } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
+import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
 import { logViewOf, newestOf, watermarkIn } from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answersOf } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
+import { logOn } from "../support/simulated-logs.js";
+
+// Plays every move of every chapter. After each move, compares the scene with the files on the
+// brokers' disks, including those of brokers that are down, and with the partition's metadata.
+
+interface Stored {
+  readonly offset: number;
+  readonly value: string;
+}
 
 const player = new ChapterPlayer(1);
+const { brokers } = player.cluster;
+const textOf = ({ offset, value }: { offset: number | null; value: string }): string => `${offset}: ${value}`;
+
+/** Records what the disks of the brokers have contained during one run of a chapter. */
+class DiskHistory {
+  readonly events: ConsoleEvent[] = [];
+  private readonly topic: string;
+  private readonly seen = new Map(brokers.map(({ plan }) => [plan.id, new Map<string, Stored>()]));
+
+  constructor(topic: string) {
+    this.topic = topic;
+  }
+
+  /** Reads the disks. Call this at each event, because a move may write and truncate a record. */
+  look(): void {
+    for (const [id, seen] of this.seen) for (const record of this.on(id)) seen.set(textOf(record), record);
+  }
+
+  /** Returns the records that a broker's disk has now. */
+  on(id: number, topic = this.topic): Stored[] {
+    const log = logOn(player.cluster.broker(id).node.disk, topic) ?? [];
+    return [...log].map(([offset, value]) => ({ offset, value }));
+  }
+
+  has(id: number, record: Stored): boolean {
+    return this.on(id).some((each) => textOf(each) === textOf(record));
+  }
+
+  /** Returns the records that a broker's disk once had, but no longer has. */
+  goneFrom(id: number): Stored[] {
+    return [...(this.seen.get(id)?.values() ?? [])].filter((record) => !this.has(id, record));
+  }
+
+  /** The records that the producer got an acknowledgement for. */
+  get acknowledged(): Stored[] {
+    let value = "";
+    return this.events.flatMap(({ kind, topic, offset = -1, detail }) => {
+      if (topic !== this.topic) return [];
+      if (kind === "run") value = String(detail?.value);
+      return kind === "acknowledged" ? [{ offset, value }] : [];
+    });
+  }
+}
+
+/** Everything that the checks of one scene compare. */
+interface Scene {
+  readonly run: ChapterRun;
+  readonly story: Story;
+  readonly disks: DiskHistory;
+  /** The partition as the brokers report it; null if the topic is gone or no broker responds. */
+  readonly view: StoryBase["view"];
+  readonly isDeleted: boolean;
+  readonly isCompacted: boolean;
+}
+
+/** Everything that any scene has shown, as "chapter: what". */
+const shownAnywhere = new Set<string>();
+
+function checkLogs({ run, story, disks, view, isDeleted, isCompacted }: Scene): void {
+  const { play } = player;
+  for (const lane of story.allBrokers) {
+    const { id } = lane;
+    const { cells, role } = logViewOf(play, story, lane, newestOf(play));
+    const { state } = player.cluster.broker(id);
+    if (state !== "running") assert.equal(role, state);
+    else assert.equal(role.startsWith("leader"), id === view?.leader, `broker ${id} is shown as ${role}`);
+    if (!story.lanes.has(id)) {
+      assert.deepEqual(disks.on(id), [], `broker ${id} is shown without a replica`);
+      continue;
+    }
+    const shown = (...states: string[]): string[] =>
+      cells.filter(({ state }) => states.includes(state)).map(({ message }) => textOf(message));
+    const replaced = cells.flatMap((cell) => cell.replaced.map(textOf));
+    const gone = disks.goneFrom(id).map(textOf);
+    assert.deepEqual(
+      {
+        id,
+        here: shown("here"),
+        lost: [...shown("lost"), ...replaced].sort(),
+        deleted: shown("deleted"),
+        compacted: shown("compacted"),
+        pending: shown("next", "arriving"),
+      },
+      {
+        id,
+        here: disks.on(id).map(textOf),
+        lost: isDeleted || isCompacted ? [] : gone.sort(),
+        deleted: isDeleted ? gone : [],
+        compacted: isCompacted ? gone : [],
+        pending: [],
+      },
+    );
+    // Only the last message may still be waiting for an offset.
+    const offsets = cells.map(({ message }) => message.offset ?? Number.POSITIVE_INFINITY);
+    assert.ok(
+      offsets.every((offset, at) => at === 0 || offset > offsets[at - 1]),
+      `broker ${id} shows the offsets ${offsets}`,
+    );
+    for (const cell of cells) shownAnywhere.add(`${run.chapter.id}: ${cell.state}`);
+    if (replaced.length > 0) shownAnywhere.add(`${run.chapter.id}: replaced`);
+  }
+}
+
+/** Returns the brokers whose disks have the last message that was sent. */
+function holdersOfLast({ disks }: Scene): number[] {
+  const { offset = null, value = "" } = player.play.last ?? {};
+  return brokers.map(({ plan }) => plan.id).filter((id) => offset !== null && disks.has(id, { offset, value }));
+}
+
+function checkAnswers(scene: Scene): void {
+  const { story, view } = scene;
+  const isRunning = (id: number): boolean => player.cluster.broker(id).state === "running";
+  const holders = holdersOfLast(scene);
+  const [lastMessage, inSync] = answersOf(story);
+  assert.deepEqual(lastMessage.brokers, holders.filter(isRunning), "running brokers with the last message");
+  assert.deepEqual(
+    (lastMessage.says.match(/\d/g) ?? []).map(Number),
+    holders.filter((id) => !isRunning(id)),
+    "other disks with the last message",
+  );
+  if (view === null) return;
+  if (inSync.question === "In-sync replicas (ISR)") assert.deepEqual(inSync.brokers, [...view.isr].sort(), "the ISR");
+  if (view.leader !== null && isRunning(view.leader))
+    assert.equal(watermarkIn(story, newestOf(player.play))?.offset, view.highWatermark, "the high watermark");
+}
+
+/**
+ * Returns the number of acknowledged messages that no consumer will ever get: no disk has them, or
+ * the leader has given their offset away or was elected without them. A message that the learner
+ * has copied to another topic is safe.
+ */
+function lostCountOf({ run, disks, view, isDeleted, isCompacted }: Scene): number {
+  if (isDeleted || isCompacted) return 0;
+  const leader = view?.leader ?? null;
+  const isUnclean = disks.events.some(({ detail }) => detail?.unclean === true);
+  const made = run.completedMoves.flatMap((move) => move.do).flatMap((each) => (each.do === "make" ? each.topic : []));
+  const copies = brokers.flatMap(({ plan }) => made.flatMap((name) => disks.on(plan.id, topicOf(name))));
+  return disks.acknowledged.filter((record) => {
+    if (copies.some(({ value }) => value === record.value)) return false;
+    if (!brokers.some(({ plan }) => disks.has(plan.id, record))) return true;
+    if (leader === null || disks.has(leader, record)) return false;
+    return isUnclean || disks.on(leader).some(({ offset }) => offset === record.offset);
+  }).length;
+}
+
+function checkLargeNumber(scene: Scene): void {
+  const { run, disks } = scene;
+  const { highlight } = chapterTexts(run, player.play);
+  assert.equal(highlight?.lost ?? 0, lostCountOf(scene), "the number of lost messages");
+  if (highlight === null) return;
+  shownAnywhere.add(`${run.chapter.id}: ${highlight.lost === undefined ? "duration" : `${highlight.lost} lost`}`);
+  if (highlight.lost !== undefined) return;
+  const events = disks.events.filter(({ topic, kind }) => topic === scene.story.topic || kind === "process");
+  const sinceSend = events.slice(events.findLastIndex(({ kind }) => kind === "run"));
+  const [from, to] = ["produce-received", "acknowledged"].map((kind) => sinceSend.findIndex((e) => e.kind === kind));
+  assert.equal(highlight.ns, sinceSend[to].tNs - sinceSend[from].tNs, "the time until the acknowledgement");
+  assert.ok(
+    !sinceSend.slice(to).some(({ kind }) => kind === "process"),
+    "a fault after the acknowledgement hides its duration",
+  );
+}
+
+/** Headings that say how many replicas have the last message. */
+const HOLDER_CLAIMS: readonly (readonly [RegExp, number])[] = [
+  [/^(All three replicas have|All replicas have|Three replicas, on)/, 3],
+  [/^(Both replicas have|Acknowledged by two|Brokers \d and \d have)/, 2],
+  [/^Acknowledged by the only|only one was left|no other replica has it/, 1],
+  [/^Rejected|Now it is lost|The message is lost|three replicas are gone|last complete replica is gone/, 0],
+];
+
+function checkHeading(scene: Scene): void {
+  const { heading } = chapterTexts(scene.run, player.play);
+  for (const [claim, count] of HOLDER_CLAIMS) {
+    if (!claim.test(heading)) continue;
+    assert.equal(holdersOfLast(scene).length, count, heading);
+    shownAnywhere.add(String(claim));
+  }
+}
 
 for (const chapter of EVERY_CHAPTER) {
-  test(`at the end of “${chapter.title}”, the stage agrees with the brokers' logs`, async () => {
+  test(`each scene of “${chapter.title}” agrees with the brokers' logs`, async () => {
+    const topic = topicOf(chapter.id);
     for (const moves of moveSequencesOf(chapter)) {
-      const run = await player.begin(chapter);
-      for (const move of moves) await player.take(run, move);
-      const { view } = await player.settle(chapter);
-      const { play } = player;
-      const story = player.story as Story;
-      const way = moves.map(({ button }) => button).join(", ");
-      const holders: number[] = [];
-      for (const lane of story.replicaBrokers.filter((each) => story.isUp(each))) {
-        const end = view?.ends[lane.id] ?? 0;
-        const { cells, role } = logViewOf(play, story, lane, newestOf(play));
-        for (const { message, state } of cells) {
-          if (state === "compacted") continue;
-          const what = `${way}: broker ${lane.id}, “${message.value}” is ${state}, and the log ends at ${end}`;
-          assert.equal(state === "here", message.offset !== null && message.offset < end, what);
-          // The brokers have had enough time to replicate everything.
-          assert.ok(state !== "next" && state !== "arriving", what);
+      const disks = new DiskHistory(topic);
+      const run = await player.begin(chapter, (event) => {
+        disks.events.push(event);
+        disks.look();
+      });
+      for (const move of moves) {
+        await player.take(run, move);
+        const { view } = await player.settle(chapter);
+        const scene: Scene = {
+          run,
+          story: player.story as Story,
+          disks,
+          view,
+          isDeleted: brokers.every(({ node }) => logOn(node.disk, topic) === null) && view === null,
+          isCompacted: chapter.configs?.["cleanup.policy"] === "compact",
+        };
+        try {
+          for (const check of [checkLogs, checkAnswers, checkLargeNumber, checkHeading]) check(scene);
+        } catch (error) {
+          throw new Error(`after “${move.button}”: ${(error as Error).message}`, { cause: error });
         }
-        assert.equal(
-          role.startsWith("leader"),
-          lane.id === view?.leader,
-          `${way}: broker ${lane.id} is shown as ${role}`,
-        );
-        const { last } = play;
-        if (last !== null && last.offset !== null && last.offset < end) holders.push(lane.id);
       }
-      const [lastMessage, inSync] = answersOf(story);
-      assert.deepEqual(lastMessage.brokers, holders, `${way}: which brokers have the last message`);
-      if (inSync.question === "In-sync replicas (ISR)")
-        assert.deepEqual(inSync.brokers, [...(view?.isr ?? [])].sort(), `${way}: which replicas are in sync`);
-      const watermark = watermarkIn(story, newestOf(play));
-      if (view !== null && view.leader !== null)
-        assert.equal(watermark?.offset, view.highWatermark, `${way}: the high watermark`);
     }
   });
 }
+
+test("the chapters that lose or remove messages show it, and every claim about replicas was checked", () => {
+  const expected = [
+    ...["early: replaced", "late: replaced", "lying: replaced", "force: lost", "alone: lost"],
+    ...["mistake: deleted", "last: compacted", "early: 1 lost", "force: 1 lost", "learn: duration"],
+    ...HOLDER_CLAIMS.map(([claim]) => String(claim)),
+  ];
+  assert.deepEqual(
+    expected.filter((each) => !shownAnywhere.has(each)),
+    [],
+  );
+});

@@ -10,10 +10,10 @@ import type { FromWorker } from "../../src/learn/tab/protocol.js";
 import { root } from "../house/source.js";
 
 /**
- * Maximum compressed size of the worker, in bytes, so that a first visit loads at most 550 kB,
- * including the console's page.
+ * Maximum compressed size of the worker, in bytes. It is the largest part of a first visit, which
+ * test/browser/site.test.ts limits to 550 kB.
  */
-const COMPRESSED_MAX = 320_000;
+const COMPRESSED_MAX = 330_000;
 
 /** Script that provides the globals of a browser's worker, which Node does not have. */
 const BROWSER_GLOBALS_SCRIPT = `

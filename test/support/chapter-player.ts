@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import type { StoryBase } from "../../src/console/event.js";
+import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type Chapter, ChapterRun, castOf, type Move, topicOf } from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
 import { writeLink } from "../../src/learn/tab/link.js";
 import { type Command, type Script, SERVING_US } from "../../src/learn/tab/protocol.js";
+import type { SimulatedCluster } from "../../src/learn/tab/simulated-cluster.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 import { RELEASE } from "../../src/runtime/release.js";
 
@@ -17,8 +18,6 @@ const MOVE_MAX_US = 60_000_000;
  * happen during that time.
  */
 const READING_US = 2_000_000;
-/** Time that restarted brokers need to catch up, in µs. */
-const SETTLING_US = 10_000_000;
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -52,7 +51,12 @@ export class ChapterPlayer implements ChapterHost {
     this.world = new TabWorld(seed, [], turn);
   }
 
-  async begin(chapter: Chapter): Promise<ChapterRun> {
+  get cluster(): SimulatedCluster {
+    return this.world.cluster;
+  }
+
+  /** Creates the chapter's topic. `onEvent` gets every event that the page would get. */
+  async begin(chapter: Chapter, onEvent?: (event: ConsoleEvent) => void): Promise<ChapterRun> {
     const { world } = this;
     const { id, copies, configs = {} } = chapter;
     const topic = topicOf(id);
@@ -73,6 +77,7 @@ export class ChapterPlayer implements ChapterHost {
       topic,
       partition,
       onEvent: (event) => {
+        onEvent?.(event);
         story.apply(event);
         play.apply(event, story);
         run.apply(event);
@@ -101,11 +106,11 @@ export class ChapterPlayer implements ChapterHost {
   }
 
   /**
-   * Waits until the brokers have finished their work. Returns the partition as the brokers report
-   * it.
+   * Lets the time pass that a learner needs to read a scene. Returns the partition as the brokers
+   * report it then.
    */
   async settle(chapter: Chapter): Promise<StoryBase> {
-    await this.world.runTo(this.world.us + SETTLING_US);
+    await this.world.runTo(this.world.us + READING_US);
     const { body } = await this.world.query("GET", `/api/story?topic=${topicOf(chapter.id)}&partition=0`);
     return body as StoryBase;
   }
@@ -128,15 +133,16 @@ export class ChapterPlayer implements ChapterHost {
 
   /**
    * Returns a link that replays everything done so far. A new simulation computes the hash, because
-   * the queries of this player have changed its own run.
+   * the queries of this player have changed its own run. The link opens `chapter`, or the first story
+   * if it is null.
    */
-  async linkTo(chapter: Chapter): Promise<{ readonly text: string; readonly hash: string }> {
+  async linkTo(chapter: Chapter | null): Promise<{ readonly text: string; readonly hash: string }> {
     const { script } = this;
     const { seed, us } = this.world;
     const world = new TabWorld(seed, script, turn);
     await world.runTo(us);
     const { hash } = world;
-    return { text: writeLink({ release: RELEASE, seed, chapter: chapter.id, script, us, hash }), hash };
+    return { text: writeLink({ release: RELEASE, seed, chapter: chapter?.id ?? null, script, us, hash }), hash };
   }
 
   nameRun(): string {

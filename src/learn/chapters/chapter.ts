@@ -179,12 +179,6 @@ export function topicOf(name: string): string {
   return `lesson-${name}`;
 }
 
-/** Returns the names of all topics that a chapter creates. */
-export function topicsOf({ id, steps }: Chapter): readonly string[] {
-  const actions = steps.flatMap(({ moves }) => moves).flatMap((move) => move.do);
-  return [id, ...actions.flatMap((action) => (action.do === "make" ? action.topic : []))].map(topicOf);
-}
-
 /** Broker ids by role. */
 export type Cast = Readonly<Record<Exclude<Role, "all">, number>>;
 
@@ -294,6 +288,11 @@ export class ChapterRun {
   /** Whether the last move was a trap, after which the chapter restarts. */
   get isTrapped(): boolean {
     return this.move === null && this.completedMoves.at(-1)?.isTrap === true;
+  }
+
+  /** Whether the learner has copied the message to another topic, whose events the page lacks. */
+  get isMoved(): boolean {
+    return this.completedMoves.some((move) => move.do.some((action) => action.do === "make"));
   }
 
   get step(): Step | null {

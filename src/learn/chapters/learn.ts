@@ -8,14 +8,14 @@ export const learn: Chapter = {
   id: "learn",
   title: "Guess what happens",
   copies: 3,
-  scene: "Five questions. Every wrong answer is right in another situation.",
+  scene: "Five questions. Guess first, then let the cluster answer.",
   steps: [
     {
       ask: "Who gets your message first?",
       answers: [
         { say: "All three", reply: "All get it, but not from you: the followers fetch it from the leader." },
         { say: "The leader", right: true, reply: "Each partition has one leader. The followers fetch from it." },
-        { say: "Any of them", reply: "With one leader on each broker, you would be right." },
+        { say: "Any of them", reply: "Every broker can lead partitions, but this partition has one leader." },
       ],
       moves: [
         {

@@ -35,12 +35,12 @@ export const line: Chapter = {
     {
       ask: "The next message is sent with acks=1. Can a consumer read it?",
       answers: [
-        { say: "Yes, it was acknowledged", reply: "With acks=all, you would be right." },
+        { say: "Yes, it was acknowledged", reply: "If all three replicas were in sync, you would be right." },
         { say: "Not yet", right: true, reply: "It could still be lost, even after somebody has read it." },
       ],
       moves: [
         {
-          button: "Send, with an early yes",
+          button: "Send with acks=1",
           do: [send("Two have this.", { acks: 1 })],
           expect: [{ kind: "acknowledged", offset: 1 }],
           say: "It is acknowledged, but beyond the high watermark.",

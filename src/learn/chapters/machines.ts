@@ -6,7 +6,7 @@ export const alone: Chapter = {
   id: "alone",
   title: "Only one replica",
   copies: 1,
-  scene: "This topic has one replica, on broker {leader}. The other two brokers store nothing.",
+  scene: "This topic has one replica, on broker {leader}. The other two brokers have none.",
   steps: [
     {
       moves: [
@@ -81,7 +81,7 @@ export const late: Chapter = {
       moves: [
         {
           button: "Send",
-          do: [send("Both have this.")],
+          do: [send("Rent paid")],
           expect: [{ kind: "acknowledged", offset: 0 }],
           say: "Both replicas have it.",
         },
@@ -101,7 +101,7 @@ export const late: Chapter = {
       moves: [
         {
           button: "Send another",
-          do: [send("Only one has this.")],
+          do: [send("Ann paid 20")],
           expect: [{ kind: "acknowledged", offset: 1 }],
           say: "All in-sync replicas had it, but only one was left.",
         },
@@ -151,7 +151,7 @@ export const late: Chapter = {
         {
           id: "force",
           button: "Let broker {copy} lead",
-          do: [elect(), send("Written later."), start("leader")],
+          do: [elect(), send("Bob paid 50"), start("leader")],
           expect: [
             { kind: "leader", unclean: true },
             { kind: "acknowledged", offset: 1 },
@@ -163,7 +163,7 @@ export const late: Chapter = {
       ],
     },
   ],
-  end: "Only a replica with every acknowledged message can become leader.",
+  end: "A safe leader has every acknowledged message. If you force another one, messages are lost.",
   next: ["refused", "quorum"],
 };
 
@@ -171,13 +171,13 @@ export const early: Chapter = {
   id: "early",
   title: "Acknowledged too early",
   copies: 3,
-  scene: "This producer uses acks=1: the leader acknowledges a message before any follower has it.",
+  scene: "This producer uses acks=1: the leader acknowledges a message without waiting for the followers.",
   steps: [
     {
       moves: [
         {
           button: "Send",
-          do: [send("All three have this.", { acks: 1 })],
+          do: [send("Rent paid", { acks: 1 })],
           // The acknowledgement does not wait for the followers, but the text is about them.
           expect: [{ kind: "high-watermark", offset: 1 }],
           say: "All three replicas have it.",
@@ -193,7 +193,7 @@ export const early: Chapter = {
       moves: [
         {
           button: "Cut, send, kill",
-          do: [cut("leader"), send("Only one has this.", { acks: 1 }), kill("leader")],
+          do: [cut("leader"), send("Ann paid 20", { acks: 1 }), kill("leader")],
           expect: [
             { kind: "acknowledged", offset: 1 },
             { kind: "leader", notLeader: "leader" },
@@ -207,7 +207,7 @@ export const early: Chapter = {
       moves: [
         {
           button: "Send the next one",
-          do: [send("Written later.", { acks: 1 })],
+          do: [send("Bob paid 50", { acks: 1 })],
           expect: [{ kind: "acknowledged", offset: 1 }],
           say: "Offset 1 was acknowledged twice, for different messages.",
         },
@@ -285,7 +285,7 @@ export const quorum: Chapter = {
       moves: [
         {
           button: "Send",
-          do: [send("Keep this promise.")],
+          do: [send("Keep this safe.")],
           expect: [{ kind: "acknowledged", offset: 0 }],
           say: "All three replicas have it.",
         },
@@ -344,8 +344,10 @@ export const refused: Chapter = {
       moves: [
         {
           button: "Kill broker {copy}, then send",
-          do: [kill("copy"), send("Nobody promised this.")],
-          expect: [{ kind: "refused" }],
+          // While the broker is still in the ISR, the leader would store the message. And until the
+          // producer gives up, a retry could succeed during the next move.
+          do: [kill("copy"), awaitEvents(1), send("First try")],
+          expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
           never: [{ kind: "acknowledged" }],
           say: "Rejected: there are 2 in-sync replicas, but min.insync.replicas is 3.",
         },
@@ -355,7 +357,7 @@ export const refused: Chapter = {
       moves: [
         {
           button: "Start broker {copy}, then send",
-          do: [start("copy"), send("Now it is promised.")],
+          do: [start("copy"), send("Second try")],
           expect: [{ kind: "acknowledged" }],
           say: "Three in-sync replicas, so it was acknowledged.",
         },
@@ -375,13 +377,17 @@ export const slow: Chapter = {
     {
       ask: "You send a message now. Who waits for broker {copy}?",
       answers: [
-        { say: "You, for ever", reply: "If min.insync.replicas were 3, you would be right.", see: "refused" },
-        { say: "You, for a while", right: true, reply: "Then the leader removes it from the ISR." },
+        {
+          say: "You, for ever",
+          reply: "If min.insync.replicas were 3, no acknowledgement would come without it.",
+          see: "refused",
+        },
+        { say: "You, for a while", right: true, reply: "Then it is removed from the ISR." },
         { say: "Nobody", reply: "With acks=1, you would be right.", see: "early" },
       ],
       moves: [
         {
-          button: "Freeze broker {copy}, then send",
+          button: "Pause broker {copy}, then send",
           do: [freeze("copy"), send("Worth the wait.")],
           expect: [
             { kind: "isr", isr: ["leader", "third"] },
@@ -394,7 +400,7 @@ export const slow: Chapter = {
     {
       moves: [
         {
-          button: "Wake broker {copy}",
+          button: "Resume broker {copy}",
           do: [start("copy")],
           expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
           say: "It caught up, and is back in the ISR.",
@@ -417,7 +423,7 @@ export const force: Chapter = {
       moves: [
         {
           button: "Send",
-          do: [send("Both have this.")],
+          do: [send("Rent paid")],
           expect: [{ kind: "acknowledged", offset: 0 }],
           say: "Both replicas have it.",
         },
@@ -427,7 +433,7 @@ export const force: Chapter = {
       moves: [
         {
           button: "Kill {copy}, send, kill {leader}",
-          do: [kill("copy"), send("Only one has this."), kill("leader")],
+          do: [kill("copy"), send("Ann paid 20"), kill("leader")],
           expect: [
             { kind: "acknowledged", offset: 1 },
             { kind: "process", broker: "leader", state: "killed" },
@@ -450,7 +456,7 @@ export const force: Chapter = {
             { kind: "unfenced", peer: "copy" },
             { kind: "leader", leader: "copy", unclean: true },
           ],
-          say: "Everything works again, but one message is missing.",
+          say: "Writes work again, but one message is missing.",
           danger: true,
         },
       ],
@@ -466,7 +472,7 @@ export const force: Chapter = {
       ],
     },
   ],
-  end: "The quick restart cost an acknowledged message.",
+  end: "The unclean election cost an acknowledged message.",
   next: ["late", "mistake"],
 };
 
@@ -489,13 +495,13 @@ export const sleep: Chapter = {
     {
       moves: [
         {
-          button: "Freeze broker {leader}, then send",
+          button: "Pause broker {leader}, then send",
           do: [freeze("leader"), send("Are you awake?")],
           expect: [
             { kind: "leader", notLeader: "leader" },
             { kind: "acknowledged", offset: 1 },
           ],
-          say: "It did not respond for several seconds, so another broker became leader.",
+          say: "It stopped responding, so another broker became leader.",
         },
       ],
     },
@@ -507,7 +513,7 @@ export const sleep: Chapter = {
       ],
       moves: [
         {
-          button: "Wake broker {leader}",
+          button: "Resume broker {leader}",
           do: [start("leader")],
           expect: [{ kind: "caught-up", broker: "leader" }],
           never: [{ kind: "leader", leader: "leader" }],
@@ -534,7 +540,7 @@ export const twice: Chapter = {
       ],
       moves: [
         {
-          button: "Freeze broker {copy}, send, wake it",
+          button: "Pause broker {copy}, send, resume it",
           do: [freeze("copy"), send("Pay 5 to Ann.", { isAsync: true }), awaitEvents(3), start("copy")],
           expect: [
             { kind: "produce-received" },

@@ -36,7 +36,7 @@ export const group: Chapter = {
             { kind: "group", state: "Stable", members: 1 },
             { kind: "program", offset: 1, name: "Ben" },
           ],
-          say: "She left the group, so Ben took over immediately.",
+          say: "She left the group, so Ben took over without waiting for a timeout.",
         },
       ],
     },
@@ -141,7 +141,7 @@ export const half: Chapter = {
   scene: "A payment is two messages: Ann pays, and Ben is paid. A transaction ties them together.",
   steps: [
     {
-      ask: "The program crashes between the two. What does a consumer read?",
+      ask: "The program crashes between the two. What does a consumer with read_committed get?",
       answers: [
         { say: "Half a payment", reply: "Without a transaction, you would be right.", see: "apart" },
         { say: "Nothing", right: true, reply: "A transaction is all or nothing." },

@@ -1,4 +1,4 @@
-import { type Chapter, elect, kill, make, read, reread, send, setting, start, wipe } from "./chapter.js";
+import { awaitEvents, type Chapter, elect, kill, make, read, reread, send, setting, start, wipe } from "./chapter.js";
 
 // Chapters in which the learner must repair something or prevent a failure. A wrong move is played
 // to its end, and then the chapter starts over.
@@ -28,7 +28,7 @@ export const failingDisk: Chapter = {
             { kind: "read", equal: true },
             { kind: "answer", topic: "safe", offset: 0 },
           ],
-          say: "Three replicas have it now.",
+          say: "A new topic with three replicas has it now.",
         },
         {
           button: "Restart broker {leader}",
@@ -48,7 +48,7 @@ export const failingDisk: Chapter = {
           button: "Now the disk fails",
           do: [wipe("leader"), start("leader"), read(0, "safe")],
           expect: [{ kind: "read", topic: "safe", offset: 0, equal: true }],
-          say: "The disk is gone, but the message is still there.",
+          say: "That replica is gone, but the new topic still has the message.",
           danger: true,
         },
       ],
@@ -69,9 +69,9 @@ export const blocked: Chapter = {
       moves: [
         {
           button: "See for yourself",
-          do: [kill("copy"), send("Is anybody there?")],
+          do: [kill("copy"), awaitEvents(1), send("Is anybody there?")],
           // The producer retries until its timeout and then gives up.
-          expect: [{ kind: "refused" }, { kind: "answer" }],
+          expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
           say: "Rejected. Find out why, and make it work again.",
         },
       ],
@@ -85,13 +85,13 @@ export const blocked: Chapter = {
           say: "Three in-sync replicas are required, and there are three.",
         },
         {
-          button: "Let two be enough, then send",
+          button: "Require only two replicas, then send",
           do: [setting("min.insync.replicas", "2"), send("It works again."), read(0)],
           expect: [{ kind: "acknowledged" }, { kind: "read", equal: true }],
           say: "There are two in-sync replicas, and two are enough now.",
         },
         {
-          button: "Ask for an early yes, then send",
+          button: "Send with acks=1",
           do: [send("It works again.", { acks: 1 }), read(0)],
           expect: [{ kind: "acknowledged" }, { kind: "read", failed: true }],
           say: "It is acknowledged, but no consumer can read it.",
@@ -213,7 +213,7 @@ export const lying: Chapter = {
           isTrap: true,
         },
         {
-          button: "Set the shop back by one, then read",
+          button: "Rewind the shop by one order, then read",
           do: [reread(-1), read(1)],
           expect: [{ kind: "read", offset: 1 }],
           say: "The shop reads “a pencil”. Every indicator was correct.",

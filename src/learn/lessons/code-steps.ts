@@ -22,22 +22,22 @@ const MESSAGE_COUNT = 20;
 
 export const SEND = `const producer = kafka.producer();
 await producer.connect();
-const [yes] = await producer.send({
+const [result] = await producer.send({
   topic: "${TOPIC}",
   acks: -1,
   messages: [{ value: "hello" }],
 });
-console.log("yes, at offset", yes?.baseOffset);`;
+console.log("acknowledged at offset", result?.baseOffset);`;
 
 export const SEND_MANY = `const producer = kafka.producer();
 await producer.connect();
 for (let n = 1; n <= ${MESSAGE_COUNT}; n++) {
-  const [yes] = await producer.send({
+  const [result] = await producer.send({
     topic: "${TOPIC}",
     acks: -1,
     messages: [{ value: "hello " + n }],
   });
-  console.log("yes, at offset", yes?.baseOffset);
+  console.log("acknowledged at offset", result?.baseOffset);
   await new Promise((go) => setTimeout(go, 300));
 }`;
 

@@ -83,19 +83,14 @@ export function requireLessonTopics(target: Target, topics: readonly string[]): 
   if (others.length > 0) throw new Failure(`Only topics of lessons can be deleted here, not ${others.join(", ")}.`);
 }
 
-/** Deletes those of the topics that exist. */
-export async function deleteLessonTopics(target: Target, topics: readonly string[]): Promise<void> {
-  await target.ask(async (admin) => {
-    const names = new Set((await describeTopics(admin, null)).map(({ name }) => name));
-    const found = topics.filter((topic) => names.has(topic));
-    if (found.length > 0) await deleteTopics(admin, found);
-  });
-}
-
-/** Creates an empty topic for a chapter, with one partition and `copies` replicas. */
+/**
+ * Creates an empty topic for a chapter, with one partition and `copies` replicas. Calls `onValid`
+ * before it changes anything.
+ */
 export async function prepareChapterTopic(
   target: Target,
   { topic, copies, configs }: { topic: string; copies: number; configs: Readonly<Record<string, string>> },
+  onValid: () => void,
 ): Promise<void> {
   requireTemporaryCluster(target);
   if (!CHAPTER_TOPIC.test(topic))
@@ -103,6 +98,7 @@ export async function prepareChapterTopic(
   const up = runningBrokers(target);
   if (!Number.isInteger(copies) || copies < 1 || copies > 3 || up.length < 3)
     throw new Failure("This chapter needs three running brokers.", "Start all brokers.");
+  onValid();
   await recreateTopic(target, topic, up.slice(0, copies), configs);
 }
 

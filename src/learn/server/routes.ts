@@ -1,7 +1,8 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import { describeTopics } from "../../admin/topics.js";
-import { executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults.js";
+import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults.js";
+import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { StoryBase } from "../../console/event.js";
 import { partitionView } from "../../console/server/partition-view.js";
 import { wholeNumber } from "../../console/server/request-fields.js";
@@ -13,9 +14,9 @@ import {
   processesOf,
   type ServedCluster,
 } from "../../console/server/served-cluster.js";
+import type { Target } from "../../console/server/target.js";
 import { GROUP_STEPS } from "../chapters/chapter.js";
 import {
-  deleteLessonTopics,
   electUncleanly,
   prepareChapterTopic,
   prepareStaleReplica,
@@ -23,6 +24,7 @@ import {
   requireSafeWipe,
 } from "./experiments.js";
 import { type KitchenRequest, runKitchen } from "./kitchen.js";
+import { deleteExistingTopics, Lessons } from "./lessons.js";
 import { type PaymentRequest, runPayment } from "./payment.js";
 import type { Scratch } from "./scratch.js";
 import {
@@ -131,31 +133,38 @@ function addStoryRoutes(app: Hono, subject: CourseSubject, team: GroupMembers): 
   );
 }
 
+interface LessonField {
+  /** Id of the lesson whose end undoes the request; omitted if the user acts outside a lesson. */
+  readonly lesson?: unknown;
+}
+
+interface TopicsField {
+  readonly topics?: unknown;
+}
+
+function lessonOf({ lesson }: LessonField): string | null {
+  if (lesson === undefined) return null;
+  if (typeof lesson === "string" && /^\w{1,64}$/.test(lesson)) return lesson;
+  throw new Failure(`Invalid lesson: ${JSON.stringify(lesson)}. It must be 1 to 64 letters or digits.`);
+}
+
+function lessonTopicsOf(target: Target, { topics }: TopicsField): readonly string[] {
+  if (!Array.isArray(topics) || topics.some((topic) => typeof topic !== "string"))
+    throw new Failure("`topics` must be a list of topic names.");
+  requireLessonTopics(target, topics);
+  return topics;
+}
+
+/** Returns the cluster into which faults can be injected. Throws a `Failure` if there is none. */
+function breakableCluster(target: Target): RunningCluster {
+  const reason = noFaultsReason(target);
+  if (reason !== null || target.local === null) throw new Failure(reason ?? "");
+  return target.local;
+}
+
 /** Adds the routes that inject faults, including those that lose data on purpose. */
 function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, team: GroupMembers): void {
-  app.post("/api/fault", async (context) => {
-    const { verb, broker } = await context.req.json<{ verb: string; broker: number | null }>();
-    const reason = noFaultsReason(target);
-    if (reason !== null || target.local === null) throw new Failure(reason ?? "");
-    if (broker !== null && !target.localIds.includes(broker)) throw new Failure(`Unknown broker: ${broker}.`);
-    if (!FAULTS.some((each) => each === verb)) throw new Failure(`Unknown fault: ${JSON.stringify(verb)}.`);
-    if (verb === "wipe" && scratch !== null) await requireSafeWipe(target, broker);
-    audit(feed, `${verb} broker ${broker ?? "all"}`);
-    const others = target.localIds.filter((id) => id !== broker);
-    const processes = await executeCommand(target.local, {
-      verb: verb as FaultVerb,
-      broker,
-      ...(verb === "partition" && broker !== null ? { partition: { a: [broker], b: others, oneWay: false } } : {}),
-      ...(verb === "slow-disk" ? { msPerWrite: SLOW_DISK_MS } : {}),
-    });
-    for (const id of broker === null ? target.localIds : [broker]) feed.add({ broker: id, kind: "fault", cause: verb });
-    return context.json({ processes });
-  });
-  app.post("/api/experiment/stale", async (context) => {
-    const prepared = await prepareStaleReplica(target);
-    audit(feed, `prepared ${prepared.topic} for the experiment with a stale replica`);
-    return context.json(prepared);
-  });
+  const lessons = new Lessons(target, feed);
   // A lesson may still be deleting its topics when the learner opens the next one, so these
   // requests run one at a time.
   let lastWork: Promise<unknown> = Promise.resolve();
@@ -164,32 +173,74 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, tea
     lastWork = done;
     return done;
   };
+  app.post("/api/fault", async (context) => {
+    const body = await context.req.json<{ verb: string; broker: number | null } & LessonField>();
+    const { verb, broker } = body;
+    const lesson = lessonOf(body);
+    const local = breakableCluster(target);
+    if (broker !== null && !target.localIds.includes(broker)) throw new Failure(`Unknown broker: ${broker}.`);
+    if (!FAULTS.some((each) => each === verb)) throw new Failure(`Unknown fault: ${JSON.stringify(verb)}.`);
+    if (verb === "wipe" && scratch !== null) await requireSafeWipe(target, broker);
+    audit(feed, `${verb} broker ${broker ?? "all"}`);
+    const others = target.localIds.filter((id) => id !== broker);
+    const request: ControlRequest = {
+      verb: verb as FaultVerb,
+      broker,
+      ...(verb === "partition" && broker !== null ? { partition: { a: [broker], b: others, oneWay: false } } : {}),
+      ...(verb === "slow-disk" ? { msPerWrite: SLOW_DISK_MS } : {}),
+    };
+    const processes = await (lesson === null
+      ? executeCommand(local, request)
+      : runInTurn(() => lessons.inject(lesson, local, request)));
+    for (const id of broker === null ? target.localIds : [broker]) feed.add({ broker: id, kind: "fault", cause: verb });
+    return context.json({ processes });
+  });
+  app.post("/api/experiment/stale", async (context) => {
+    const prepared = await prepareStaleReplica(target);
+    audit(feed, `prepared ${prepared.topic} for the experiment with a stale replica`);
+    return context.json(prepared);
+  });
   app.post("/api/chapter", async (context) => {
-    const { topic, copies, configs } = await context.req.json<Parameters<typeof prepareChapterTopic>[1]>();
+    const body = await context.req.json<Parameters<typeof prepareChapterTopic>[1] & LessonField>();
+    const topic = String(body.topic);
+    const lesson = lessonOf(body);
     team.endAll();
     await runInTurn(() =>
-      prepareChapterTopic(target, { topic: String(topic), copies: Number(copies), configs: configs ?? {} }),
+      prepareChapterTopic(target, { topic, copies: Number(body.copies), configs: body.configs ?? {} }, () => {
+        if (lesson !== null) lessons.takeTopic(lesson, topic);
+      }),
     );
     audit(feed, `created ${topic} for a chapter`);
     return context.json({ topic });
   });
+  app.post("/api/lesson/begin", async (context) => {
+    const body = await context.req.json<TopicsField & LessonField>();
+    const topics = lessonTopicsOf(target, body);
+    const lesson = lessonOf(body);
+    if (lesson === null) throw new Failure("`lesson` is required: an id that the page has chosen.");
+    await runInTurn(() => lessons.begin(lesson, topics));
+    return context.json({ lesson });
+  });
   app.post("/api/lesson/end", async (context) => {
-    const { topics } = await context.req.json<{ topics: readonly string[] }>();
-    if (!Array.isArray(topics) || topics.some((topic) => typeof topic !== "string"))
-      throw new Failure("`topics` must be a list of topic names.");
-    requireLessonTopics(target, topics);
-    const reason = noFaultsReason(target);
-    if (reason !== null || target.local === null) throw new Failure(reason ?? "");
-    const { local } = target;
+    const body = await context.req.json<TopicsField & LessonField>();
+    const lesson = lessonOf(body);
+    const topics = await (lesson === null
+      ? resetCluster(lessonTopicsOf(target, body))
+      : runInTurn(() => lessons.end(lesson, () => team.endAll())));
+    if (topics.length > 0) audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
+    return context.json({ topics });
+  });
+  /** Ends all faults and deletes these topics, for callers that name topics instead of a lesson. */
+  const resetCluster = async (topics: readonly string[]): Promise<readonly string[]> => {
+    const local = breakableCluster(target);
     team.endAll();
     await runInTurn(async () => {
       const processes = await executeCommand(local, { verb: "heal", broker: null });
       for (const { broker } of processes) feed.add({ broker, kind: "fault", cause: "heal" });
-      await deleteLessonTopics(target, topics);
+      await deleteExistingTopics(target, topics);
     });
-    audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
-    return context.json({ topics });
-  });
+    return topics;
+  };
   app.post("/api/experiment/unclean", async (context) => {
     const { topic, partition } = await context.req.json<{ topic: string; partition: number }>();
     await electUncleanly(target, String(topic), Number(partition));

@@ -22,11 +22,14 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
   if (run.progressLabel !== "")
     return completeTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
   if (whatIf !== null) return demonstrationTexts(run, whatIf, play, say);
+  // A message that was copied to another topic is not lost with its first topic.
+  const loss = run.isMoved ? null : lossOf(play);
   if (run.isTrapped) {
     const next: PageAction = { do: "retry", label: "Take it back" };
     return completeTexts({
       heading,
       why: "That repaired nothing. Try something else.",
+      highlight: loss,
       next,
       alternatives: [LEAVE_BUTTON],
     });
@@ -35,11 +38,10 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     const [next] = chapter.next.flatMap((id) => chapterOf(id) ?? []);
     const onwards: PageAction | null =
       next === undefined ? null : { do: "chapter", id: next.id, label: `Next: ${next.title}` };
-    const highlight = play.lostCount > 0 ? highlightOf(play) : null;
     return completeTexts({
       heading,
       why: say(chapter.end),
-      highlight,
+      highlight: loss,
       next: onwards ?? LEAVE_BUTTON,
       alternatives: onwards === null ? [] : [LEAVE_BUTTON],
     });
@@ -57,19 +59,19 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     why: isBegun ? `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}` : say(chapter.scene),
     next: buttonFor(first, 0, say),
     alternatives: [...others.map((each, index) => buttonFor(each, index + 1, say)), ...(isBegun ? [] : [LEAVE_BUTTON])],
-    highlight: isBegun ? highlightOf(play) : null,
+    highlight: isBegun && !run.isMoved ? (loss ?? ackDurationOf(play)) : null,
     question: step.ask === undefined ? null : { ask: say(step.ask), answers: step.answers ?? [], guess },
   });
 }
 
 const LEAVE_BUTTON: PageAction = { do: "leave", label: "Back to the story" };
 
-/**
- * Returns the number or duration to emphasize. Lost acknowledged messages are more important than
- * any duration.
- */
-function highlightOf(play: Play): Highlight | null {
-  if (play.lostCount > 0) return { ns: 0, lost: play.lostCount, says: "although it was acknowledged" };
+/** Returns the number of acknowledged messages that were lost, or null if there are none. */
+function lossOf({ lostCount }: Play): Highlight | null {
+  return lostCount === 0 ? null : { ns: 0, lost: lostCount, says: "although it was acknowledged" };
+}
+
+function ackDurationOf(play: Play): Highlight | null {
   // After a fault, the duration of an earlier send would be misleading.
   return play.last === null || play.period?.kind !== "send" ? null : ackHighlightOf(play.last);
 }
@@ -95,7 +97,7 @@ function demonstrationTexts(
     heading: answer.reply,
     why,
     next: isOver ? back : { do: "skip", label: "Skip to the end" },
-    highlight: isOver && play.lostCount > 0 ? highlightOf(play) : null,
+    highlight: isOver ? lossOf(play) : null,
     alternatives: [isOver ? { do: "see", label: "Play it again" } : back],
   });
 }

@@ -9,7 +9,10 @@ import type { Story } from "./story.js";
  */
 export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "free";
 
-/** An offset in a broker's log, with the newest of the page's messages that got this offset. */
+/**
+ * An offset in a broker's log, with the message that the broker has there. If it has none, the cell
+ * shows the newest message that got this offset.
+ */
 export interface LogCell {
   readonly message: SentMessage;
   readonly state: CellState;
@@ -45,20 +48,25 @@ export function nextOffsetOf({ hw, lanes, leader }: Story): number {
   return Math.max(0, hw, lanes.get(leader)?.end ?? 0);
 }
 
-/** Returns the newest message at each offset. */
+/**
+ * Returns the newest message at each offset. Of the messages without an offset, only the last one
+ * is included, because the others were rejected.
+ */
 export function newestOf(play: Play): readonly SentMessage[] {
-  return play.messages.filter((message) => !play.isReplaced(message));
+  return play.messages.filter((message) =>
+    message.offset === null ? message === play.last : !play.isReplaced(message),
+  );
 }
 
 /** Returns the view of a broker's log for these messages. */
 export function logViewOf(play: Play, story: Story, lane: Lane, messages: readonly SentMessage[]): LogView {
-  const cells = messages.map((message) => ({
-    message,
-    state: stateOf(play, story, lane, message),
-    replaced: play.messages.filter(
-      (other) => other !== message && other.offset === message.offset && play.hasEverHad(lane, other),
-    ),
-  }));
+  const cells = messages.map((newest) => {
+    const rivals = play.messages.filter(({ offset }) => offset === newest.offset);
+    // A former leader keeps its own message at this offset until it truncates its log.
+    const message = rivals.find((each) => play.isOn(lane, each)) ?? newest;
+    const replaced = rivals.filter((other) => other !== message && play.hasEverHad(lane, other));
+    return { message, state: stateOf(play, story, lane, message), replaced };
+  });
   return { cells, role: roleOf(play, story, lane), isInSync: story.isr.includes(lane.id) };
 }
 

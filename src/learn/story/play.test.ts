@@ -119,13 +119,13 @@ test("the story leads from the first message to the last scene, with one suggest
     terms.map(({ name, here }) => `${name}: ${here}`),
     [
       "Topic: You sent 2 messages to the topic “t”.",
-      "Partition: In partition 0, yours are numbers 0, 1. Those numbers are their offsets.",
+      "Partition: In partition 0, yours have the positions, or offsets, 0 and 1.",
       "Leader: Broker 3, until it was killed. Then broker 1.",
       "Replica: One each on brokers 1, 2 and 3.",
       "In-sync replicas (ISR): 1, 2 and 3. While broker 3 was down, it was not one of them.",
       "Acknowledgement: After 3.5 ms, once all in-sync replicas had it.",
-      "High watermark: 2: every message before offset 2 can be read.",
-      "Controller quorum: They chose broker 1 as the new leader.",
+      "High watermark: 2: all in-sync replicas have the messages before offset 2.",
+      "Controller quorum: A majority of them chose broker 1 as the new leader.",
     ],
   );
 });

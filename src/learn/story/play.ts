@@ -335,6 +335,8 @@ export class Play {
     if (leader === this.leader) return;
     if (this.leader >= 0) this.previous = { leader: this.leader, untilNs: tNs };
     this.leader = leader;
+    // Responses of the previous leader that are still on their way will never be appended.
+    this.copying.clear();
     if (leader >= 0) this.onSuccessor(tNs, leader);
   }
 

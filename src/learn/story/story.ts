@@ -75,6 +75,8 @@ export class Story {
   leaderCause = "";
   /** Replicas that are known to lack the record, even if their log end offset is beyond it. */
   private readonly replicasWithoutRecord = new Set<number>();
+  /** Log end offsets of the replicas when the record was sent, by broker id. */
+  private endsBeforeRun = new Map<number, number>();
   readonly returnTracker = new ReturnTracker();
   readonly progress = new Progress(this);
   private readonly readTracker = new ReadTracker(this);
@@ -270,6 +272,7 @@ export class Story {
     this.loss = null;
     this.readTracker.clear();
     this.replicasWithoutRecord.clear();
+    this.endsBeforeRun = new Map(this.replicaBrokers.map(({ id, end }) => [id, end]));
     this.received.clear();
     this.returnTracker.clear();
     this.journey.clear();
@@ -307,7 +310,12 @@ export class Story {
     if (lane !== null) this.extendLog(lane, offset, offset + records, event.seq);
     // A broker appends the records of a request directly after reading it, so the first append
     // after the producer's request is the producer's.
-    if (this.run !== null && this.run.offset === null && this.received.has(event.broker)) this.run.offset = offset;
+    if (this.run === null || this.run.offset !== null || !this.received.has(event.broker)) return;
+    this.run.offset = offset;
+    // A former leader may have an older record at the same offset, until it truncates its log.
+    for (const { id, end } of this.lanes.values())
+      if (id !== event.broker && Math.min(end, this.endsBeforeRun.get(id) ?? -1) > offset)
+        this.replicasWithoutRecord.add(id);
   }
 
   /**

@@ -35,7 +35,7 @@ export function termsOf(play: Play, story: Story, duration: (ns: number) => stri
   const [first] = stored;
   const copied = first?.isReplicatedFirst === true;
   const after = first?.ackDelayNs ? `After ${duration(first.ackDelayNs)}, once` : "Once";
-  const offsets = stored.map(({ offset }) => offset).join(", ");
+  const offsets = stored.map(({ offset }) => offset).join(count === 2 ? " and " : ", ");
   return [
     {
       id: "topic",
@@ -46,8 +46,8 @@ export function termsOf(play: Play, story: Story, duration: (ns: number) => stri
     {
       id: "partition",
       name: "Partition",
-      means: "a part of a topic, in order",
-      here: `In partition ${partition}, yours ${count === 1 ? `is number ${offsets}. That number is its offset` : `are numbers ${offsets}. Those numbers are their offsets`}.`,
+      means: "one ordered part of a topic",
+      here: `In partition ${partition}, yours ${count === 1 ? "has the position, or offset," : "have the positions, or offsets,"} ${offsets}.`,
     },
     {
       id: "leader",
@@ -76,20 +76,26 @@ export function termsOf(play: Play, story: Story, duration: (ns: number) => stri
     {
       id: "acknowledgement",
       name: "Acknowledgement",
-      means: "“it is stored”",
+      means: "the leader's reply: “it is stored”",
       here: `${after} ${copied ? "all in-sync replicas" : "the leader"} had it.`,
     },
     {
       id: "high-watermark",
       name: "High watermark",
       means: "readers get the messages before it",
-      here: hw < 1 ? "0: there is nothing to read yet." : `${hw}: every message before offset ${hw} can be read.`,
+      here:
+        hw < 1
+          ? "0: there is nothing to read yet."
+          : `${hw}: all in-sync replicas have the messages before offset ${hw}.`,
     },
     {
       id: "quorum",
       name: "Controller quorum",
-      means: "controllers decide by majority",
-      here: death === undefined ? "They choose each leader." : `They chose broker ${leader} as the new leader.`,
+      means: "servers that choose leaders",
+      here:
+        death === undefined
+          ? "A majority of them must agree."
+          : `A majority of them chose broker ${leader} as the new leader.`,
     },
   ];
 }

@@ -26,14 +26,14 @@ export function termNoteOf(scene: Scene, story: Story, { brokers }: StoryBase): 
     case "elect":
       return {
         term: "In-sync replicas (ISR)",
-        says: "have every acknowledged message. Only one of them can become leader.",
+        says: "have every acknowledged message. Only they can become leader.",
       };
     case "read":
       return brokers.length < 2
         ? null
         : {
             term: "Controller quorum",
-            says: `Controllers manage the brokers, and decide by majority. They chose broker ${leader}.`,
+            says: `The servers that choose leaders, by majority vote. They chose broker ${leader}.`,
           };
     case "kept":
       return {

@@ -7,6 +7,7 @@ import { TraceHash } from "../../sim/kernel/trace.js";
 import { courseRoutes } from "../server/routes.js";
 import { ClientWorld } from "./client-world.js";
 import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.js";
+import type { SimulatedCluster } from "./simulated-cluster.js";
 
 /** A response of the console's routes. */
 export interface RouteResponse {
@@ -55,6 +56,10 @@ export class TabWorld {
 
   get us(): Moment {
     return this.world.us;
+  }
+
+  get cluster(): SimulatedCluster {
+    return this.world.cluster;
   }
 
   /** All actions, both executed and planned ones. */

@@ -15,11 +15,10 @@ import { sentenceOf } from "../../../console/web/ui/api";
 import { keep, kept } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
-import { topicsOf } from "../../chapters/chapter";
 import { chapterOf } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
-import { endLesson } from "../lessons/end-lesson";
 import { markSceneSeen } from "../lessons/seen";
+import { beginLesson } from "../lessons/visit";
 import { demonstrateAnswer, openChapter, returnToChapter, takeMove } from "../stage/chapter-play";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
@@ -70,12 +69,17 @@ export function Breakdown() {
   useEffect(() => {
     if (chapter !== null) {
       setErrors(NO_ERRORS);
-      void openChapter(store, chapter).catch((problem) => setErrors({ ...NO_ERRORS, run: problem }));
+      const endLesson = beginLesson(store);
+      let hasLeft = false;
+      void openChapter(store, chapter).catch((problem) => {
+        if (!hasLeft) setErrors({ ...NO_ERRORS, run: problem });
+      });
       return () => {
-        const shown = store.chapter?.chapter ?? chapter;
-        endLesson(store, [...new Set([chapter, shown].flatMap(topicsOf))]);
+        hasLeft = true;
+        endLesson();
       };
     }
+    store.lesson = null;
     store.setChapter(null);
     const { place } = store;
     const isShown = place.topic === topic && place.partition === partition && place.isScratch === isScratch;

@@ -118,7 +118,7 @@ export function Lanes({ store, story, base, selected, onSelect, onFault, predict
                 <td>{stateOf(lane)}</td>
                 <td>{lane.end}</td>
                 <td>{lane.hw}</td>
-                <td>{story.run?.offset != null && lane.end > story.run.offset ? "yes" : "no"}</td>
+                <td>{story.holders.includes(lane) ? "yes" : "no"}</td>
               </tr>
             ))}
           </tbody>

@@ -23,6 +23,8 @@ export type FeedState = "connecting" | "live" | "lost" | "file";
 const UNTIL_LIVE_MS = 300;
 const RETRY_MS = 20;
 const EVENTS_MAX = 6000;
+/** Commands whose effects the server undoes when their lesson ends. */
+const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/chapter"]);
 
 /**
  * Holds the events that the page has received and the state that results from them. Components that
@@ -34,6 +36,8 @@ export class StoryStore {
   story: Story | null = null;
   /** Chapter that is being played; null if the page shows its own story. */
   chapter: ChapterRun | null = null;
+  /** Lesson on whose behalf the page changes the cluster; null if the user does so directly. */
+  lesson: { readonly id: string; usesScratch: boolean } | null = null;
   /** The messages and faults that the page shows. */
   play = new Play(-1);
   events: ConsoleEvent[] = [];
@@ -96,7 +100,9 @@ export class StoryStore {
   }
 
   command<T>(path: string, body: unknown): Promise<T> {
-    return command<T>(this.prefix + path, body);
+    const { lesson } = this;
+    const isUndone = lesson !== null && UNDONE_AFTER_LESSON.has(path);
+    return command<T>(this.prefix + path, isUndone ? { ...(body as object), lesson: lesson.id } : body);
   }
 
   private get prefix(): string {

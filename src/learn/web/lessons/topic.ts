@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useSyncExternalStore } from "react";
 import { Account } from "../../lessons/account";
 import { StoryStore } from "../breakdown/store";
-import { endLesson, startBrokers } from "./end-lesson";
+import { beginLesson, reserveTopic, startBrokers } from "./visit";
 
 /** Returns a store that shows all events immediately, without slow motion. */
 export function useStoryStore(): StoryStore {
@@ -16,15 +16,24 @@ export function useStoryStore(): StoryStore {
 
 /**
  * Returns a store that shows the topic of a lesson, and starts brokers that are down. When the
- * learner leaves the lesson, its topic is deleted.
+ * learner leaves the lesson, its topic is deleted, unless it existed before. The lesson must not use
+ * the topic until the store has its `base`.
  */
 export function useTopic(topic: string): StoryStore {
   const store = useStoryStore();
   useEffect(() => {
-    void store.open({ topic, partition: 0, isScratch: false }).then(() => startBrokers(store));
+    const endLesson = beginLesson(store);
+    let hasLeft = false;
+    // After a reload, the server responds only when it has deleted the topic of the previous visit.
+    void reserveTopic(store, topic).then(async () => {
+      if (hasLeft) return;
+      await store.open({ topic, partition: 0, isScratch: false });
+      await startBrokers(store);
+    });
     return () => {
+      hasLeft = true;
       store.close();
-      endLesson(store, [topic]);
+      endLesson();
     };
   }, [store, topic]);
   return store;

@@ -37,6 +37,8 @@ interface CastProps {
    * Label of the frame around the demonstration of a wrong answer; "" if there is no demonstration.
    */
   readonly frame: string;
+  /** Whether the last message was copied to another topic, so that it outlives this one. */
+  readonly isMoved: boolean;
   /** Whether animations are off. Numbers then show the order of the events. */
   readonly isStill: boolean;
   onAct(act: PageAction): void;
@@ -46,7 +48,7 @@ interface CastProps {
  * Draws the learner, the brokers with their logs, and the consumer. Each offset has its own column
  * in all logs. Screen readers get a table instead.
  */
-export function Cast({ play, story, telling, frame, isStill, onAct }: CastProps) {
+export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: CastProps) {
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
   const messages = isWriting ? [] : messagesIn(play);
@@ -114,7 +116,13 @@ export function Cast({ play, story, telling, frame, isStill, onAct }: CastProps)
             )}
           </span>
           <span className="stat">
-            {last === null ? "\u00a0" : <MessageStatus message={last} isDeleted={story.isDeleted} />}
+            {last === null ? (
+              "\u00a0"
+            ) : isMoved ? (
+              "copied to another topic"
+            ) : (
+              <MessageStatus message={last} isDeleted={story.isDeleted} />
+            )}
           </span>
         </div>
         {lanes.map((lane, index) => (

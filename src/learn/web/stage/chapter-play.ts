@@ -13,6 +13,7 @@ import type { StoryStore } from "../breakdown/store";
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
   const topic = topicOf(chapter.id);
+  const { lesson } = store;
   const here = await ask<StoryBase>(`/api/story?topic=${topic}&partition=0`);
   if (here.readOnly) {
     // On a read-only page, somebody else plays the chapter, so this page only shows the topic.
@@ -21,13 +22,14 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   }
   const isScratch = !here.ephemeral || (isAside && here.scratch !== null);
   if (isScratch) await command("/api/scratch", { on: true });
+  if (isScratch && lesson !== null) lesson.usesScratch = true;
   const prefix = isScratch ? "/scratch" : "";
   const { processes } = isScratch ? await ask<StoryBase>(`${prefix}/api/story?topic=${topic}&partition=0`) : here;
   // Brokers may still be down from a chapter that was not played to its end.
   if (processes.some(({ state }) => state !== "running"))
     await command(`${prefix}/api/fault`, { verb: "heal", broker: null });
   const { copies, configs = {} } = chapter;
-  await command(`${prefix}/api/chapter`, { topic, copies, configs });
+  await command(`${prefix}/api/chapter`, { topic, copies, configs, ...(lesson === null ? {} : { lesson: lesson.id }) });
   await store.open({ topic, partition: 0, isScratch });
   await store.waitUntilLive();
   if (store.base === null) return null;
@@ -38,11 +40,12 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
 
 /** Makes a move in the current chapter. Returns the first unexpected error, or null. */
 export async function takeMove(store: StoryStore, move: Move): Promise<unknown> {
-  const { chapter: run } = store;
+  const { chapter: run, lesson } = store;
   if (run === null) return null;
   if (store.cursor !== null) store.scrub(null);
   const made = makeMove(run, move, {
-    command: (path, body) => store.command(path, body),
+    // If the learner leaves during a move, its remaining actions must not break the next lesson.
+    command: async (path, body) => (store.lesson === lesson ? store.command(path, body) : null),
     waitUntil: (holds) => store.waitUntil(holds),
     nameRun: () => backend.nameRun(),
     messageAt: (offset) => store.play.messages.findLast((each) => each.offset === offset) ?? null,

@@ -96,9 +96,7 @@ export function Stage(props: StageProps) {
   const isEmpty = message.trim() === "";
   const demonstrationPlace = store.place.isScratch ? "shown on a second, temporary cluster" : "shown in another topic";
   const frame = chapter === null || chapter.whatIf === null ? "" : `What if: ${demonstrationPlace}`;
-  // The chapter has created another topic and continues there, but this page receives only events
-  // of the first topic.
-  const isMoved = chapter?.completedMoves.some((move) => move.do.some((action) => action.do === "make")) === true;
+  const isMoved = chapter?.isMoved === true;
   const pid = next?.do === "kill" ? (story.lanes.get(next.broker)?.pid ?? null) : null;
   return (
     <div className={`scene is-${scene}`} data-scene={scene}>
@@ -200,7 +198,15 @@ export function Stage(props: StageProps) {
         <Ending play={play} story={story} />
       ) : (
         <>
-          <Cast play={play} story={story} telling={telling} frame={frame} isStill={isStill} onAct={onAct} />
+          <Cast
+            play={play}
+            story={story}
+            telling={telling}
+            frame={frame}
+            isMoved={isMoved}
+            isStill={isStill}
+            onAct={onAct}
+          />
           {chapter?.step?.showsIndicators === true && chapter.move === null && !chapter.isTrapped ? (
             <Witnesses store={store} story={story} />
           ) : null}

@@ -1,4 +1,5 @@
 import { useState } from "react";
+import { Loading } from "../../../../console/web/ui/parts";
 import { CODE_STEPS, READ, SEND, SEND_MANY, TOPIC } from "../../../lessons/code-steps";
 import { Brokers } from "../brokers";
 import { useTopic } from "../topic";
@@ -19,6 +20,7 @@ export function Page() {
   const store = useTopic(TOPIC);
   const { at, account, checked, isOver, next } = useSteps(store, CODE_STEPS, true);
   const [code, setCode] = useState(SEND);
+  if (store.base === null) return <Loading what="the cluster" />;
   if (isOver)
     return (
       <div className="told" role="status">

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "react";
 import { useAct } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
-import { ErrorNote } from "../../../../console/web/ui/parts";
+import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { ackTimes, workOf } from "../../../lessons/cost";
 import { CHOICES, COST_STEPS, type CostStep } from "../../../lessons/cost-steps";
 import type { StoryStore } from "../../breakdown/store";
@@ -38,6 +38,7 @@ export function Page() {
     },
     [],
   );
+  if (stores.some(({ base }) => base === null)) return <Loading what="the cluster" />;
   const step = COST_STEPS[at];
   if (step === undefined) return <Choices />;
   return (

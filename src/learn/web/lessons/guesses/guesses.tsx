@@ -18,10 +18,10 @@ export function Page() {
       <h1>{headingOf(right, guesses.length)}</h1>
       <p className="lede">
         {guesses.length === 0
-          ? "A guess is free, and a wrong one shows where it would be right."
+          ? "Guessing costs nothing, and every answer comes with an explanation."
           : wrong.length === 0
-            ? "Nothing to correct. The repairs have harder questions."
-            : "Each of these answers is right in another situation."}{" "}
+            ? "You made no mistakes. For something harder, repair a broken cluster."
+            : "Compare your guesses with what the cluster did."}{" "}
         {problem}
       </p>
       <ul className="guesses">

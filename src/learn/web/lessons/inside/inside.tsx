@@ -1,4 +1,5 @@
 import { useState } from "react";
+import { Loading } from "../../../../console/web/ui/parts";
 import type { Chapter } from "../../../chapters/chapter";
 import { line } from "../../../chapters/line";
 import { early, sleep } from "../../../chapters/machines";
@@ -41,6 +42,7 @@ const SCENES: readonly SceneStep[] = [
 export function Page() {
   const store = useTopic(TOPIC);
   const [at, setAt] = useState(0);
+  if (store.base === null) return <Loading what="the cluster" />;
   const next = (): void => setAt(at + 1);
   const scene = SCENES[at - 2];
   const { heading, text } = scene ?? FIRST_STEPS[at] ?? LAST_STEP;

@@ -1,16 +1,16 @@
 import { Fragment, useEffect, useState } from "react";
 import { useAct } from "../../../../console/web/ui/act";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
-import { type Chapter, type Move, topicsOf, withBrokerIds } from "../../../chapters/chapter";
+import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
 import type { StoryStore } from "../../breakdown/store";
 import { openChapter, takeMove } from "../../stage/chapter-play";
 import { BrokerMark } from "../../stage/icons";
 import { Ask } from "../ask";
-import { endLesson } from "../end-lesson";
 import { PrimaryButton } from "../go";
 import { storeGuess } from "../guesses/kept";
 import { useStoryStore } from "../topic";
+import { beginLesson } from "../visit";
 
 /** Plays a chapter and shows the log of each broker, with its leader epochs and high watermark. */
 export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext(): void; isLast: boolean }) {
@@ -20,10 +20,11 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   const [problem, setProblem] = useState<unknown>(null);
   const [guess, setGuess] = useState<string | null>(null);
   useEffect(() => {
+    const endLesson = beginLesson(store);
     openChapter(store, chapter).catch(setProblem);
     return () => {
       store.close();
-      endLesson(store, topicsOf(chapter));
+      endLesson();
     };
   }, [store, chapter]);
   const { chapter: run, base } = store;

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
-import { Copy } from "../../../../console/web/ui/parts";
+import { Copy, Loading } from "../../../../console/web/ui/parts";
 import { PROOF_TOPIC, proofLines, proofSteps } from "../../../lessons/proof-steps";
 import { Slip } from "../../stage/slip";
 import { Brokers } from "../brokers";
@@ -20,6 +20,7 @@ export function Page() {
   const store = useTopic(PROOF_TOPIC);
   const { at, account, checked, isOver, next } = useSteps(store, STEPS, false);
   const [lines, setLines] = useState(STEPS[0].code);
+  if (store.base === null) return <Loading what="the cluster" />;
   if (isOver)
     return (
       <>

@@ -1,0 +1,146 @@
+import { Failure } from "../../admin/failure.js";
+import { deleteTopics, describeTopics } from "../../admin/topics.js";
+import type { ClusterFault } from "../../cluster/cluster-faults.js";
+import { type ControlRequest, executeCommand, type ProcessReport } from "../../cluster/faults.js";
+import type { RunningBroker, RunningCluster } from "../../cluster/running-cluster.js";
+import type { ConsoleFeed } from "../../console/server/feed.js";
+import type { Target } from "../../console/server/target.js";
+
+/** Maximum number of lessons that are remembered, including those that have ended. */
+const LESSONS_MAX = 1000;
+/** Time to wait for a restarted broker before a lesson's topics are deleted, in ms. */
+const RESTART_TIMEOUT_MS = 15_000;
+
+/** The changes that one lesson has made to the cluster, from opening its page to leaving it. */
+interface Lesson {
+  readonly topics: Set<string>;
+  /** Brokers that the lesson has killed or paused, and whose state has not changed since. */
+  readonly brokers: Set<RunningBroker>;
+  /** The lesson's faults of the network and of disks, each with a function that ends it. */
+  readonly faults: { readonly brokers: readonly number[]; end(): Promise<void> }[];
+  isOver: boolean;
+}
+
+/**
+ * Records the topics and faults of each lesson, so that the end of a lesson undoes these and nothing
+ * else. Each page chooses a random id for its lesson. Calls must not overlap.
+ */
+export class Lessons {
+  private readonly target: Target;
+  private readonly feed: ConsoleFeed;
+  private readonly byId = new Map<string, Lesson>();
+
+  constructor(target: Target, feed: ConsoleFeed) {
+    this.target = target;
+    this.feed = feed;
+  }
+
+  /**
+   * Gives a lesson the topics that the learner will create in it. A topic that already exists is
+   * the user's own, unless another open lesson has it.
+   */
+  async begin(id: string, topics: readonly string[]): Promise<void> {
+    const lesson = this.open(id);
+    const existing = await this.target.ask((admin) => describeTopics(admin, null));
+    for (const topic of topics)
+      if (this.isInUse(topic) || !existing.some(({ name }) => name === topic)) lesson.topics.add(topic);
+  }
+
+  /** Gives a lesson a topic that it is about to recreate. Other lessons no longer have the topic. */
+  takeTopic(id: string, topic: string): void {
+    const lesson = this.open(id);
+    for (const { topics } of this.byId.values()) topics.delete(topic);
+    lesson.topics.add(topic);
+  }
+
+  /** Injects or ends a fault on behalf of a lesson. Returns the affected processes. */
+  async inject(id: string, cluster: RunningCluster, request: ControlRequest): Promise<ProcessReport[]> {
+    const lesson = this.open(id);
+    const { verb, broker, partition, msPerWrite = 0 } = request;
+    const targets = broker === null ? cluster.brokers : [cluster.broker(broker)];
+    const ids = targets.map(({ plan }) => plan.id);
+    const faults: ClusterFault[] =
+      verb === "slow-disk" ? ids.map((each) => ({ kind: verb, broker: each, msPerWrite })) : [];
+    if (partition !== undefined) faults.push({ kind: "partition", ...partition });
+    if (faults.length > 0) {
+      cluster.requireFaults();
+      for (const fault of faults) lesson.faults.push({ brokers: ids, end: await cluster.faults.add(fault) });
+      return executeCommand(cluster, { ...request, verb: "processes" });
+    }
+    // A broker that the user has already stopped stays the user's to start.
+    const intact = targets.filter((each) => each.state === "running" || lesson.brokers.has(each));
+    const processes = await executeCommand(cluster, request);
+    for (const each of intact) if (each.state !== "running") keepUntilChanged(lesson, each);
+    return processes;
+  }
+
+  /**
+   * Ends a lesson's faults, and deletes its topics unless another open lesson has them. Calls
+   * `beforeDeleting` first if there are any. Returns the names of the deleted topics.
+   */
+  async end(id: string, beforeDeleting: () => void): Promise<string[]> {
+    const lesson = this.get(id);
+    lesson.isOver = true;
+    const healed = new Set<number>();
+    for (const { brokers, end } of lesson.faults.splice(0)) {
+      await end();
+      for (const broker of brokers) healed.add(broker);
+    }
+    for (const broker of [...lesson.brokers]) {
+      if (broker.isUp) broker.resume();
+      else await broker.start();
+      healed.add(broker.plan.id);
+    }
+    for (const broker of healed) this.feed.add({ broker, kind: "fault", cause: "heal" });
+    const topics = [...lesson.topics].filter((topic) => !this.isInUse(topic));
+    lesson.topics.clear();
+    if (topics.length === 0) return [];
+    beforeDeleting();
+    return deleteExistingTopics(this.target, topics);
+  }
+
+  private isInUse(topic: string): boolean {
+    return [...this.byId.values()].some(({ topics, isOver }) => !isOver && topics.has(topic));
+  }
+
+  /** Returns a lesson. Throws a `Failure` if it has ended, because nobody would clean up again. */
+  private open(id: string): Lesson {
+    const lesson = this.get(id);
+    if (lesson.isOver) throw new Failure("This lesson has ended.", "Reload the page to start it again.");
+    return lesson;
+  }
+
+  private get(id: string): Lesson {
+    const lesson = this.byId.get(id) ?? { topics: new Set(), brokers: new Set(), faults: [], isOver: false };
+    this.byId.set(id, lesson);
+    const [oldest] = this.byId.keys();
+    if (this.byId.size > LESSONS_MAX) this.byId.delete(oldest);
+    return lesson;
+  }
+}
+
+/** Adds a broker to a lesson until its state changes. Any later fault has another cause. */
+function keepUntilChanged({ brokers }: Lesson, broker: RunningBroker): void {
+  const { state, stateListeners } = broker;
+  const onState = (): void => {
+    if (broker.state === state) return;
+    brokers.delete(broker);
+    stateListeners.delete(onState);
+  };
+  brokers.add(broker);
+  stateListeners.add(onState);
+}
+
+/** Deletes those of the topics that exist, and returns their names. */
+export function deleteExistingTopics(target: Target, topics: readonly string[]): Promise<string[]> {
+  return target.as(
+    "holdfast-lesson",
+    async (admin) => {
+      const names = new Set((await describeTopics(admin, null)).map(({ name }) => name));
+      const found = topics.filter((topic) => names.has(topic));
+      if (found.length > 0) await deleteTopics(admin, found);
+      return found;
+    },
+    RESTART_TIMEOUT_MS,
+  );
+}

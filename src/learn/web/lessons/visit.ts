@@ -1,0 +1,46 @@
+import { command } from "../../../console/web/ui/api";
+import { backend } from "../../../console/web/ui/backend";
+import { CLUSTER_PATH } from "../../../console/web/ui/chosen-cluster";
+import type { StoryStore } from "../breakdown/store";
+
+/**
+ * Begins a lesson, to which the server attributes the faults and chapter topics of this store.
+ * Returns a function that ends the lesson: the server then ends these faults and deletes these
+ * topics. Closing or reloading the tab also ends it. Does nothing with simulated brokers, because
+ * the cleanup would become part of the run that a link replays.
+ */
+export function beginLesson(store: StoryStore): () => void {
+  if (backend.isInPage) return () => undefined;
+  const lesson = { id: backend.nameRun(), usesScratch: false };
+  store.lesson = lesson;
+  const end = (): void => {
+    removeEventListener("pagehide", onHide);
+    if (store.base?.readOnly === true) return;
+    // Unlike other requests, a beacon is sent even if the tab closes.
+    const body = new Blob([JSON.stringify({ lesson: lesson.id })], { type: "application/json" });
+    for (const prefix of lesson.usesScratch ? ["", "/scratch"] : [""])
+      navigator.sendBeacon(`${CLUSTER_PATH}${prefix}/api/lesson/end`, body);
+  };
+  const onHide = (): void => {
+    end();
+    // The Back button may restore this page from the browser's cache, but its lesson has ended.
+    addEventListener("pageshow", () => location.reload(), { once: true });
+  };
+  addEventListener("pagehide", onHide);
+  return end;
+}
+
+/** Reserves a topic for the store's lesson, unless the user already has a topic with this name. */
+export async function reserveTopic({ lesson }: StoryStore, topic: string): Promise<void> {
+  if (lesson === null) return;
+  // The server rejects the request if it is read-only or its cluster keeps its data. The lesson
+  // works anyway, and its topic is not deleted.
+  await command("/api/lesson/begin", { lesson: lesson.id, topics: [topic] }).catch(() => undefined);
+}
+
+/** Starts all brokers that are down. Otherwise, a lesson would wait for them forever. */
+export async function startBrokers({ base }: StoryStore): Promise<void> {
+  if (base === null || base.readOnly || base.noFaults !== null) return;
+  if (base.processes.some(({ state }) => state !== "running"))
+    await command("/api/fault", { verb: "heal", broker: null });
+}

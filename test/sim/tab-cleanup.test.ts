@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { before, test } from "node:test";
+import type { StoryBase } from "../../src/console/event.js";
+import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
+
+// Tests what the console's server undoes at the end of a lesson, and what it leaves to the user.
+
+const world = new TabWorld(1, [], () => new Promise((resolve) => setImmediate(resolve)));
+const { cluster } = world;
+
+before(() => world.runTo(1_000_000));
+
+const request = (path: string, body: object): Promise<RouteResponse> => world.query("POST", `/api/${path}`, body);
+
+async function post(path: string, body: object): Promise<void> {
+  const response = await request(path, body);
+  assert.equal(response.status, 200, JSON.stringify(response.body));
+}
+
+async function exists(topic: string): Promise<boolean> {
+  const { body } = await world.query("GET", `/api/story?topic=${topic}`);
+  return (body as StoryBase).view !== null;
+}
+
+const states = (): string[] => cluster.brokers.map(({ state }) => state);
+
+test("a lesson's topic is deleted even if the lesson has killed every broker", async () => {
+  await post("chapter", { lesson: "all", topic: "lesson-all", copies: 3 });
+  await post("fault", { lesson: "all", verb: "kill", broker: null });
+  await post("lesson/end", { lesson: "all" });
+  assert.deepEqual(states(), ["running", "running", "running"]);
+  await world.runTo(world.us + 1_000_000);
+  assert.equal(await exists("lesson-all"), false);
+});
+
+test("a topic that existed before the lesson is kept, and one that the learner created in it is deleted", async () => {
+  await post("story/topic", { topic: "mine", replicas: 3 });
+  await post("lesson/begin", { lesson: "code", topics: ["mine", "proof"] });
+  await post("story/topic", { topic: "proof", replicas: 3 });
+  await post("lesson/end", { lesson: "code" });
+  assert.deepEqual([await exists("mine"), await exists("proof")], [true, false]);
+});
+
+test("a topic that two tabs use is deleted when the second one closes", async () => {
+  await post("lesson/begin", { lesson: "first", topics: ["story"] });
+  await post("story/topic", { topic: "story", replicas: 3 });
+  await post("lesson/begin", { lesson: "second", topics: ["story"] });
+  await post("lesson/end", { lesson: "first" });
+  assert.equal(await exists("story"), true);
+  await post("lesson/end", { lesson: "second" });
+  assert.equal(await exists("story"), false);
+});
+
+test("after a reload, the late end of the previous visit leaves the new visit's topic alone", async () => {
+  for (const lesson of ["before", "after"]) await post("chapter", { lesson, topic: "lesson-late", copies: 2 });
+  await post("lesson/end", { lesson: "before" });
+  assert.equal(await exists("lesson-late"), true);
+});
+
+test("the end of a lesson ends its own faults, and none that the user has caused", async () => {
+  const lesson = "faults";
+  await post("fault", { verb: "slow-disk", broker: 1 });
+  await post("fault", { lesson, verb: "partition", broker: 1 });
+  await post("fault", { lesson, verb: "pause", broker: 1 });
+  // The user kills broker 2 before the lesson does, and broker 3 again after starting it.
+  await post("fault", { verb: "kill", broker: 2 });
+  await post("fault", { lesson, verb: "kill", broker: 2 });
+  await post("fault", { lesson, verb: "kill", broker: 3 });
+  await post("fault", { verb: "restart", broker: 3 });
+  await post("fault", { verb: "kill", broker: 3 });
+  await post("lesson/end", { lesson });
+  assert.deepEqual(states(), ["running", "killed", "killed"]);
+  const { cuts, msPerWrite } = cluster.faults.stateOf(1);
+  assert.deepEqual({ cuts, msPerWrite }, { cuts: [], msPerWrite: 250 });
+});
+
+test("a lesson that has ended cannot inject faults, and invalid requests are rejected with the reason", async () => {
+  for (const [path, body, reason] of [
+    ["fault", { lesson: "faults", verb: "kill", broker: 1 }, /This lesson has ended/],
+    ["lesson/begin", { lesson: "x", topics: ["orders"] }, /Only topics of lessons can be deleted here, not orders/],
+    ["lesson/begin", { topics: ["mine"] }, /`lesson` is required/],
+    ["lesson/end", { lesson: 5 }, /Invalid lesson: 5\. It must be/],
+  ] as const)
+    assert.match(((await request(path, body)).body as { error: string }).error, reason);
+  assert.equal(cluster.broker(1).state, "running");
+});
+
+test("a request that names topics instead of a lesson starts all brokers and deletes these topics", async () => {
+  await post("fault", { verb: "heal", broker: 1 });
+  await post("lesson/end", { topics: ["mine"] });
+  assert.deepEqual(states(), ["running", "running", "running"]);
+  await world.runTo(world.us + 1_000_000);
+  assert.equal(await exists("mine"), false);
+});
