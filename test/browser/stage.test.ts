@@ -20,69 +20,103 @@ const next = (page: Page) => page.locator(".act .go");
 const REASON =
   /(^Broker 2 is down|^Start it first)\. With one more broker down, no majority remains, and nobody can take over\.$/;
 
-/** Plays the story from the first message to the receipt. Returns the text of each scene. */
-async function play(page: Page, look: (name: string) => Promise<void>): Promise<string[]> {
-  const texts: string[] = [];
-  for (const name of ["write", "break", "read", "kept", "end"]) {
-    await scene(page, name);
-    texts.push((await page.locator("h1").textContent()) ?? "");
-    await look(name);
-    if (name !== "end") await next(page).click();
+const DESKTOP = { width: 1280, height: 800 };
+const PHONE = { width: 390, height: 844 };
+/** The desktop's window at a zoom of 200 %, which halves its size in CSS pixels. */
+const ZOOMED = { width: 640, height: 400 };
+
+/**
+ * Checks the current scene on a desktop in both themes and on a phone: axe finds no problems, and
+ * the page fits the window's width and shows `parts` without scrolling.
+ */
+async function checkLooks(page: Page, name: string, parts: readonly string[]): Promise<void> {
+  for (const [size, colorScheme] of [
+    [PHONE, "light"],
+    [DESKTOP, "light"],
+    [DESKTOP, "dark"],
+  ] as const) {
+    const look = `${name}-${colorScheme}-${size.width}`;
+    await page.setViewportSize(size);
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate("scrollTo(0, 0)");
+    assert.equal(await axe(page), "", look);
+    for (const part of parts) assert.ok(await isInSight(page, part), `${look}: ${part} is not in sight`);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, look);
+    await stage.shot(page, `stage-${look}`);
   }
-  return texts;
 }
 
-for (const [width, height] of [
-  [1280, 800],
-  [390, 844],
-]) {
-  test(`the suggested button alone leads from a message to its receipt, with everything visible at ${width} × ${height}`, async () => {
-    for (const theme of ["dark", "light"] as const) {
-      const page = await stage.page("", { theme, width, height });
-      const result = await play(page, async (name) => {
-        assert.equal(await axe(page), "", `${name}, ${theme}, ${width}`);
-        // All parts of the scene and the button must be visible without scrolling.
-        if (name !== "end")
-          for (const one of [".you", ".broker >> nth=2", ".reader", ".act .go"])
-            assert.ok(await isInSight(page, one, height), `${name}: ${one} is not in sight at ${width}`);
-        assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
-        if (name === "write") assert.equal(await page.locator(".ways a").count(), 9);
-        if (name === "break") {
-          assert.equal(await page.locator(".topic").textContent(), "Topic breakdown partition 0");
-          assert.match((await page.locator(".flag").textContent()) ?? "", /^high watermark \d+$/);
-          assert.equal(await page.locator(".broker", { hasText: "leader · in sync" }).count(), 1);
-          assert.equal(await page.locator(".broker", { hasText: "follower · in sync" }).count(), 2);
-        }
-        await stage.shot(page, `stage-${name}-${theme}-${width}`);
-      });
-      assert.deepEqual(result, [
-        "Send a message that survives a broker crash.",
-        "All three replicas have it. Kill the leader.",
-        "Is it still there?",
-        "Still there, byte for byte.",
-        "It survived. Eight terms explain why.",
-      ]);
-      const terms = await page.locator(".terms dd").allTextContents();
-      assert.equal(terms.length, 8);
-      assert.match(terms[2], /^Broker \d, until it was killed\. Then broker \d\.$/);
-      const receipt = (await page.locator(".slip").textContent()) ?? "";
-      assert.match(receipt, /Dear future me/);
-      assert.match(receipt, /which was the leader/);
-      assert.match(receipt, /bytes equal 14 of 14/);
-      const saved = page.waitForEvent("download");
-      await page.getByRole("button", { name: "Save as picture" }).click();
-      const picture = await readFile(await (await saved).path());
-      assert.equal(picture.subarray(1, 4).toString(), "PNG");
-      await untilInSync(stage.cluster, "breakdown");
-      await page.context().close();
-    }
-  });
+/** Checks that at a zoom of 200 %, each of `parts` can be read, with scrolling only up and down. */
+async function checkZoomed(page: Page, name: string, parts: readonly string[]): Promise<void> {
+  await page.setViewportSize(ZOOMED);
+  // The label of the high watermark slides to its new place.
+  await page.evaluate(
+    "Promise.allSettled(document.getAnimations().filter((each) => each instanceof CSSTransition).map((each) => each.finished))",
+  );
+  await page.evaluate("scrollTo(0, 0)");
+  for (const part of ["h1", ".lede"]) assert.ok(await isInSight(page, part), `${name}: ${part} is not in sight`);
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
+  await stage.shot(page, `stage-${name}-zoomed`);
+  for (const part of parts) {
+    await page
+      .locator(part)
+      .first()
+      .evaluate((element) => element.scrollIntoView({ block: "center", behavior: "instant" }));
+    assert.ok(await isInSight(page, part), `${name}: ${part} cannot be brought into sight at 200 %`);
+  }
 }
 
-async function isInSight(page: Page, selector: string, height: number): Promise<boolean> {
+/** Returns whether an element is completely within the window, and not behind the next action. */
+async function isInSight(page: Page, selector: string): Promise<boolean> {
   const box = await page.locator(selector).first().boundingBox();
-  return box !== null && box.y >= 0 && box.y + box.height <= height;
+  const act = await page.locator(".act").boundingBox();
+  const { width, height } = page.viewportSize() ?? DESKTOP;
+  if (box === null || act === null) return false;
+  const bottom = box.y + box.height;
+  const isCovered = !selector.startsWith(".act") && width < DESKTOP.width && bottom > act.y + 1;
+  return box.x >= 0 && box.x + box.width <= width && box.y >= 0 && bottom <= height && !isCovered;
 }
+
+test("the suggested button alone leads from a message to its receipt, on a desktop, on a phone and at 200 % zoom", async () => {
+  const page = await stage.page();
+  for (const [name, heading] of [
+    ["write", "Send a message that survives a broker crash."],
+    ["break", "All three replicas have it. Kill the leader."],
+    ["read", "Is it still there?"],
+    ["kept", "Still there, byte for byte."],
+  ]) {
+    await scene(page, name);
+    assert.equal(await page.locator("h1").textContent(), heading);
+    const parts = [".you", ".broker >> nth=2", ".reader", ".act .go"];
+    await checkLooks(page, name, parts);
+    if (name === "write") assert.equal(await page.locator(".ways a").count(), 9);
+    if (name === "break") {
+      assert.equal(await page.locator(".topic").textContent(), "Topic breakdown partition 0");
+      assert.match((await page.locator(".flag").textContent()) ?? "", /^high watermark \d+$/);
+      assert.equal(await page.locator(".broker", { hasText: "leader · in sync" }).count(), 1);
+      assert.equal(await page.locator(".broker", { hasText: "follower · in sync" }).count(), 2);
+    }
+    await checkZoomed(page, name, parts);
+    await next(page).click();
+  }
+  await scene(page, "end");
+  assert.equal(await page.locator("h1").textContent(), "It survived. Eight terms explain why.");
+  await checkZoomed(page, "end", [".terms > div >> nth=7", ".slip .sum", ".act .go"]);
+  await checkLooks(page, "end", []);
+  const terms = await page.locator(".terms dd").allTextContents();
+  assert.equal(terms.length, 8);
+  assert.match(terms[2], /^Broker \d, until it was killed\. Then broker \d\.$/);
+  const receipt = (await page.locator(".slip").textContent()) ?? "";
+  assert.match(receipt, /Dear future me/);
+  assert.match(receipt, /which was the leader/);
+  assert.match(receipt, /bytes equal 14 of 14/);
+  const saved = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Save as picture" }).click();
+  const picture = await readFile(await (await saved).path());
+  assert.equal(picture.subarray(1, 4).toString(), "PNG");
+  await untilInSync(stage.cluster, "breakdown");
+  await page.context().close();
+});
 
 test("the whole story can be played with Enter alone, and another message shows a replica catching up", async () => {
   const page = await stage.page();
@@ -107,40 +141,24 @@ test("the whole story can be played with Enter alone, and another message shows 
 
 test("if a broker is already down, the page says so, and suggests starting it before killing the leader", async () => {
   await stage.cluster.broker(2).kill();
-  for (const [theme, width, height] of [
-    ["dark", 1280, 800],
-    ["light", 1280, 800],
-    ["dark", 390, 844],
-    ["light", 390, 844],
-  ] as const) {
-    const page = await stage.page("", { theme, width, height });
-    const look = async (name: string): Promise<void> => {
-      assert.equal(await axe(page), "", `${name}, ${theme}, ${width}`);
-      assert.ok(await isInSight(page, ".broker >> nth=2", height), `${name}, ${width}`);
-      await stage.shot(page, `stage-down-${name}-${theme}-${width}`);
-    };
-    await scene(page, "write");
-    assert.equal(await page.locator("[data-broker='2'] .job").textContent(), "killed");
-    assert.deepEqual(await page.locator("[data-cast] tbody td:nth-child(2)").allTextContents(), [
-      "ready",
-      "killed",
-      "ready",
-    ]);
-    assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
-    await page.getByRole("button", { name: "or start broker 2 first" }).waitFor();
-    await look("write");
-    await next(page).click();
-    await scene(page, "break");
-    assert.equal(await page.locator("h1").textContent(), "Two replicas have it. Broker 2 is down.");
-    assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
-    assert.match((await next(page).textContent()) ?? "", /^Start broker 2/);
-    assert.equal(await page.getByRole("button", { name: /Kill/ }).count(), 0);
-    await look("break");
-    await page.context().close();
-  }
   const page = await stage.page();
+  await scene(page, "write");
+  assert.equal(await page.locator("[data-broker='2'] .job").textContent(), "killed");
+  assert.deepEqual(await page.locator("[data-cast] tbody td:nth-child(2)").allTextContents(), [
+    "ready",
+    "killed",
+    "ready",
+  ]);
+  assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
+  await page.getByRole("button", { name: "or start broker 2 first" }).waitFor();
+  await checkLooks(page, "down-write", [".broker >> nth=2"]);
   await next(page).click();
   await scene(page, "break");
+  assert.equal(await page.locator("h1").textContent(), "Two replicas have it. Broker 2 is down.");
+  assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
+  assert.match((await next(page).textContent()) ?? "", /^Start broker 2/);
+  assert.equal(await page.getByRole("button", { name: /Kill/ }).count(), 0);
+  await checkLooks(page, "down-break", [".broker >> nth=2"]);
   await next(page).click();
   await page.getByRole("heading", { name: "All three replicas have it. Kill the leader." }).waitFor();
   assert.match(

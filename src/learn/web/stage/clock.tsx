@@ -91,8 +91,8 @@ export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
 
 /** Minimum distance between two labels on the time bar, in percent of its length. */
 const LABEL_GAP_MIN = 9;
-/** Minimum distance between the last label and the one before it, in percent. */
-const LAST_LABEL_GAP_MIN = 17;
+/** Minimum distance from a long label at either end of the bar to the next one, in percent. */
+const END_LABEL_GAP_MIN = 18;
 
 interface Point {
   readonly at: number;
@@ -158,7 +158,8 @@ function pointsOf(marks: readonly Mark[], whole: number): Point[] {
   return points.map((point, index) => {
     // While the period is not over, its last event may be too close to the first one for a label.
     const isEnd = index === 0 || (point === last && point.at >= LABEL_GAP_MIN);
-    const hasRoom = isEnd || (point.at - taken >= LABEL_GAP_MIN && (last?.at ?? 100) - point.at >= LAST_LABEL_GAP_MIN);
+    const gapMin = taken === 0 && marks[0].kind !== "sent" ? END_LABEL_GAP_MIN : LABEL_GAP_MIN;
+    const hasRoom = isEnd || (point.at - taken >= gapMin && (last?.at ?? 100) - point.at >= END_LABEL_GAP_MIN);
     if (!hasRoom) return { ...point, says: "", time: "" };
     taken = point.at;
     return point;
