@@ -15,7 +15,10 @@ interface TimedEvent {
 export function replayChapter(run: ChapterRun, script: Script, events: readonly TimedEvent[]): void {
   let applied = 0;
   const applyUpTo = (us: Moment): void => {
-    while (applied < events.length && events[applied].us <= us) run.apply(events[applied++].event);
+    // An event at the moment of an action may be its effect, such as the exit of a killed process.
+    // Unless a move is in progress, the action's move must therefore begin first.
+    while (applied < events.length && (events[applied].us < us || (events[applied].us === us && run.move !== null)))
+      run.apply(events[applied++].event);
   };
   for (const action of script) {
     applyUpTo(action.at);
