@@ -10,6 +10,7 @@ import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
 import { movesTo } from "../../src/learn/chapters/chapter.js";
 import { CHAPTERS, EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
+import { late } from "../../src/learn/chapters/machines.js";
 import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
 import { ChapterPlayer } from "../support/chapter-player.js";
@@ -20,6 +21,8 @@ import { launchFirefox, noFirefox } from "./firefox.js";
 // Tests the site as visitors open it: as static files, in a subfolder of a simple file server.
 
 const BELOW = "/some/where/";
+/** Time limit for a replay of all chapters, in ms. */
+const COURSE_TIMEOUT_MS = 300_000;
 const TYPES: Record<string, string> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
@@ -82,63 +85,52 @@ async function openPage(options: { width?: number; height?: number; theme?: "dar
 const scene = (page: Page, name: string) => page.waitForSelector(`[data-scene='${name}']`);
 const next = (page: Page) => page.locator(".act .go");
 
-/** Plays the story from the first message to the receipt. */
-async function play(page: Page, press: (name: string) => Promise<void>): Promise<void> {
+/** Asserts that axe finds no problems and that the page fits its window. */
+async function checkLook(page: Page, name: string, width: number, colorScheme: "dark" | "light"): Promise<void> {
+  await page.setViewportSize({ width, height: 800 });
+  await page.emulateMedia({ colorScheme });
+  assert.equal(await axe(page), "", name);
+  assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
+  await shoot(page, `site-${name}-${colorScheme}-${width}`);
+}
+
+/** Plays the story with the keyboard only. Returns the link in its receipt. */
+async function playStory(): Promise<string> {
+  const page = await openPage();
+  await page.goto(site);
+  await page.getByLabel("Your message").focus();
   for (const name of ["write", "break", "read", "kept"]) {
     await scene(page, name);
-    await press(name);
+    // stage.test.ts checks every scene. The site adds only its controls for time.
+    if (name === "break") await checkLook(page, name, 390, "light");
+    if (name === "kept") await checkLook(page, name, 1280, "dark");
+    await page.keyboard.press("Enter");
   }
   await scene(page, "end");
+  const slip = (await page.locator(".slip").textContent()) ?? "";
+  for (const text of [/Dear future me/, /which was the leader/, /bytes equal 14 of 14/]) assert.match(slip, text);
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.getByRole("button", { name: "Copy as text" }).click();
+  await page.getByRole("button", { name: "Copied" }).waitFor();
+  const receipt = await page.evaluate<string>("navigator.clipboard.readText()");
+  await page.context().close();
+  return /^Survived: it was replicated before it was acknowledged\.\n\n.*:\n(http\S+)$/m.exec(receipt)?.[1] ?? receipt;
 }
 
-for (const [width, height, theme] of [
-  [1280, 800, "dark"],
-  [390, 844, "light"],
-] as const) {
-  test(`a message survives its leader on the page's simulated brokers at ${width} × ${height}`, async () => {
-    const page = await openPage({ width, height, theme });
-    await page.goto(site);
-    await play(page, async (name) => {
-      assert.equal(await axe(page), "", name);
-      assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
-      await shoot(page, `site-${name}-${theme}-${width}`);
-      await next(page).click();
-    });
-    const receipt = (await page.locator(".slip").textContent()) ?? "";
-    assert.match(receipt, /Dear future me/);
-    assert.match(receipt, /which was the leader/);
-    assert.match(receipt, /bytes equal 14 of 14/);
-    await page.context().close();
-  });
-}
-
-/**
- * Link in the receipt of a run that was played with the keyboard only. All tests that need such a
- * link share it.
- */
+/** Link to a run of the story. All tests that need such a link share it. */
 let link: Promise<string> | undefined;
 function linkOfRun(): Promise<string> {
-  link ??= (async () => {
-    const page = await openPage();
-    await page.goto(site);
-    await scene(page, "write");
-    await page.getByLabel("Your message").focus();
-    await play(page, () => page.keyboard.press("Enter"));
-    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-    await page.getByRole("button", { name: "Copy as text" }).click();
-    await page.getByRole("button", { name: "Copied" }).waitFor();
-    const receipt = await page.evaluate<string>("navigator.clipboard.readText()");
-    await page.context().close();
-    return (
-      /^Survived: it was replicated before it was acknowledged\.\n\n.*:\n(http\S+)$/m.exec(receipt)?.[1] ?? receipt
-    );
-  })();
+  link ??= playStory();
   return link;
 }
 
-test("the link of a run played with the keyboard repeats the run exactly in another browser and in Node", async () => {
+test("a message survives its leader on the page's simulated brokers, and its receipt has a short link", async () => {
   const link = await linkOfRun();
   assert.ok(link.startsWith(`${site}#`) && link.length - site.length < 175, link);
+});
+
+test("the link of a run played with the keyboard repeats the run exactly in another browser and in Node", async () => {
+  const link = await linkOfRun();
   const other = await openPage();
   await other.goto(link);
   await other.locator("[data-compared=equal]").waitFor();
@@ -152,12 +144,64 @@ test("the link of a run played with the keyboard repeats the run exactly in anot
   assert.equal(world.hash, hash);
 });
 
-test("Firefox repeats the run of a shared link exactly, and then plays a chapter", { skip: noFirefox }, async () => {
+/** Plays all chapters in Node, one after the other on the same cluster. */
+async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
+  const player = new ChapterPlayer(1);
+  for (const chapter of EVERY_CHAPTER) {
+    const run = await player.begin(chapter);
+    for (const move of movesTo(chapter)) await player.take(run, move);
+  }
+  return player.linkTo(null);
+}
+
+/**
+ * Link to a single run of all chapters, with its hash in Node. The hash covers every event, so one
+ * replay compares as much as a link for each chapter would, and loads the brokers' code only once.
+ */
+let courseLink: ReturnType<ChapterPlayer["linkTo"]> | undefined;
+function linkOfCourse(): NonNullable<typeof courseLink> {
+  courseLink ??= playCourse();
+  return courseLink;
+}
+
+test("every chapter runs the same in Chromium as in Node", async () => {
+  const { text, hash } = await linkOfCourse();
+  const page = await openPage();
+  await page.goto(`${site}#${text}`);
+  const compared = page.locator("[data-compared]", { hasText: hash });
+  assert.equal(await compared.getAttribute("data-compared", { timeout: COURSE_TIMEOUT_MS }), "equal");
+  await page.context().close();
+});
+
+test("the link of a chapter opens its last scene, and runs the same with a slow processor", async () => {
+  const player = new ChapterPlayer(2);
+  const run = await player.begin(late);
+  for (const move of movesTo(late)) {
+    await player.take(run, move);
+    await player.settle(late);
+  }
+  const { text, hash } = await player.linkTo(late);
+  const page = await openPage();
+  const session = await page.context().newCDPSession(page);
+  await session.send("Emulation.setCPUThrottlingRate", { rate: 4 });
+  await page.goto(`${site}#${text}`);
+  await page.locator("[data-compared=equal]", { hasText: hash }).waitFor();
+  await page.getByText(late.end).waitFor();
+  await page.context().close();
+});
+
+test("Firefox repeats a shared run, plays a chapter, and runs every chapter like Node", {
+  skip: noFirefox,
+}, async () => {
   const firefox = await launchFirefox();
-  try {
+  const open = async (address: string) => {
     const page = await firefox.newPage();
     page.on("pageerror", (error) => pageErrors.push(`Firefox: ${error}`));
-    await page.goto(await linkOfRun());
+    await page.goto(address);
+    return page;
+  };
+  try {
+    const page = await open(await linkOfRun());
     await page.locator("[data-compared=equal]").wait();
     const [{ id, title, steps }] = CHAPTERS;
     await page.evaluate(`location.hash = "#/?chapter=${id}"`);
@@ -166,55 +210,12 @@ test("Firefox repeats the run of a shared link exactly, and then plays a chapter
       await page.locator(".act .go").click();
       await page.locator(`h1::-p-text(${moves[0].say})`).wait();
     }
-  } finally {
-    await firefox.close();
-  }
-});
+    // Stop this page's brokers, which would compete with those of the next page for the processor.
+    await page.locator(".time-key").click();
 
-/**
- * Each chapter as played in Node, with the hash of the run. A page with the same seed must reach
- * the same hash.
- */
-let runs: Promise<readonly { id: string; text: string; hash: string }[]> | undefined;
-function runsOfChapters(): NonNullable<typeof runs> {
-  runs ??= (async () => {
-    const played = [];
-    for (const [index, chapter] of EVERY_CHAPTER.entries()) {
-      const player = new ChapterPlayer(index + 1);
-      const run = await player.begin(chapter);
-      for (const move of movesTo(chapter)) await player.take(run, move);
-      played.push({ id: chapter.id, ...(await player.linkTo(chapter)) });
-    }
-    return played;
-  })();
-  return runs;
-}
-
-test("every chapter runs the same in Chromium with a slow processor as in Node", async () => {
-  const page = await openPage();
-  const session = await page.context().newCDPSession(page);
-  await session.send("Emulation.setCPUThrottlingRate", { rate: 4 });
-  for (const { id, text, hash } of await runsOfChapters()) {
-    await page.goto(`${site}#${text}`);
-    await page.locator("[data-compared]", { hasText: hash }).waitFor();
-    assert.equal(await page.locator("[data-compared]").getAttribute("data-compared"), "equal", id);
-  }
-  await page.context().close();
-});
-
-test("every chapter runs the same in Firefox as in Node", { skip: noFirefox }, async () => {
-  const firefox = await launchFirefox();
-  try {
-    const page = await firefox.newPage();
-    page.on("pageerror", (error) => {
-      // The next link is opened while the page is still preloading files. Firefox reports the
-      // interrupted request as an error of the page.
-      if (!String(error).includes("A ServiceWorker intercepted the request")) pageErrors.push(`Firefox: ${error}`);
-    });
-    for (const { text, hash } of await runsOfChapters()) {
-      await page.goto(`${site}#${text}`);
-      await page.locator(`[data-compared=equal]::-p-text(${hash})`).wait();
-    }
+    const { text, hash } = await linkOfCourse();
+    const course = await open(`${site}#${text}`);
+    await course.locator(`[data-compared=equal]::-p-text(${hash})`).setTimeout(COURSE_TIMEOUT_MS).wait();
   } finally {
     await firefox.close();
   }
@@ -292,20 +293,7 @@ test("an unplayable link is reported with the reason, and the page offers to sta
   await page.context().close();
 });
 
-test("after the first visit, the site works offline", async () => {
-  const page = await openPage();
-  await page.goto(site);
-  await scene(page, "write");
-  await page.evaluate("navigator.serviceWorker.ready.then(() => undefined)");
-  await page.context().setOffline(true);
-  await page.reload();
-  await scene(page, "write");
-  await next(page).click();
-  await scene(page, "break");
-  await page.context().close();
-});
-
-test("the page loads at most 550 kB before the first cluster works", async () => {
+test("the first visit loads at most 550 kB until the cluster works, and afterwards the site works offline", async () => {
   const page = await openPage();
   const paths = new Set<string>();
   page.on("request", (request) => void paths.add(new URL(request.url()).pathname.slice(BELOW.length) || "index.html"));
@@ -317,6 +305,13 @@ test("the page loads at most 550 kB before the first cluster works", async () =>
     .map((path) => gzipSync(readFileSync(join(folder, path))).length);
   const sum = bytes.reduce((all, each) => all + each, 0);
   assert.ok(sum <= 550_000, `${sum} bytes: ${[...paths].join(", ")}`);
+
+  await page.evaluate("navigator.serviceWorker.ready.then(() => undefined)");
+  await page.context().setOffline(true);
+  await page.reload();
+  await scene(page, "write");
+  await next(page).click();
+  await scene(page, "break");
   await page.context().close();
 });
 

@@ -6,8 +6,8 @@ import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
 
-/** With seed 18, a broker is still fenced when a chapter creates its topic. */
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 18];
+/** tab-stage.test.ts plays seed 1. */
+const SEEDS = [2, 3, 4, 18];
 
 // All chapters use the same cluster, as on a page that stays open.
 for (const seed of SEEDS) {

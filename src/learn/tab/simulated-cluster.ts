@@ -22,11 +22,12 @@ const NETWORK = { latencyMinUs: 80, latencySpreadUs: 120, splitOneOf: 0, spikeOn
 const DISK = { readUs: 40, writeUs: 40, syncUs: 500 };
 
 /**
- * Broker configs. They are the same as with `holdfast up`, except that `__consumer_offsets` has
+ * Broker configs. They are the same as with `holdfast up`, except that the internal topics have
  * fewer partitions, because each one costs the browser some work.
  */
 const PROPERTIES = {
   "offsets.topic.num.partitions": "3",
+  "transaction.state.log.num.partitions": "3",
   "holdfast.ack.after": "write",
   ...clusterDefaults(BROKER_COUNT),
 };
