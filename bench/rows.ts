@@ -374,7 +374,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
       "console: first contentful paint of the Breakdown page": { unit: "ms", better: "lower", bound: "≤ 300" },
       "console: the slowest of them": { unit: "ms", better: "lower", bound: "" },
       "console: first contentful paint of Topics": { unit: "ms", better: "lower", bound: "≤ 300" },
-      "console: the Breakdown page is live": { unit: "ms", better: "lower", bound: "" },
+      "console: the Breakdown page is live": { unit: "ms", better: "lower", bound: "≤ 1000" },
       "console: JavaScript of the Breakdown page, gzipped": { unit: "kB", better: "lower", bound: "≤ 250" },
     },
     measure: async (engine) => (await import("./console.js")).paintFigures(engine),
