@@ -2,6 +2,7 @@ import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { ExtraListener } from "../cluster/plan.js";
+import { isLoopback } from "../core/base/network-address.js";
 
 export interface ListenerOptions {
   readonly listen?: string;
@@ -11,7 +12,6 @@ export interface ListenerOptions {
   readonly secure?: boolean;
 }
 
-const LOOPBACK = /^(127\.\d+\.\d+\.\d+|::1|localhost)$/;
 const WILDCARDS = new Set(["0.0.0.0", "::"]);
 const HOST_NAME =
   /^(?=.{1,253}$)[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*$/;
@@ -35,7 +35,7 @@ export function extraListeners(options: ListenerOptions, interfaces = networkInt
   const found: ExtraListener[] = advertise.map((host) => ({ bind, host }));
   if (listen !== undefined && advertise.length === 0 && listen !== "127.0.0.1" && listen !== "localhost")
     found.push({ bind: listen, host: WILDCARDS.has(listen) ? ownAddress(interfaces) : listen });
-  const open = found.find((each) => !LOOPBACK.test(each.bind));
+  const open = found.find((each) => !isLoopback(each.bind));
   if (open !== undefined && options.allowPlaintext !== true && options.secure !== true) {
     const what =
       listen === undefined ? `--advertise ${open.host} listens on every address of this machine` : `--listen ${listen}`;
@@ -51,7 +51,7 @@ export function extraListeners(options: ListenerOptions, interfaces = networkInt
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 function checkAddress(listen: string, interfaces: Interfaces): void {
-  if (WILDCARDS.has(listen) || LOOPBACK.test(listen)) return;
+  if (WILDCARDS.has(listen) || isLoopback(listen)) return;
   const own = Object.values(interfaces).flatMap((each) => each?.map(({ address }) => address) ?? []);
   if (own.includes(listen)) return;
   throw usageFailure(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ownsAddresses } from "./which-cluster.js";
+import { ownsAddresses, sharesBroker } from "./which-cluster.js";
 
 const brokers = [9092, 9093].map((port, id) => ({ id, host: "127.0.0.1", port, httpPort: null, dataDir: "" }));
 
@@ -11,4 +11,9 @@ test("a cluster's login is used for any spelling of its addresses, and for no ot
   for (const other of ["kafka.example:9092", "localhost:9094", "localhost:9092,kafka.example:9092"]) {
     assert.equal(ownsAddresses({ brokers }, other), false, other);
   }
+});
+
+test("the address of another machine does not choose a local cluster with the same port", () => {
+  assert.equal(sharesBroker({ brokers }, "kafka.example:9092"), false);
+  assert.equal(sharesBroker({ brokers }, "localhost:9094,localhost:9092"), true);
 });

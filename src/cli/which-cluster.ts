@@ -1,8 +1,10 @@
 import { parseBootstrapServers } from "../admin/addresses.js";
 import type { Admin } from "../admin/admin.js";
+import type { Address } from "../admin/broker-link.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
+import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
 
 /**
@@ -41,16 +43,21 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   return { bootstrapServers, runtime: runtimeFromFile(file) };
 }
 
-const LOOPBACK_HOSTS = ["localhost", "127.0.0.1", "::1"];
+type Brokers = Pick<ClusterRecord, "brokers">;
 
-/**
- * Returns whether all addresses are those of a cluster's brokers. The port alone does not suffice,
- * because the cluster's login must not be used for another machine.
- */
-export function ownsAddresses({ brokers }: Pick<ClusterRecord, "brokers">, bootstrapServers: string): boolean {
-  return parseBootstrapServers(bootstrapServers).every(
-    ({ host, port }) => LOOPBACK_HOSTS.includes(host.toLowerCase()) && brokers.some((each) => each.port === port),
-  );
+/** Returns whether all addresses are those of a cluster's brokers. */
+export function ownsAddresses(cluster: Brokers, bootstrapServers: string): boolean {
+  return parseBootstrapServers(bootstrapServers).every((address) => ownsAddress(cluster, address));
+}
+
+/** Returns whether at least one address is that of a cluster's broker. */
+export function sharesBroker(cluster: Brokers, bootstrapServers: string): boolean {
+  return parseBootstrapServers(bootstrapServers).some((address) => ownsAddress(cluster, address));
+}
+
+/** The port alone does not identify a broker, because clusters on other machines use it too. */
+function ownsAddress({ brokers }: Brokers, { host, port }: Address): boolean {
+  return isLoopback(host) && brokers.some((each) => each.port === port);
 }
 
 /** Connects to the chosen cluster. */
@@ -81,9 +88,4 @@ export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecor
   }
   const problem = matching.length === 0 ? "No running cluster matches" : "Several clusters are running";
   throw new Failure(`${problem}:\n${list}`, "Choose one with --cluster ID or --bootstrap-server.", ExitCode.usage);
-}
-
-function sharesBroker(record: ClusterRecord, wanted: string): boolean {
-  const ports = new Set(record.brokers.map((broker) => String(broker.port)));
-  return wanted.split(",").some((address) => ports.has(address.slice(address.lastIndexOf(":") + 1).trim()));
 }

@@ -1,6 +1,7 @@
 import { timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { EventFeed } from "../../core/base/events.js";
+import { isLoopback } from "../../core/base/network-address.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import { faultStateFrom, type NodeFaults } from "../faults/node-faults.js";
 import { SharedRuns } from "../metrics/shared-runs.js";
@@ -8,8 +9,6 @@ import type { NodePorts } from "../process/ports.js";
 import { RELEASE } from "../release.js";
 import { type EventClock, machineClock } from "./event-clock.js";
 import { EventStream } from "./event-stream.js";
-
-const LOOPBACK_ADDRESS = /^(127\.\d+\.\d+\.\d+|::1|localhost)$/;
 
 /**
  * Serves health, readiness, metrics, events and their clock for one node. On a loopback address,
@@ -53,7 +52,7 @@ export class HttpServer {
    * loopback, and does not exist without this call.
    */
   allowFaults(control: NodeFaults, token: string): void {
-    if (LOOPBACK_ADDRESS.test(this.host)) this.faults = { control, token };
+    if (isLoopback(this.host)) this.faults = { control, token };
   }
 
   close(): void {
@@ -65,7 +64,7 @@ export class HttpServer {
   private handle(request: IncomingMessage, response: ServerResponse): void {
     this.ports.loop.beginWork("HTTP request", request.url ?? "", null);
     response.setHeader("Server", `Holdfast/${RELEASE}`);
-    if (LOOPBACK_ADDRESS.test(this.host) && !LOOPBACK_ADDRESS.test(hostNameOf(request.headers.host))) {
+    if (isLoopback(this.host) && !isLoopback(hostNameOf(request.headers.host))) {
       send(response, 403, "Use a loopback host name, such as localhost, for this address.\n");
       return;
     }
