@@ -100,9 +100,9 @@ test("every kind of event is documented", () => {
   assert.deepEqual(described.sort(), [...KINDS].sort());
 });
 
-/** Returns the JavaScript examples of the README, in order. */
+/** Returns the JavaScript examples of the guide for getting started, in order. */
 function examples(): string[] {
-  return [...read("README.md").matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
+  return [...read("docs/guide/getting-started.md").matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
 }
 
 /**
@@ -124,7 +124,7 @@ async function runModule(name: string, code: string, wanted: string | null): Pro
   return text;
 }
 
-test("the README's client example works unchanged, except for the addresses", async () => {
+test("the guide's first client example works unchanged, except for the addresses", async () => {
   const { bootstrapServers } = JSON.parse(ready) as { bootstrapServers: string };
   const ours = JSON.stringify(bootstrapServers.split(","));
   const code = examples()[0].replace(/brokers: \[[^\]]*\]/, `brokers: ${ours}`);

@@ -16,7 +16,7 @@ import { ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer
 const NODES = (process.env.HOLDFAST_PACKAGE_NODES ?? "").split(",");
 let place: Workplace;
 let clone = "";
-/** A project with the package installed as the README describes. */
+/** A project with the package installed as the guide describes. */
 let project = "";
 
 before(() => {
@@ -67,10 +67,10 @@ for (const version of NODES) {
     assert.equal(cluster.brokers.length, 3);
   });
 
-  test(`${name}: the package runs a cluster in a user's project, installed as the README describes`, () => {
+  test(`${name}: the package runs a cluster in a user's project, installed as the guide describes`, () => {
     if (project === "") {
       project = place.project("your-project");
-      const [commands] = examples("README.md", "In your own project", "sh");
+      const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
       run(place.folder, "sh", "-e", "-c", commands.replace("npx holdfast up", "npx holdfast --version"));
       run(project, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "kafkajs@2", "vitest@4", "jest@30");
     }
