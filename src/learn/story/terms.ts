@@ -70,7 +70,7 @@ export function termsOf(play: Play, story: Story, duration: (ns: number) => stri
     {
       id: "isr",
       name: "In-sync replicas (ISR)",
-      means: "running and up to date",
+      means: "replicas that are up to date",
       here: `${formatIds(inSync)}.${death === undefined ? "" : ` While broker ${death.broker} was down, it was not one of them.`}`,
     },
     {
@@ -91,7 +91,7 @@ export function termsOf(play: Play, story: Story, duration: (ns: number) => stri
     {
       id: "quorum",
       name: "Controller quorum",
-      means: "servers that choose leaders",
+      means: "the controllers, which choose leaders",
       here:
         death === undefined
           ? "A majority of them must agree."

@@ -33,7 +33,7 @@ export function termNoteOf(scene: Scene, story: Story, { brokers }: StoryBase): 
         ? null
         : {
             term: "Controller quorum",
-            says: `The servers that choose leaders, by majority vote. They chose broker ${leader}.`,
+            says: `Each broker here is also a controller. A majority of them chose broker ${leader} as leader.`,
           };
     case "kept":
       return {
