@@ -41,7 +41,7 @@ export function describeEnd({ plan: { id }, lastEnd }: BrokerProcess, { reason }
   return `Broker ${id} died (${lastEnd}).${reason === "" ? "" : ` ${reason}`}`;
 }
 
-function nextStepOf({ plan: { id } }: BrokerProcess, { isLasting }: BrokerEnd, startsAgain: boolean): string {
+function nextStepOf({ plan: { id } }: BrokerProcess, { isPermanent }: BrokerEnd, startsAgain: boolean): string {
   if (startsAgain) return "Restarting it (--restart).";
-  return `${isLasting ? "After that, " : ""}\`holdfast fault restart ${id}\` restarts it.`;
+  return `${isPermanent ? "After that, " : ""}\`holdfast fault restart ${id}\` restarts it.`;
 }

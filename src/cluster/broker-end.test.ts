@@ -16,10 +16,10 @@ const nativeStack = Array.from({ length: 20 }, (_, index) => ` ${index}: 0xb78db
   "\n",
 );
 
-for (const [what, given, reason, isLasting] of [
+for (const [what, given, reason, isPermanent] of [
   [
     "is explained by the report of its process",
-    { report: { reason: "The disk is full.", isLasting: true } },
+    { report: { reason: "The disk is full.", isPermanent: true } },
     /^The disk is full\.$/,
     true,
   ],
@@ -55,7 +55,7 @@ for (const [what, given, reason, isLasting] of [
   test(`a broker's exit ${what}`, async () => {
     const end = await explainEnd(new HoldfastEngine(), { ...evidence, ...given });
     assert.match(end.reason, reason);
-    assert.equal(end.isLasting, isLasting);
+    assert.equal(end.isPermanent, isPermanent);
   });
 }
 

@@ -12,7 +12,7 @@ export interface BrokerEnd {
   /** Reason and remedy; "" if nothing but the exit code or signal is known. */
   readonly reason: string;
   /** Whether the cause persists after a restart, until somebody removes it. */
-  readonly isLasting: boolean;
+  readonly isPermanent: boolean;
   /** Last meaningful lines of the broker's log. */
   readonly lastLogLines: string;
   /** Exit code for a command that started the broker. */
@@ -50,12 +50,12 @@ export async function explainEnd(engine: Engine, evidence: EndEvidence): Promise
   const { exitStatus, report, log } = evidence;
   const { text: lastLogLines, exitCode } = engine.lastLogLines(log, exitStatus);
   if (report !== null) return { ...report, lastLogLines, exitCode };
-  const lastingCause = lastingReason(lastLogLines, evidence) ?? (await fullDiskReason(evidence));
-  if (lastingCause !== null) return { reason: lastingCause, isLasting: true, lastLogLines, exitCode };
-  return { reason: memoryReason(evidence) || crashReason(exitStatus), isLasting: false, lastLogLines, exitCode };
+  const permanentCause = permanentReason(lastLogLines, evidence) ?? (await fullDiskReason(evidence));
+  if (permanentCause !== null) return { reason: permanentCause, isPermanent: true, lastLogLines, exitCode };
+  return { reason: memoryReason(evidence) || crashReason(exitStatus), isPermanent: false, lastLogLines, exitCode };
 }
 
-function lastingReason(lastLogLines: string, { exitStatus, plan }: EndEvidence): string | null {
+function permanentReason(lastLogLines: string, { exitStatus, plan }: EndEvidence): string | null {
   // With these exit codes, a shell reports that it could not start the program.
   if (exitStatus === "exit code 126" || exitStatus === "exit code 127") {
     return `The program that runs it could not be started (${lastLogLines.split("\n").at(-1)}). Was it updated or removed? Start the cluster again.`;

@@ -340,13 +340,13 @@ export class LocalCluster implements RunningCluster {
 
   /**
    * Whether all brokers are down, and restarting them would not help, because at least one of them
-   * is down for a lasting reason.
+   * is down for a permanent reason.
    */
   get areAllDownForGood(): boolean {
     const isExplained = this.brokers.every(
       ({ isUp, state, explanation }) => !isUp && (state !== "died" || explanation !== null),
     );
-    return isExplained && this.brokers.some(({ explanation }) => explanation?.isLasting === true);
+    return isExplained && this.brokers.some(({ explanation }) => explanation?.isPermanent === true);
   }
 
   /** Reports why a broker's process ended unexpectedly, and restarts it if requested and useful. */
@@ -354,7 +354,7 @@ export class LocalCluster implements RunningCluster {
     const end = await explainEnd(this.engine, await broker.collectEvidence());
     if (broker.state !== "died") return;
     broker.explanation = end;
-    const startsAgain = this.restartsBrokers && !end.isLasting && this.stopping === null;
+    const startsAgain = this.restartsBrokers && !end.isPermanent && this.stopping === null;
     this.observer.onBrokerDied?.(broker, end, startsAgain);
     if (startsAgain) await broker.start();
   }
@@ -367,8 +367,8 @@ export class LocalCluster implements RunningCluster {
     if (this.stopping !== null) throw new Failure("The cluster was stopped while it started.");
     const dead = this.brokers.find((broker) => broker.state === "died");
     if (dead === undefined) return;
-    const { reason, isLasting, lastLogLines, exitCode } = await explainEnd(this.engine, await dead.collectEvidence());
-    if (this.restartsBrokers && !isLasting) return;
+    const { reason, isPermanent, lastLogLines, exitCode } = await explainEnd(this.engine, await dead.collectEvidence());
+    if (this.restartsBrokers && !isPermanent) return;
     const what = `Broker ${dead.plan.id} exited during startup`;
     if (reason !== "") throw new Failure(`${what}. ${reason}`, "", exitCode);
     throw new Failure(

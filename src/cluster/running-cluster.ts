@@ -99,7 +99,7 @@ export interface RunningCluster {
   restore?(snapshot: ClusterSnapshot): Promise<void>;
   /** Skips time on the brokers' clocks. Absent if the brokers run in separate processes. */
   advance?(ms: number): Promise<void>;
-  /** Expires the sessions of all group members. Present together with `advance`. */
+  /** Expires the sessions of all group members. Defined only if `advance` is defined. */
   expireSessions?(): Promise<void>;
   /** Returns the time on the brokers' clocks, in ms since 1970. */
   now?(): number;

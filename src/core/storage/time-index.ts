@@ -44,7 +44,8 @@ export class TimeIndex extends IndexFile {
   }
 
   /**
-   * Returns an offset in the first batch to search for `timestamp`. All earlier batches are older.
+   * Returns the offset at which to start searching for `timestamp`. All earlier batches have older
+   * timestamps.
    */
   offsetBefore(timestamp: number): number {
     let low = 0;

@@ -154,9 +154,9 @@ interface CommandFormat {
 
 const MIN_INSYNC = "min.insync.replicas";
 const RESET = /^\/api\/groups\/([^/]+)\/reset$/;
-/** Possible values of `saves` in a `cook` action, which a link contains as numbers. */
 /** Paths of commands without fields. They share a letter, because all letters are in use. */
 const BODILESS_PATHS = ["/api/experiment/stale", "/api/protocols/start", "/api/protocols/kill"];
+/** Possible values of `saves` in a `cook` action, which a link contains as numbers. */
 const COMMIT_TIMES: readonly unknown[] = ["after", "before", "never"];
 
 const encodeNumber = (value: unknown): string => (typeof value === "number" ? value.toString(36) : "");

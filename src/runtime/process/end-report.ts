@@ -12,13 +12,13 @@ export interface EndReport {
   /** Cause and remedy, in words for the user. */
   readonly reason: string;
   /** Whether the cause persists until a user fixes it, so that a restart would not help. */
-  readonly isLasting: boolean;
+  readonly isPermanent: boolean;
 }
 
-export function reportEnd(reason: string, isLasting: boolean): void {
+export function reportEnd(reason: string, isPermanent: boolean): void {
   const descriptor = Number(process.env[END_REPORT_VARIABLE] ?? -1);
   if (!(descriptor > 2)) return;
-  const report: EndReport = { reason, isLasting };
+  const report: EndReport = { reason, isPermanent };
   try {
     writeSync(descriptor, `${JSON.stringify(report)}\n`);
   } catch {

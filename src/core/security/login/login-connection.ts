@@ -107,8 +107,8 @@ export class LoginConnection implements Connection, ConnectionHandler {
   }
 
   recycle(isUnused: boolean): void {
-    // The splitter keeps parts of the received memory that the receiver does not know about, so the
-    // memory cannot be reused.
+    // The splitter may still hold slices of the receive buffer without the receiver knowing, so the
+    // buffer cannot be reused.
     if (this.splitter === null) this.socket.recycle?.(isUnused);
   }
 
