@@ -41,7 +41,8 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
     const name = context.req.param("id");
     const { key, value } = await context.req.json<{ key: string; value: string | null }>();
     await target.ask((admin) => alterConfigs(admin, { type: "broker", name }, [{ name: key, value }]));
-    audit(feed, value === null ? `reset ${key} of broker ${name}` : `set ${key} of broker ${name} to ${value}`);
+    // The event omits the value, because broker configs include passwords and private keys.
+    audit(feed, `${value === null ? "reset" : "set"} ${key} of broker ${name}`);
     return context.json({ key, value });
   });
 }
