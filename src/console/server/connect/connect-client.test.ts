@@ -4,17 +4,29 @@ import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import { ConnectClient } from "./connect-client.js";
 
-const CONFIG = { "connector.class": "FileStreamSource", file: "/tmp/a", "database.password": "canary" };
+/** Configs with secrets, as they are shown. */
+const SHOWN_SECRETS = {
+  "database.password": "••••",
+  "value.converter.basic.auth.user.info": "••••",
+  "azure.accountKey": "••••",
+  "connection.url": "jdbc:postgresql://db/shop?user=app&password=••••&ssl=true",
+  "connection.uri": "mongodb://app:••••@db:27017/shop",
+  "oracle.url": "jdbc:oracle:thin:app/••••@db:1521/shop",
+  "sqlserver.url": "jdbc:sqlserver://db:1433;Password=••••;encrypt=true",
+  headers: "Accept: text/plain,Authorization: ••••",
+};
+const PLAIN = { "connector.class": "FileStreamSource", file: "/tmp/a", "key.converter.url": "http://registry:8081/a" };
+const CONFIG = { ...PLAIN, ...JSON.parse(JSON.stringify(SHOWN_SECRETS).replaceAll("••••", "can@ry")) };
 const STATUS = {
   name: "files",
   type: "source",
   connector: { state: "RUNNING", worker_id: "w:8083" },
-  tasks: [{ id: 0, state: "FAILED", worker_id: "w:8083", trace: "java.io.IOException: gone" }],
+  tasks: [{ id: 0, state: "FAILED", worker_id: "w:8083", trace: "java.io.IOException: db://a:canary@b" }],
 };
 
 let server: Server;
 let connect: ConnectClient;
-const received: { readonly line: string; readonly body: string }[] = [];
+const received: { readonly line: string; readonly body: string; readonly authorization: string | undefined }[] = [];
 
 /** Starts a server that responds like Kafka Connect 4.3.1. */
 before(async () => {
@@ -25,7 +37,7 @@ before(async () => {
     });
     request.on("end", () => {
       const line = `${request.method} ${request.url}`;
-      received.push({ line, body });
+      received.push({ line, body, authorization: request.headers.authorization });
       const reply = (status: number, answer?: object) => {
         response.writeHead(status, { "Content-Type": "application/json" });
         response.end(answer === undefined ? "" : JSON.stringify(answer));
@@ -51,16 +63,27 @@ test("a running connector with a failed task shows both states and the trace", a
   const [{ name, state, tasks }] = await connect.list();
   assert.deepEqual(
     [name, state, tasks[0].state, tasks[0].trace],
-    ["files", "RUNNING", "FAILED", "java.io.IOException: gone"],
+    ["files", "RUNNING", "FAILED", "java.io.IOException: db://a:••••@b"],
   );
 });
 
 test("secrets are hidden, and stay unchanged when the shown config is saved", async () => {
   const { config } = await connect.describe("files");
-  assert.deepEqual(config, { ...CONFIG, "database.password": "••••" });
+  assert.deepEqual(config, { ...PLAIN, ...SHOWN_SECRETS });
   assert.deepEqual(await connect.configure("files", { ...config, file: "/tmp/b" }), []);
   const { body } = received.findLast(({ line }) => line === "PUT /connectors/files/config") ?? { body: "" };
   assert.deepEqual(JSON.parse(body), { ...CONFIG, file: "/tmp/b" });
+});
+
+test("an edited value that still has a hidden part is rejected, because it would overwrite the secret", async () => {
+  assert.deepEqual(await connect.configure("files", { "connection.uri": "mongodb://app:••••@other/shop" }), [
+    { name: "connection.uri", message: "To change this value, replace •••• with the secret." },
+  ]);
+});
+
+test("the password in the address may contain a percent sign", async () => {
+  await new ConnectClient(new URL(connect.shownUrl.replace("//", "//a:50%zz@"))).list();
+  assert.equal(received.at(-1)?.authorization, `Basic ${btoa("a:50%zz")}`);
 });
 
 test("an invalid config is reported with its name, and no connector is changed", async () => {

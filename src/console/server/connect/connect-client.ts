@@ -1,11 +1,10 @@
 import { Failure } from "../../../admin/failure.js";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes.js";
+import { CURL_PASSWORD_LOGIN, serviceAddress } from "../service-address.js";
+import { HIDDEN, hideEmbeddedSecrets, shownConfigValue } from "./secrets.js";
 
 /** Timeout of a request, in ms. It is long because a worker may have to wait for its cluster. */
 const REQUEST_TIMEOUT_MS = 10_000;
-/** Matches names of secret configs. Kafka Connect returns their values, so they are hidden here. */
-const SECRET = /pass|secret|token|credential|jaas|(^|[._-])key($|[._-](?!converter|deserializer|serializer))/i;
-const HIDDEN = "••••";
 
 type Config = Readonly<Record<string, string>>;
 
@@ -29,21 +28,16 @@ interface Validation {
 export class ConnectClient {
   /** Address of Kafka Connect, without credentials. */
   readonly shownUrl: string;
+  /** Options that curl needs to log in, with placeholders for the credentials. */
+  readonly curlLogin: readonly string[];
   private readonly headers: Readonly<Record<string, string>>;
 
   /** `url` may include a user name and password. */
   constructor(url: URL) {
-    const bare = new URL(url);
-    bare.username = "";
-    bare.password = "";
-    bare.search = "";
-    bare.hash = "";
-    this.shownUrl = bare.href.replace(/\/$/, "");
-    const secret = Buffer.from(`${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`);
-    this.headers = {
-      Accept: "application/json",
-      ...(url.username === "" ? {} : { Authorization: `Basic ${secret.toString("base64")}` }),
-    };
+    const { shownUrl, authorization } = serviceAddress(url);
+    this.shownUrl = shownUrl;
+    this.curlLogin = authorization === null ? [] : CURL_PASSWORD_LOGIN;
+    this.headers = { Accept: "application/json", ...(authorization === null ? {} : { Authorization: authorization }) };
   }
 
   /** Returns all connectors with the states of their tasks, by name. */
@@ -59,9 +53,12 @@ export class ConnectClient {
     const path = pathOf(name);
     const [status, config] = await Promise.all([
       this.request<ConnectorStatus>(`${path}/status`),
-      this.request<Config>(`${path}/config`),
+      this.request<Record<string, string | null>>(`${path}/config`),
     ]);
-    const masked = Object.entries(config).map(([key, value]) => [key, SECRET.test(key) ? HIDDEN : value]);
+    const masked = Object.entries(config).map(([key, value]) => [
+      key,
+      value === null ? "" : shownConfigValue(key, value),
+    ]);
     return { ...toConnector(name, status), config: Object.fromEntries(masked) };
   }
 
@@ -93,8 +90,10 @@ export class ConnectClient {
     const config: Record<string, string> = { ...(await this.request<Config>(path)) };
     for (const [key, value] of Object.entries(changes)) {
       if (value === null) delete config[key];
-      // Keep a secret that the page returns in its hidden form, because it was not changed.
-      else if (value !== HIDDEN) config[key] = value;
+      else if (!String(value).includes(HIDDEN)) config[key] = value;
+      // A value that the page returns as it was shown is unchanged, and keeps its secret.
+      else if (value !== shownConfigValue(key, config[key] ?? ""))
+        return [{ name: key, message: `To change this value, replace ${HIDDEN} with the secret.` }];
     }
     const problems = await this.validate(config);
     if (problems.length === 0) await this.request(path, "PUT", config);
@@ -121,7 +120,9 @@ export class ConnectClient {
     if (plugin === undefined || plugin === "") return [{ name: "connector.class", message: "It is required." }];
     const path = `/connector-plugins/${encodeURIComponent(plugin)}/config/validate`;
     const { configs } = await this.request<Validation>(path, "PUT", config);
-    return configs.flatMap(({ value }) => value.errors.map((message) => ({ name: value.name, message })));
+    return configs.flatMap(({ value }) =>
+      value.errors.map((message) => ({ name: value.name, message: hideEmbeddedSecrets(message) })),
+    );
   }
 
   private async request<T>(path: string, method = "GET", body?: object): Promise<T> {
@@ -146,7 +147,7 @@ export class ConnectClient {
       throw new Failure(`${where} returned HTTP ${response.status} without JSON.`, "Check the address.");
     const { message } = parsed as { message?: string };
     const advice = response.status === 409 ? "If the workers are rebalancing, try again in a moment." : "";
-    throw new Failure(`${where}: ${message ?? `HTTP ${response.status}`}`, advice);
+    throw new Failure(`${where}: ${hideEmbeddedSecrets(message ?? `HTTP ${response.status}`)}`, advice);
   }
 }
 
@@ -160,8 +161,13 @@ function toConnector(name: string, { type = "", connector, tasks }: ConnectorSta
     type,
     state: connector.state,
     worker: connector.worker_id,
-    trace: connector.trace ?? "",
-    tasks: tasks.map(({ id, state, worker_id: worker, trace = "" }) => ({ id, state, worker, trace })),
+    trace: hideEmbeddedSecrets(connector.trace ?? ""),
+    tasks: tasks.map(({ id, state, worker_id: worker, trace = "" }) => ({
+      id,
+      state,
+      worker,
+      trace: hideEmbeddedSecrets(trace),
+    })),
   };
 }
 
