@@ -6,7 +6,7 @@ import { Failure } from "../../admin/failure.js";
 import { groupsOfTopic, topicFigures } from "../../admin/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicForAll, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
-import type { ElectionKind, Topic } from "../shapes.js";
+import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
 import { expectTyped, FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { topicDetail } from "./topic-detail.js";
@@ -49,9 +49,16 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.post("/api/topics/:name/delete-records", async (context) => {
     const name = context.req.param("name");
-    const body = await context.req.json<{ partition: unknown; target: unknown; typed: string; dryRun: unknown }>();
+    const body = await context.req.json<{
+      partition: unknown;
+      target: unknown;
+      previewed: unknown;
+      typed: string;
+      dryRun: unknown;
+    }>();
     const [partitions, wanted] = [partitionsFrom(body.partition), deletionFrom(body.target)];
-    const plan = await target.ask((admin) => planDeletion(admin, name, partitions, wanted));
+    const current = await target.ask((admin) => planDeletion(admin, name, partitions, wanted));
+    const plan = body.previewed === undefined ? current : limitToPreview(current, body.previewed);
     if (body.dryRun !== false) return context.json({ plan, done: false });
     expectTyped(body.typed, name, "topic");
     await target.ask((admin) => deleteRecords(admin, plan));
@@ -117,6 +124,16 @@ function deletionFrom(target: unknown): DeletionTarget {
   if (typeof ms !== "number" || !Number.isSafeInteger(ms) || ms < 0)
     throw new FieldFailure("value", "Enter a date and a time.");
   return { kind, ms };
+}
+
+/** Removes from a plan the records that were produced after the user saw its preview. */
+function limitToPreview(plan: readonly RecordDeletion[], previewed: unknown): RecordDeletion[] {
+  if (!Array.isArray(previewed) || !previewed.every((each) => Number.isSafeInteger(each?.before)))
+    throw new Failure("`previewed` must be the plan that a dry run returned.");
+  const limits = new Map<number, number>(previewed.map(({ partition, before }) => [partition, before]));
+  return plan
+    .map((each) => ({ ...each, before: Math.min(each.before, limits.get(each.partition) ?? 0) }))
+    .filter(({ start, before }) => before > start);
 }
 
 function electionKind(text: string | undefined): ElectionKind {

@@ -42,14 +42,14 @@ export function DeleteRecordsDialog({ topic, onClose }: DeleteRecordsDialogProps
     enabled: isComplete,
     gcTime: 0,
   });
+  const found = plan.data?.plan ?? [];
   const work = useMutation({
-    mutationFn: () => command(path, { partition: only, target, typed, dryRun: false }),
+    mutationFn: () => command(path, { partition: only, target, previewed: found, typed, dryRun: false }),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["topic", topic] });
       onClose();
     },
   });
-  const found = plan.data?.plan ?? [];
   const total = found.reduce((sum, { start, before }) => sum + before - start, 0);
   return (
     <DialogForm
