@@ -1,7 +1,8 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
+import type { CommittedOffset } from "./committed-offsets.js";
 import { Failure } from "./failure.js";
-import { committedOffsetsByGroup } from "./group-lags.js";
+import { committedOffsetsByGroup, type WantedGroup } from "./group-lags.js";
 import { listGroups } from "./groups.js";
 import { logDirectoriesOf } from "./log-directories.js";
 import { logOffsets } from "./partition-offsets.js";
@@ -10,8 +11,8 @@ import { topicConfigs } from "./topic-configs.js";
 import { describeTopics } from "./topics.js";
 
 /**
- * Maximum number of groups whose committed offsets are read, because reading more would take too
- * long.
+ * Maximum number of groups whose committed offsets are read in one round of requests. The figures
+ * of all topics take only one round, because more would take too long.
  */
 const GROUPS_MAX = 1_000;
 
@@ -53,12 +54,10 @@ export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicG
       partitions.map((each) => ({ ...each, topic })),
       false,
     ),
-    committedOffsetsByGroup(admin, groups.slice(0, GROUPS_MAX)),
+    committedInTopic(admin, groups, topic),
   ]);
   return groups.flatMap(({ group, state }) => {
-    const offsets = committed.get(group);
-    if (offsets === undefined || offsets instanceof Failure) return [];
-    const inTopic = offsets.filter((each) => each.topic === topic);
+    const inTopic = committed.get(group) ?? [];
     if (inTopic.length === 0) return [];
     const lags = inTopic.flatMap((each) => {
       const end = ends.get(nameOf(each))?.end;
@@ -67,6 +66,25 @@ export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicG
     const lag = lags.length === 0 ? -1 : lags.reduce((sum, each) => sum + each, 0);
     return [{ group, state, lag, partitions: inTopic.length }];
   });
+}
+
+/** Returns each group's committed offsets in a topic. */
+async function committedInTopic(
+  admin: Admin,
+  groups: readonly WantedGroup[],
+  topic: string,
+): Promise<Map<string, CommittedOffset[]>> {
+  const found = new Map<string, CommittedOffset[]>();
+  for (let at = 0; at < groups.length; at += GROUPS_MAX) {
+    for (const [group, offsets] of await committedOffsetsByGroup(admin, groups.slice(at, at + GROUPS_MAX))) {
+      if (offsets instanceof Failure) continue;
+      found.set(
+        group,
+        offsets.filter((each) => each.topic === topic),
+      );
+    }
+  }
+  return found;
 }
 
 /** Returns the total size of the leaders' logs for each topic, in bytes. */
