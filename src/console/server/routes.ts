@@ -15,6 +15,7 @@ export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
 
 /** A POST route that does not change the cluster, but whose reads appear in the event feed. */
 const READ_EACH_PATH = "/api/read-each";
+const READ_ONLY_ADVICE = "To make changes, start it without --read-only, and without read.only in its clusters file.";
 
 /**
  * Adds the console's API. All responses are JSON. An error has the form `{error, advice, field}`,
@@ -33,7 +34,7 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
   app.post("*", async (context, next) => {
     const { path } = context.req;
     if (target.readOnly && !READ_ONLY_POSTS.has(path) && path !== READ_EACH_PATH)
-      return context.json({ error: "This console is read-only.", advice: "It was started with --read-only." }, 403);
+      return context.json({ error: "This console is read-only.", advice: READ_ONLY_ADVICE }, 403);
     await next();
     return undefined;
   });
