@@ -6,11 +6,16 @@ import { describeTopics } from "../../admin/topics.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import type { Decoded, Message, Shown, Slice } from "../shapes.js";
-import { type DataWithSchemaId, type SchemaPart, splitSchemaId } from "./registry/schema-id.js";
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "./registry/schema-id.js";
 import type { SchemaKey, SchemaRegistry } from "./registry/schema-registry.js";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
 export const SHOWN_BYTES = 16 * 1024;
+/**
+ * Maximum number of guessed GUIDs that are looked up for one fetch. In another format that begins
+ * with the byte 1, every record would otherwise cause a request.
+ */
+const GUESSES_MAX = 16;
 
 /** Returns the leader of a partition. */
 export async function leaderOf(admin: Admin, topic: string, partition: number): Promise<number> {
@@ -72,10 +77,13 @@ export async function toMessages(
 }
 
 function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<SchemaKey> {
+  const guesses = new Set<unknown>();
   for (const record of records) {
     for (const part of ["key", "value"] as const) {
-      const id = schemaOf(record, part)?.id ?? null;
-      if (id !== null) yield { id, subject: subjectOf(topic, part) };
+      const named = schemaOf(record, part);
+      if (named === null || named.id === null) continue;
+      if (isGuess(named) && guesses.add(named.id).size > GUESSES_MAX) continue;
+      yield { id: named.id, subject: subjectOf(topic, part) };
     }
   }
 }
@@ -140,7 +148,8 @@ function toShown(
   if (bytes === null) return null;
   const cut = bytes.length > showing.shownBytes;
   const part = cut ? bytes.subarray(0, showing.shownBytes) : bytes;
-  const decoded = named === null ? null : decode(named, subject, showing);
+  const found = named === null ? null : decode(named, subject, showing);
+  const decoded = named !== null && isGuess(named) && found?.type === "" ? null : found;
   const text = textOf(part, cut);
   return { bytes: bytes.length, text, hex: text === null ? Buffer.from(part).toString("hex") : null, cut, decoded };
 }

@@ -1,4 +1,5 @@
 import type { Type, types } from "avsc";
+import { isJson, quoteLongNumbers } from "../../json-text.js";
 import {
   bytesFrom,
   decimalFrom,
@@ -34,7 +35,8 @@ export async function avroEncoder(text: string, references: readonly Reference[]
       return bytes;
     },
     fromBuffer: (bytes: Buffer) => bytes.readBigInt64LE(),
-    toJSON: Number,
+    // The library copies default values through this form, so it must keep all digits.
+    toJSON: String,
     fromJSON: BigInt,
     isValid: (value: unknown) => typeof value === "bigint",
     compare: (a: bigint, b: bigint) => (a < b ? -1 : a > b ? 1 : 0),
@@ -74,12 +76,13 @@ export async function avroEncoder(text: string, references: readonly Reference[]
 }
 
 function parseSchema(text: string): never {
-  try {
-    return JSON.parse(text) as never;
-  } catch {
-    // A type name without quotes is also a valid schema.
-    return text.trim() as never;
-  }
+  // A type name without quotes is also a valid schema.
+  if (!isJson(text)) return text.trim() as never;
+  // The default of a long stays a string, because a number would lose digits.
+  return JSON.parse(quoteLongNumbers(text), function (this: { type?: unknown }, name, value: unknown) {
+    const isFloat = name === "default" && ["float", "double"].includes([this.type].flat()[0] as string);
+    return isFloat && typeof value === "string" ? Number(value) : value;
+  }) as never;
 }
 
 /**

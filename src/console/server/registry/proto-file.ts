@@ -34,6 +34,11 @@ export interface ProtoMessage {
    * index.
    */
   readonly messages: ProtoMessage[];
+  /**
+   * Indexes that the entries of maps have among the nested messages of the compiled file; omitted
+   * if `messages` includes these entries.
+   */
+  readonly mapEntryIndexes?: readonly number[];
 }
 
 export interface ProtoEnum {
@@ -92,15 +97,18 @@ class ProtoReader {
 
   private readMessage(scope: string, own: string): ProtoMessage {
     const name = qualifiedName(scope, own);
-    const message: ProtoMessage = { name, fields: new Map(), messages: [] };
+    const mapEntryIndexes: number[] = [];
+    const message: ProtoMessage = { name, fields: new Map(), messages: [], mapEntryIndexes };
     this.types.messages.set(name, message);
     this.expect("{");
     for (let word = this.next(); word !== "}"; word = this.next()) {
       if (word === "message") message.messages.push(this.readMessage(name, this.next()));
       else if (word === "enum") this.readEnum(name);
       else if (word === "oneof") this.readOneof(message);
-      else if (word === "map" && this.tokens[this.at] === "<") this.readMap(message);
-      else if (word === "option" || word === "reserved" || word === "extensions" || word === "extend")
+      else if (word === "map" && this.tokens[this.at] === "<") {
+        mapEntryIndexes.push(message.messages.length + mapEntryIndexes.length);
+        this.readMap(message);
+      } else if (word === "option" || word === "reserved" || word === "extensions" || word === "extend")
         this.skipStatement();
       else if (word !== ";") this.readField(message, word, !this.isProto3);
     }

@@ -130,16 +130,28 @@ function indexesOf(source: ByteSource): number[] {
   return indexes;
 }
 
+/**
+ * Returns the message that the indexes refer to. Java's serializer counts only the messages in the
+ * schema's text. Python's also counts the entries of maps, so that numbering is tried second.
+ */
 function messageAt(topLevelMessages: readonly ProtoMessage[], indexes: readonly number[]): ProtoMessage {
-  let among = topLevelMessages;
-  let found: ProtoMessage | undefined;
-  for (const index of indexes) {
-    found = among[index];
-    if (found === undefined)
-      throw new DecodingError(`it refers to message ${indexes.join(".")} of the schema, which does not exist`);
-    among = found.messages;
+  const found = findMessage(topLevelMessages, indexes, false) ?? findMessage(topLevelMessages, indexes, true);
+  if (found !== undefined) return found;
+  throw new DecodingError(`it refers to message ${indexes.join(".")} of the schema, which does not exist`);
+}
+
+function findMessage(
+  topLevelMessages: readonly ProtoMessage[],
+  [first, ...nested]: readonly number[],
+  countsMapEntries: boolean,
+): ProtoMessage | undefined {
+  let found: ProtoMessage | undefined = topLevelMessages[first];
+  for (const index of nested) {
+    const entries: readonly number[] = (countsMapEntries ? found?.mapEntryIndexes : null) ?? [];
+    if (entries.includes(index)) return undefined;
+    found = found?.messages[index - entries.filter((each) => each < index).length];
   }
-  return found as ProtoMessage;
+  return found;
 }
 
 interface MessageReadContext {

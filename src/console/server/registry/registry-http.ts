@@ -1,101 +1,101 @@
 import { Failure } from "../../../admin/failure.js";
+import { CURL_PASSWORD_LOGIN, type ServiceAddress, serviceAddress } from "../service-address.js";
+import { exchange, type HttpOutcome } from "./http-exchange.js";
+import { OAuthTokens } from "./oauth-tokens.js";
+import type { RegistryAccess } from "./registry-access.js";
 
-const REQUEST_TIMEOUT_MS = 3_000;
+const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 /** Values of `error_code` that mean an unknown subject, version or schema. */
 const UNKNOWN_CODES: ReadonlySet<number> = new Set([40401, 40402, 40403]);
 
-/** A request that the registry rejected or did not respond to. */
+/** A request that the registry rejected. */
 export class RegistryFailure extends Failure {
+  /** HTTP status of the response. */
+  readonly status: number;
   /**
    * Whether the request failed because the registry does not have the subject, version or schema.
    */
   readonly isUnknown: boolean;
 
-  constructor(message: string, advice = "", isUnknown = false) {
+  constructor(message: string, advice: string, status: number, isUnknown = false) {
     super(message, advice);
+    this.status = status;
     this.isUnknown = isUnknown;
   }
 }
 
 /** Sends requests to a schema registry with Confluent's REST interface. */
 export class RegistryHttp {
-  /** Address of the registry, without credentials. */
-  readonly shownUrl: string;
-  private readonly headers: Readonly<Record<string, string>>;
+  private readonly access: RegistryAccess;
+  private readonly tokens: OAuthTokens | null;
+  /** The registry's servers, beginning with the one that responded last. */
+  private servers: readonly ServiceAddress[];
 
-  /** `url` may include a user name and password. */
-  constructor(url: URL) {
-    const { username, password } = url;
-    const bare = new URL(url);
-    bare.username = "";
-    bare.password = "";
-    bare.search = "";
-    bare.hash = "";
-    this.shownUrl = bare.href.replace(/\/$/, "");
-    const secret = Buffer.from(`${decodePercent(username)}:${decodePercent(password)}`).toString("base64");
-    this.headers = {
-      Accept: "application/vnd.schemaregistry.v1+json, application/json",
-      ...(username === "" ? {} : { Authorization: `Basic ${secret}` }),
-    };
+  constructor(access: RegistryAccess) {
+    this.access = access;
+    this.tokens = access.oauth === undefined ? null : new OAuthTokens(access.oauth);
+    this.servers = access.urls.map(serviceAddress);
+  }
+
+  /** Address of the server in use, without credentials. */
+  get shownUrl(): string {
+    return this.servers[0].shownUrl;
+  }
+
+  /** Options that curl needs to log in, with placeholders for the credentials. */
+  get curlLogin(): readonly string[] {
+    const { headers: { Authorization = this.servers[0].authorization, ...others } = {}, tls } = this.access;
+    const hasToken = this.tokens !== null || Authorization?.startsWith("Bearer ");
+    return [
+      ...(hasToken ? ["--oauth2-bearer", "TOKEN"] : Authorization === null ? [] : CURL_PASSWORD_LOGIN),
+      ...Object.entries(others).flatMap(([name, value]) => ["--header", `${name}: ${value}`]),
+      ...(tls?.ca === undefined ? [] : ["--cacert", "CA_FILE"]),
+      ...((tls?.key ?? tls?.pfx) === undefined ? [] : ["--cert", "CERTIFICATE_FILE", "--key", "KEY_FILE"]),
+    ];
   }
 
   /**
-   * Sends a request and returns the response. If it fails, throws a `RegistryFailure` with `what`,
-   * the name of the requested item.
+   * Sends a request and returns the response. If it fails, throws a `Failure` with `what`, the name
+   * of the requested item.
    */
   async request<T>(what: string, path: string, method = "GET", body?: object): Promise<T> {
-    const where = `The schema registry at ${this.shownUrl}`;
-    let response: Response;
-    let parsed: T & { readonly error_code?: number; readonly message?: string };
-    try {
-      response = await fetch(`${this.shownUrl}${path}`, {
-        method,
-        headers: {
-          ...this.headers,
-          ...(body === undefined ? {} : { "Content-Type": "application/vnd.schemaregistry.v1+json" }),
-        },
-        body: body === undefined ? null : JSON.stringify(body),
-        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      });
-    } catch (error) {
-      throw new RegistryFailure(`${where} does not respond: ${reasonOf(error)}.`);
+    const [{ shownUrl }, outcome] = await this.sendToAny(path, method, body);
+    const where = `The schema registry at ${shownUrl}`;
+    if ("reason" in outcome) throw new Failure(`${where} does not respond: ${outcome.reason}.`);
+    const { status, json } = outcome;
+    if (json === undefined && status !== 401 && status !== 403) {
+      const advice = status === 404 ? "Check the path in its address." : "";
+      const message = `${shownUrl} is not a schema registry: the response is HTTP ${status} without JSON.`;
+      throw new RegistryFailure(message, advice, status);
     }
-    try {
-      parsed = (await response.json()) as typeof parsed;
-    } catch (error) {
-      // A response can also time out after its headers have arrived.
-      if (error instanceof Error && error.name === "TimeoutError")
-        throw new RegistryFailure(`${where} does not respond: ${reasonOf(error)}.`);
-      const advice = response.status === 404 ? "Check the path in its address." : "";
-      throw new RegistryFailure(
-        `${this.shownUrl} is not a schema registry: the response is HTTP ${response.status} without JSON.`,
-        advice,
-      );
+    if (status < 300) return json as T;
+    const { error_code: code = 0, message } = (json ?? {}) as { error_code?: number; message?: string };
+    if (status === 404 && UNKNOWN_CODES.has(code))
+      throw new RegistryFailure(`${where} has no ${what}.`, "", status, true);
+    const reason = message === undefined ? "" : ` (${message})`;
+    throw new RegistryFailure(`${where} rejected the request for ${what}: HTTP ${status}${reason}.`, "", status);
+  }
+
+  /**
+   * Sends a request to one server after the other, until one responds without an error of its own.
+   * Returns the last server that was tried, with the outcome.
+   */
+  private async sendToAny(path: string, method: string, body?: object): Promise<[ServiceAddress, HttpOutcome]> {
+    const { servers, tokens, access } = this;
+    const common = {
+      Accept: `${MEDIA_TYPE}, application/json`,
+      ...(body === undefined ? {} : { "Content-Type": MEDIA_TYPE }),
+      ...access.headers,
+      ...(tokens === null ? {} : { Authorization: `Bearer ${await tokens.current()}` }),
+    };
+    for (let at = 0; ; at++) {
+      const server = servers[at];
+      const headers = server.authorization === null ? common : { Authorization: server.authorization, ...common };
+      const request = { method, headers, body: body === undefined ? null : JSON.stringify(body) };
+      const outcome = await exchange(`${server.shownUrl}${path}`, request, access.tls);
+      const isWorking = "status" in outcome && outcome.status < 500;
+      if (isWorking) this.servers = [...servers.slice(at), ...servers.slice(0, at)];
+      if (isWorking || at === servers.length - 1) return [server, outcome];
     }
-    if (response.ok) return parsed;
-    if (response.status === 404 && UNKNOWN_CODES.has(parsed.error_code ?? 0))
-      throw new RegistryFailure(`${where} has no ${what}.`, "", true);
-    const reason = parsed.message === undefined ? "" : ` (${parsed.message})`;
-    throw new RegistryFailure(`${where} rejected the request for ${what}: HTTP ${response.status}${reason}.`);
   }
-}
-
-/**
- * Decodes percent escapes. Returns the text unchanged if it is invalid, because a password may
- * contain a "%" that does not start an escape.
- */
-function decodePercent(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
-}
-
-/** Returns the reason why a request failed, which `fetch` reports only in the error's cause. */
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  if (error.name === "TimeoutError") return `no response within ${REQUEST_TIMEOUT_MS / 1000} s`;
-  const { cause } = error as { cause?: { code?: string; message?: string } };
-  return cause?.code ?? cause?.message ?? error.message;
 }

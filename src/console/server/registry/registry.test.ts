@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
+import { recordPorts } from "../../../admin/record-ports.js";
+import { toMessages } from "../records.js";
 import { avroSchema } from "./avro.js";
 import { protobufSchema } from "./protobuf.js";
 import { splitSchemaId } from "./schema-id.js";
@@ -93,6 +95,12 @@ const TOTAL = JSON.stringify({
   required: ["total"],
 });
 
+const ENCRYPTED = {
+  id: 7,
+  schema: '"string"',
+  ruleSet: { encodingRules: [{ name: "seal", type: "ENCRYPT_PAYLOAD" }] },
+};
+
 let server: Server;
 let url: URL;
 const requests: string[] = [];
@@ -120,6 +128,15 @@ before(async () => {
       references: [{ name: "common/money.proto", subject: "money", version: 1 }],
     },
     [`/schemas/guids/${guidOf(3)}`]: { schemaType: "JSON", schema: "{}" },
+    // In the context of this GUID, the subject "money" has another schema than in the default context.
+    [`/schemas/guids/${guidOf(4)}`]: {
+      schema: ORDER,
+      references: [{ name: "com.acme.Line", subject: "money", version: 1 }],
+    },
+    [`/schemas/guids/${guidOf(4)}/ids`]: [{ context: ".shop", id: 6 }],
+    [`/subjects/${encodeURIComponent(":.shop:money")}/versions/1`]: { schema: LINE },
+    "/schemas/ids/7": ENCRYPTED,
+    "/subjects/encrypted/versions/1": ENCRYPTED,
     "/schemas/ids/5": { schemaType: "PROTOBUF", schema: PAYMENT },
     // Schema 6 is in a context, which is part of its subject's name.
     [`/schemas/ids/6?subject=${SUBJECT}`]: {
@@ -257,6 +274,32 @@ test("a header can name the schema by its GUID, and then the value does not begi
   assert.deepEqual((await decodeWithHeaders(registry, json, [header(VALUE_HEADER, [0, 0, 0, 0, 3])])).value, { a: 1 });
 });
 
+test("the references of a GUID's schema are looked up in that schema's context", async () => {
+  const headers = [header(VALUE_HEADER, guidBytes(4))];
+  const { problem, value } = await decodeWithHeaders(new SchemaRegistry(url), Uint8Array.from(ORDER_BYTES), headers);
+  assert.deepEqual([problem, value], [null, ORDER_VALUE]);
+});
+
+test("a GUID in front of a value is used if the registry has it; other values that begin with 1 stay plain", async () => {
+  const others = Array.from({ length: 100 }, (_, index) => [1, index, ...new Uint8Array(20)]);
+  const records = [[...guidBytes(1), ...ORDER_BYTES], ...others].map((bytes, offset) => {
+    return { offset, timestamp: 0, exactTimestamp: null, key: null, value: Uint8Array.from(bytes), headers: [] };
+  });
+  const showing = { ports: await recordPorts(), registry: new SchemaRegistry(url), shownBytes: 1000 };
+  const before = requests.length;
+  const [first, ...rest] = await toMessages(records, { topic: "orders", partition: 0 }, showing);
+  assert.equal(first.value?.decoded?.json, JSON.stringify(ORDER_VALUE));
+  assert.ok(rest.every(({ value }) => value?.decoded === null));
+  assert.ok(requests.length - before < 20, `${requests.length - before} requests`);
+});
+
+test("a schema with an encoding rule is reported as such, and nothing is sent unencrypted", async () => {
+  const registry = new SchemaRegistry(url);
+  const reason = /its rule seal \(ENCRYPT_PAYLOAD\) transforms the data/;
+  assert.match((await decode(registry, withSchemaId(7, [2, 0x61]))).problem ?? "", reason);
+  await assert.rejects(registry.encode({ subject: "encrypted", version: 1 }, '"a"'), reason);
+});
+
 test("if several headers name a schema, the last one applies, and headers without a value are ignored", () => {
   const headers = [header(VALUE_HEADER, guidBytes(1)), header(VALUE_HEADER, guidBytes(3)), header(VALUE_HEADER, null)];
   assert.equal(splitSchemaId("value", new Uint8Array(2), headers)?.id, guidOf(3));
@@ -340,6 +383,13 @@ test("Protobuf: a map is recognized in a schema that was registered as a descrip
     message ByNameEntry { string key = 1; int32 value = 2; } }`;
   const { value } = protobufSchema(text, []).decode(Uint8Array.from([0, 0x12, 0x05, 0x0a, 0x01, 0x61, 0x10, 0x07]));
   assert.equal(JSON.stringify(value), '{"by_name":{"a":7}}');
+});
+
+test("Protobuf: a nested message after a map is found by Java's index and by Python's, which counts the map", () => {
+  const text = 'syntax = "proto3"; message Order { message A {} map<string, int32> by = 1; message B {} }';
+  const nameAt = (index: number) => protobufSchema(text, []).decode(Uint8Array.of(4, 0, index * 2)).name;
+  assert.deepEqual([0, 1, 2].map(nameAt), ["Order.A", "Order.B", "Order.B"]);
+  assert.throws(() => nameAt(3), /message 0.3 of the schema/);
 });
 
 test("Protobuf: a schema can be a base64 descriptor instead of a .proto file", () => {

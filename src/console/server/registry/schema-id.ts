@@ -33,26 +33,32 @@ export interface DataWithSchemaId {
 
 /**
  * Separates a key or value from the id of its schema. An id in a header takes precedence over the
- * first five bytes of the data, and the last of several headers counts, as in Confluent's
+ * first bytes of the data, and the last of several headers counts, as in Confluent's
  * deserializers. Returns null if no registry's serializer wrote the data.
  */
 export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Headers): DataWithSchemaId | null {
   const name = SCHEMA_HEADERS[part];
   const header = headers.findLast((each) => each.value !== null && isNamed(each.key, name))?.value ?? null;
   if (header === null) {
-    const id = bytes[0] === ID_FOLLOWS ? readId(bytes) : null;
+    const id = readIdOrGuid(bytes);
     if (id === null) return null;
-    const body = bytes.subarray(ID_END);
+    const body = bytes.subarray(endOf(id));
     return { id, inHeader: false, body, rest: NO_BYTES, problem: null };
   }
   const about = { inHeader: true, body: bytes };
-  if (header[0] === GUID_FOLLOWS && header.length >= GUID_END)
-    return { ...about, id: guidText(header.subarray(1, GUID_END)), rest: header.subarray(GUID_END), problem: null };
-  const id = header[0] === ID_FOLLOWS ? readId(header) : null;
-  if (id !== null) return { ...about, id, rest: header.subarray(ID_END), problem: null };
+  const id = readIdOrGuid(header);
+  if (id !== null) return { ...about, id, rest: header.subarray(endOf(id)), problem: null };
   const expected = "the byte 1 and the 16 bytes of a GUID, or the byte 0 and the 4 bytes of an id";
   const problem = `The header ${name} has no valid schema id: expected ${expected}.`;
   return { ...about, id: null, rest: NO_BYTES, problem };
+}
+
+/**
+ * Returns whether the data only seems to have a schema. Deserializers accept a GUID in front of the
+ * data, but many other formats also begin with the byte 1.
+ */
+export function isGuess({ id, inHeader }: DataWithSchemaId): boolean {
+  return typeof id === "string" && !inHeader;
 }
 
 /** Returns the data with the id of its schema in front. */
@@ -70,6 +76,15 @@ export function protobufBody({ inHeader, body, rest }: DataWithSchemaId): Uint8A
   if (!inHeader) return body;
   if (rest.length === 0) throw new DecodingError("the header lacks the index of the message");
   return concatBytes([rest, body]);
+}
+
+function readIdOrGuid(bytes: Uint8Array): number | string | null {
+  if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END) return guidText(bytes.subarray(1, GUID_END));
+  return bytes[0] === ID_FOLLOWS ? readId(bytes) : null;
+}
+
+function endOf(id: number | string): number {
+  return typeof id === "string" ? GUID_END : ID_END;
 }
 
 function guidText(bytes: Uint8Array): string {

@@ -1,3 +1,4 @@
+import { Failure } from "../../../admin/failure.js";
 import { wallMs } from "../../../runtime/time/real-time.js";
 import { quoteLongNumbers } from "../../json-text.js";
 import type { SchemaChoice } from "../../shapes.js";
@@ -6,6 +7,7 @@ import { avroEncoder } from "./avro-encoder.js";
 import { jsonValidator } from "./json-check.js";
 import { protobufSchema } from "./protobuf.js";
 import { protobufEncoder } from "./protobuf-encoder.js";
+import type { RegistryAccess } from "./registry-access.js";
 import { RegistryFailure, RegistryHttp } from "./registry-http.js";
 import { type DataWithSchemaId, prependSchemaId, protobufBody } from "./schema-id.js";
 import { DecodingError, type ShownValue } from "./shown-value.js";
@@ -70,6 +72,17 @@ interface StoredSchema {
   /** Type of the schema; Avro if omitted. */
   readonly schemaType?: string;
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
+  /** Rules that serializers apply: domain rules to fields, encoding rules to the encoded data. */
+  readonly ruleSet?: {
+    readonly domainRules?: readonly Rule[] | null;
+    readonly encodingRules?: readonly Rule[] | null;
+  } | null;
+}
+
+interface Rule {
+  readonly name: string;
+  readonly type: string;
+  readonly disabled?: boolean;
 }
 
 type CacheEntry = { readonly schema: Schema } | { readonly problem: string; readonly until: number };
@@ -87,15 +100,19 @@ export class SchemaRegistry {
   private readonly http: RegistryHttp;
   private readonly known = new Map<string, CacheEntry>();
 
-  /** `url` may include a user name and password. */
-  constructor(url: URL) {
-    this.http = new RegistryHttp(url);
+  constructor(access: URL | RegistryAccess) {
+    this.http = new RegistryHttp(access instanceof URL ? { urls: [access] } : access);
     this.subjects = new Subjects(this.http);
   }
 
   /** Address of the registry, without credentials. */
   get shownUrl(): string {
     return this.http.shownUrl;
+  }
+
+  /** Options that curl needs to log in, with placeholders for the credentials. */
+  get curlLogin(): readonly string[] {
+    return this.http.curlLogin;
   }
 
   /** Loads those schemas that are not in memory yet. Never throws; `decode` reports the errors. */
@@ -154,6 +171,10 @@ export class SchemaRegistry {
       const { id, schema, schemaType = "AVRO" } = stored;
       if (id === undefined || schema === undefined)
         throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);
+      const rule =
+        encodingRuleOf(stored) ??
+        stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
+      if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
       const references = await this.loadReferences(stored);
       const value = parseJson(json);
       if (schemaType === "AVRO") return prependSchemaId(id, (await avroEncoder(schema, references))(value));
@@ -176,6 +197,8 @@ export class SchemaRegistry {
     const text = stored.schema;
     if (typeof text !== "string") throw new DecodingError(`${this.shownUrl} returned no schema for ${id}.`);
     try {
+      const rule = encodingRuleOf(stored);
+      if (rule !== undefined) throw new DecodingError(unsupportedRule(rule));
       if (type === "JSON") return { type, decode: ({ body }) => decodeJson(body) };
       if (type !== "AVRO" && type !== "PROTOBUF") throw new DecodingError("this type is not supported");
       const references = (await this.loadReferences(stored)).map((each) => each.text);
@@ -195,11 +218,20 @@ export class SchemaRegistry {
 
   private async fetchSchema({ id, subject }: SchemaKey): Promise<StoredSchema> {
     const what = `schema ${id}`;
-    if (typeof id === "string") return this.request(`/schemas/guids/${id}`, what);
+    if (typeof id === "string") return this.fetchByGuid(id, what);
     const found = await this.requestUnlessUnknown(`/schemas/ids/${id}?subject=${encodeURIComponent(subject)}`, what);
     // A producer may register the schema under another subject, so repeat the request without a
     // subject.
     return found ?? this.request(`/schemas/ids/${id}`, what);
+  }
+
+  private async fetchByGuid(guid: string, what: string): Promise<StoredSchema> {
+    const stored = await this.request(`/schemas/guids/${guid}`, what);
+    if (stored.subject !== undefined || (stored.references ?? []).length === 0) return stored;
+    // References are relative to the schema's context, which only this request reveals.
+    const ids = await this.requestUnlessUnknown<{ context: string }[]>(`/schemas/guids/${guid}/ids`, what);
+    const context = ids?.[0]?.context ?? ".";
+    return context === "." ? stored : { ...stored, subject: `:${context}:` };
   }
 
   /**
@@ -231,25 +263,33 @@ export class SchemaRegistry {
     return Array.from(found, ([name, text]) => ({ name, text }));
   }
 
-  private async request(path: string, what: string): Promise<StoredSchema> {
+  private async request<T = StoredSchema>(path: string, what: string): Promise<T> {
     try {
-      return await this.http.request<StoredSchema>(what, path);
+      return await this.http.request<T>(what, path);
     } catch (error) {
-      if (!(error instanceof RegistryFailure)) throw error;
+      if (!(error instanceof Failure)) throw error;
       const text = `${error.message} ${error.advice}`.trim();
-      throw error.isUnknown ? new UnknownSchema(text) : new DecodingError(text);
+      throw error instanceof RegistryFailure && error.isUnknown ? new UnknownSchema(text) : new DecodingError(text);
     }
   }
 
   /** Requests a schema. Returns null if the registry does not have it. */
-  private async requestUnlessUnknown(path: string, what: string): Promise<StoredSchema | null> {
+  private async requestUnlessUnknown<T = StoredSchema>(path: string, what: string): Promise<T | null> {
     try {
-      return await this.request(path, what);
+      return await this.request<T>(path, what);
     } catch (error) {
       if (error instanceof UnknownSchema) return null;
       throw error;
     }
   }
+}
+
+function encodingRuleOf({ ruleSet }: StoredSchema): Rule | undefined {
+  return ruleSet?.encodingRules?.find(({ disabled }) => !disabled);
+}
+
+function unsupportedRule({ name, type }: Rule): string {
+  return `its rule ${name} (${type}) transforms the data, and the console cannot apply rules`;
 }
 
 function nameOf({ id, subject }: SchemaKey): string {

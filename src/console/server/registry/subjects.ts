@@ -1,4 +1,5 @@
 import { Failure } from "../../../admin/failure.js";
+import { indentedJson } from "../../json-text.js";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes.js";
 import { protobufMessages } from "./protobuf-encoder.js";
 import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
@@ -69,7 +70,8 @@ export class Subjects {
         version,
         id,
         type: schemaType ?? "AVRO",
-        schema: formatSchema(schema),
+        // Registries store JSON with different white space, which would show up as differences.
+        schema: indentedJson(schema) ?? schema,
         references: references ?? [],
         ...(schemaType === "PROTOBUF" ? { messages: protobufMessages(schema) } : {}),
       });
@@ -88,15 +90,21 @@ export class Subjects {
    * it is not.
    */
   async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck> {
-    const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions/latest?verbose=true`;
-    const found = await this.nullIfUnknown(
+    const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
+    const request = (versions: string) =>
       this.http.request<{ is_compatible: boolean; messages?: string[] }>(
         `subject ${subject}`,
-        path,
+        `${versions}?verbose=true`,
         "POST",
         requestBody(schema),
-      ),
-    );
+      );
+    // Without a version, the registry checks all versions that the subject's level requires.
+    const checked = request(path).catch((error: unknown) => {
+      // Karapace has only the route with a version.
+      if (error instanceof RegistryFailure && [404, 405].includes(error.status)) return request(`${path}/latest`);
+      throw error;
+    });
+    const found = await this.nullIfUnknown(checked);
     // If the subject has no versions, any schema is compatible.
     return { isCompatible: found?.is_compatible ?? true, messages: found?.messages ?? [] };
   }
@@ -138,18 +146,6 @@ function requestBody({ type, schema, references }: NewSchema): object {
   return { schema, ...(type === "AVRO" ? {} : { schemaType: type }), references };
 }
 
-/**
- * Formats a JSON schema in the same way for all versions, because registries store them with
- * different white space.
- */
-function formatSchema(schema: string): string {
-  try {
-    return JSON.stringify(JSON.parse(schema), null, 2);
-  } catch {
-    return schema;
-  }
-}
-
 /** Validates a schema that a page wants to check or register. */
 export function schemaFrom(given: Partial<NewSchema>): NewSchema {
   const { type, schema, references = [] } = given;
@@ -157,5 +153,9 @@ export function schemaFrom(given: Partial<NewSchema>): NewSchema {
     throw new Failure(`Unknown schema type: ${String(type)}.`, "Use AVRO, PROTOBUF or JSON.");
   if (typeof schema !== "string" || schema.trim() === "") throw new Failure("The schema is empty.");
   if (!Array.isArray(references)) throw new Failure("`references` must be a list.");
+  for (const each of references) {
+    if (!each?.name || !each.subject || !Number.isSafeInteger(each.version))
+      throw new Failure(`Invalid reference: ${JSON.stringify(each)}.`, "It needs a name, a subject and a version.");
+  }
   return { type, schema, references };
 }

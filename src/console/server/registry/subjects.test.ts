@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { type MockRequest, mockService } from "../mock-service.test.support.js";
+import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
+import { splitSchemaId } from "./schema-id.js";
+import { SchemaRegistry } from "./schema-registry.js";
+import { schemaFrom } from "./subjects.js";
+
+async function open(t: TestContext, mock = new MockRegistry(), respond = mock.respond) {
+  const service = await mockService(respond);
+  t.after(service.close);
+  const registry = new SchemaRegistry(service.url);
+  return { mock, registry, subjects: registry.subjects };
+}
+
+const avro = (schema: string) => ({ type: "AVRO", schema, references: [] }) as const;
+const withField = (field: string) => `{"type":"record","name":"Order","fields":[${field}]}`;
+const NUMERIC_ID = avro(withField('{"name":"id","type":"int"}'));
+
+async function decoded(registry: SchemaRegistry, bytes: Uint8Array): Promise<string> {
+  const named = splitSchemaId("value", bytes, []);
+  assert.ok(named?.id);
+  await registry.load([{ id: named.id, subject: "orders" }]);
+  return JSON.stringify(registry.decode(named, "orders").value);
+}
+
+test("a long default keeps all its digits, both in the shown schema and in a record that omits the field", async (t) => {
+  const { mock, registry, subjects } = await open(t);
+  const long = '{"name":"until","type":"long","default":9223372036854775807}';
+  mock.add("orders", { schema: withField(`${long},{"name":"far","type":"double","default":10000000000000000}`) });
+  assert.match((await subjects.versions("orders")).versions[0].schema, /\n +"default": 9223372036854775807\n/);
+  const bytes = await registry.encode({ subject: "orders", version: 1 }, "{}");
+  assert.equal(await decoded(registry, bytes), '{"until":"9223372036854775807","far":10000000000000000}');
+});
+
+test("a schema is checked against all versions if the compatibility level is transitive", async (t) => {
+  const { mock, subjects } = await open(t);
+  for (const field of ["id", "note"]) mock.add("orders", { schema: avroRecord(field) });
+  assert.equal((await subjects.check("orders", NUMERIC_ID)).isCompatible, true);
+  mock.compatibility = "BACKWARD_TRANSITIVE";
+  const messages = ["The field id has another type in version 1."];
+  assert.deepEqual(await subjects.check("orders", NUMERIC_ID), { isCompatible: false, messages });
+  await assert.rejects(subjects.register("orders", NUMERIC_ID), /HTTP 409 \(The field id has another type/);
+});
+
+test("a registry that can only check against one version, like Karapace, is asked for the latest", async (t) => {
+  const mock = new MockRegistry();
+  mock.add("orders", { schema: avroRecord("id") });
+  const { subjects } = await open(t, mock, (request: MockRequest) =>
+    request.line.includes("/versions?") ? { status: 404, answer: { detail: "Not Found" } } : mock.respond(request),
+  );
+  assert.equal((await subjects.check("orders", NUMERIC_ID)).isCompatible, false);
+});
+
+test("deleted versions and subjects are no longer listed, but their records are still decoded", async (t) => {
+  const { mock, registry, subjects } = await open(t);
+  for (const field of ["id", "note"]) mock.add("shop/orders", { schema: avroRecord(field) });
+  const bytes = await registry.encode({ subject: "shop/orders", version: 2 }, '{"note":"a"}');
+  await subjects.delete("shop/orders", 2);
+  assert.deepEqual(await subjects.list(), [{ name: "shop/orders", type: "AVRO", version: 1 }]);
+  await assert.rejects(subjects.delete("shop/orders", 2), /version 2 of shop\/orders: HTTP 404 \(It was soft deleted/);
+  await assert.rejects(subjects.delete("shop/orders", 3), /has no version 3 of shop\/orders/);
+  await subjects.delete("shop/orders", null);
+  assert.deepEqual(await subjects.list(), []);
+  assert.equal(await decoded(registry, bytes), '{"note":"a"}');
+});
+
+test("the registry's reasons are reported for invalid schemas, references and its read-only mode", async (t) => {
+  const { mock, subjects } = await open(t);
+  await assert.rejects(subjects.register("orders", avro("{")), /HTTP 422 \(Invalid schema\)/);
+  const referring = { ...NUMERIC_ID, references: [{ name: "Line", subject: "line", version: 1 }] };
+  await assert.rejects(subjects.register("orders", referring), /No schema reference found for subject "line"/);
+  await subjects.register("line", avro(avroRecord("sku")));
+  await subjects.register("orders", referring);
+  await assert.rejects(subjects.delete("line", null), /references exist to the schema/);
+  mock.isReadOnly = true;
+  await assert.rejects(subjects.delete("orders", null), /Subject orders is in read-only mode/);
+  assert.throws(() => schemaFrom({ ...NUMERIC_ID, references: [{ name: "Line" } as never] }), /Invalid reference/);
+});
