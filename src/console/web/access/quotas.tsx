@@ -32,7 +32,7 @@ export function Quotas({ readOnly }: { readOnly: boolean }) {
     { title: "Limit", cell: ({ name }) => LIMITS[name]?.title ?? name },
     { title: "Value", isNumber: true, cell: valueText },
     {
-      title: "",
+      title: "Action",
       cell: (limit) => (
         <button type="button" className="quiet" disabled={isFixed} onClick={() => setOpen(limit)}>
           Remove<span className="visually-hidden"> {limit.name}</span> …
@@ -53,7 +53,7 @@ export function Quotas({ readOnly }: { readOnly: boolean }) {
         <>
           {quotas.data.isSupported ? null : <p className="muted">This cluster's brokers do not enforce quotas.</p>}
           {limits.length > 0 ? (
-            <Table label="Quotas" columns={columns} rows={limits} rowKey={(limit) => JSON.stringify(limit)} />
+            <Table label="Limits" columns={columns} rows={limits} rowKey={(limit) => JSON.stringify(limit)} />
           ) : quotas.data.isSupported ? (
             <p className="muted">No client is limited.</p>
           ) : null}

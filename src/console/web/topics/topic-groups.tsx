@@ -37,7 +37,7 @@ export function TopicGroups({ topic }: { topic: string }) {
       {groups.data === undefined ? null : groups.data.length === 0 ? (
         <p className="muted">No group has committed offsets in this topic.</p>
       ) : (
-        <Table label="Consumer groups" columns={COLUMNS} rows={groups.data} rowKey={({ group }) => group} />
+        <Table label="Groups with their lag" columns={COLUMNS} rows={groups.data} rowKey={({ group }) => group} />
       )}
     </section>
   );
