@@ -27,6 +27,8 @@ export interface Status {
   readonly problem: string;
   readonly processes: readonly Process[];
   readonly bootstrapServers: string;
+  /** Value of --command-config that commands need for this cluster; null if they need none. */
+  readonly commandConfig: string | null;
   /** Whether the console was started through npm, so that its user runs commands with npx. */
   readonly usesNpx?: boolean;
   readonly source: "events" | "protocol";
@@ -37,6 +39,8 @@ export interface Status {
   readonly schemaRegistry: string | null;
   /** Address of Kafka Connect; null if it is not configured. */
   readonly connect: string | null;
+  /** Options that curl needs to log in to each service, with placeholders for the credentials. */
+  readonly curlLogins: Readonly<Record<"schemaRegistry" | "connect", readonly string[]>>;
   /** Names of the console's clusters; empty if there is only one. */
   readonly clusters: readonly string[];
 }
@@ -176,8 +180,8 @@ export interface ProduceRequest {
   readonly times: number;
   /** Format of the key; "text" if omitted. */
   readonly keyFormat?: InputFormat;
-  /** Format of the value; "text" if omitted. */
-  readonly valueFormat?: InputFormat;
+  /** Format of the value; "text" if omitted, and "base64" for the bytes of a file. */
+  readonly valueFormat?: InputFormat | "base64";
 }
 
 /** Format of a key or value that a person entered: any text, valid JSON, or data of a schema. */

@@ -33,6 +33,7 @@ test("the error for invalid input names the field", async () => {
     [{ ...valid, times: 0 }, "times"],
     [{ ...valid, compression: "rar" as never }, "compression"],
     [{ ...valid, headers: [{ key: "", value: "no name" }] }, "headers"],
+    [{ ...valid, value: "?", valueFormat: "base64" }, "value"],
     [{ ...valid, key: "{", keyFormat: "json" }, "key"],
     [{ ...valid, valueFormat: { subject: "", version: 1 } }, "value"],
   ] as const;

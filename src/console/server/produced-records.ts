@@ -53,10 +53,11 @@ export async function encodeProduceRequest(
 async function encodeField(
   field: "key" | "value",
   text: string,
-  format: InputFormat,
+  format: InputFormat | "base64",
   registry: SchemaRegistry | null,
 ): Promise<Uint8Array> {
   if (format === "text") return new TextEncoder().encode(text);
+  if (format === "base64") return decodeBase64(field, text);
   try {
     if (format === "json") {
       JSON.parse(text);
@@ -71,6 +72,14 @@ async function encodeField(
     if (error instanceof SyntaxError) throw new FieldFailure(field, `This is not valid JSON: ${error.message}.`);
     if (error instanceof EncodingError) throw new FieldFailure(field, error.message);
     throw error;
+  }
+}
+
+function decodeBase64(field: string, text: string): Uint8Array {
+  try {
+    return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
+  } catch {
+    throw new FieldFailure(field, "This is not valid base64.");
   }
 }
 

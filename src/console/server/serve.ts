@@ -25,6 +25,8 @@ export interface NamedCluster extends ClusterOptions {
    */
   readonly name: string;
   readonly bootstrapServers: string;
+  /** Value of --command-config for the commands that pages show, if the cluster requires a login. */
+  readonly commandConfig?: string | undefined;
 }
 
 /**
@@ -53,8 +55,8 @@ export function serveConsoleOfAll(
   port: number,
 ): Promise<ConsoleServer> {
   const served = clusters.map((cluster) => {
-    const { bootstrapServers, readOnly = false, http, runtime } = cluster;
-    return { ...cluster, target: new Target(bootstrapServers, null, readOnly, http, runtime) };
+    const { bootstrapServers, readOnly = false, http, runtime, commandConfig } = cluster;
+    return { ...cluster, target: new Target(bootstrapServers, null, readOnly, http, runtime, commandConfig) };
   });
   return serveTargets(served, host, port);
 }

@@ -49,9 +49,11 @@ export function commonFacts({ target, feed, registry, connect, clusters = [] }: 
     inProcess: target.local !== null && target.local.subscribe !== null,
     engine: target.local?.engine.name ?? null,
     bootstrapServers: target.bootstrapServers,
+    commandConfig: target.commandConfig,
     usesNpx,
     schemaRegistry: registry?.shownUrl ?? null,
     connect: connect?.shownUrl ?? null,
+    curlLogins: { schemaRegistry: registry?.curlLogin ?? [], connect: connect?.curlLogin ?? [] },
     clusters,
   };
 }

@@ -36,6 +36,8 @@ export class Target {
   readonly http: readonly HttpAddress[];
   /** Connections to the brokers, and the clock that they use. */
   readonly runtime: ClientRuntime;
+  /** Value of --command-config for the commands that pages show; null if they need none. */
+  readonly commandConfig: string | null;
   /** Functions that are called when this target is closed. */
   readonly onClose = new Set<() => void>();
   private ports: Promise<RecordPorts> | null = null;
@@ -48,7 +50,9 @@ export class Target {
     readOnly: boolean,
     http: readonly HttpAddress[] = [],
     runtime = THIS_PROCESS,
+    commandConfig: string | null = null,
   ) {
+    this.commandConfig = commandConfig;
     this.runtime = runtime;
     this.bootstrapServers = bootstrapServers;
     this.local = local;

@@ -4,8 +4,8 @@ import type { Acl } from "../../shapes";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { DialogForm, errorOf, FieldError } from "../ui/parts";
+import { aclOptions, RESOURCE_TYPES } from "./acl-options";
 
-const RESOURCES = ["topic", "group", "transactional-id", "cluster"];
 const OPERATIONS = [
   "all",
   "read",
@@ -34,9 +34,9 @@ export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
   const [name, setName] = useState(initial.resourceName ?? "");
   const [patternType, setPatternType] = useState("literal");
   const resourceName = resourceType === "cluster" ? "kafka-cluster" : name;
+  const acl = { principal, permission, operation, resourceType, resourceName, patternType, host: "*" };
   const work = useMutation({
-    mutationFn: () =>
-      command("/api/acls", { principal, permission, operation, resourceType, resourceName, patternType, host: "*" }),
+    mutationFn: () => command("/api/acls", acl),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["acls"] });
       await client.invalidateQueries({ queryKey: ["resource-access"] });
@@ -76,7 +76,7 @@ export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
         {select("Operation", operation, OPERATIONS, setOperation)}
       </div>
       <div className="field-row">
-        {select("Resource", resourceType, RESOURCES, setResourceType)}
+        {select("Resource", resourceType, RESOURCE_TYPES, setResourceType)}
         {resourceType === "cluster" ? null : (
           <label className="field">
             <span>Name, or * for all</span>
@@ -85,15 +85,7 @@ export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
         )}
         {resourceType === "cluster" ? null : select("Name is", patternType, ["literal", "prefixed"], setPatternType)}
       </div>
-      <Equivalent
-        words={[
-          ...["acl", "create"],
-          ...(resourceType === "cluster" ? ["--on-cluster"] : [`--${resourceType}`, resourceName || "NAME"]),
-          ...["--principal", principal, "--operation", operation],
-          ...(patternType === "prefixed" ? ["--prefixed"] : []),
-          ...(permission === "deny" ? ["--deny"] : []),
-        ]}
-      />
+      <Equivalent words={["acl", "create", ...aclOptions(acl)]} />
     </DialogForm>
   );
 }

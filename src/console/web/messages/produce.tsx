@@ -1,10 +1,13 @@
 import { useMutation } from "@tanstack/react-query";
 import { useId, useState } from "react";
+import { produceCommand } from "../../command-line";
 import { zoneName } from "../../moment";
 import { type InputFormat, type ProduceRequest, SEND_RECORDS_MAX } from "../../shapes";
 import { command } from "../ui/api";
-import { count, ErrorNote, errorOf, FieldError } from "../ui/parts";
+import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
+import { bytesText, count, ErrorNote, errorOf, FieldError } from "../ui/parts";
 import { Format, SchemaText, useDefaultFormats } from "./format";
+import { type BinaryFile, readValueFile } from "./value-file";
 
 interface Sent {
   readonly partition: number;
@@ -29,6 +32,7 @@ const BY_KEY = "";
 export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps) {
   const id = useId();
   const [value, setValue] = useState("");
+  const [binaryFile, setBinaryFile] = useState<BinaryFile | null>(null);
   const [key, setKey] = useState("");
   const [chosenKeyFormat, setKeyFormat] = useState<InputFormat | null>(null);
   const [chosenValueFormat, setValueFormat] = useState<InputFormat | null>(null);
@@ -42,24 +46,31 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
   const [isTombstone, setIsTombstone] = useState(false);
   const [times, setTimes] = useState(1);
   const selectedPartition = to ?? (partition === null ? BY_KEY : String(partition));
+  const holdfast = useHoldfastCommand();
+  const file = isTombstone ? null : binaryFile;
+  // JSON must not begin with a byte order mark, which a file may have.
+  const text = valueFormat === "text" ? value : value.replace(/^\uFEFF/, "");
+  const request: ProduceRequest = {
+    topic,
+    partition: selectedPartition === BY_KEY ? null : Number(selectedPartition),
+    key: key === "" ? null : key,
+    value: isTombstone ? null : (file?.base64 ?? text),
+    headers: headersFrom(headers),
+    timestamp: time === "" ? null : new Date(time).getTime(),
+    compression,
+    times,
+    keyFormat,
+    valueFormat: file === null ? valueFormat : "base64",
+  };
   const work = useMutation({
     mutationFn: () => {
-      const request: ProduceRequest = {
-        topic,
-        partition: selectedPartition === BY_KEY ? null : Number(selectedPartition),
-        key: key === "" ? null : key,
-        value: isTombstone ? null : value,
-        headers: headersFrom(headers),
-        timestamp: time === "" ? null : new Date(time).getTime(),
-        compression,
-        times,
-        keyFormat,
-        valueFormat,
-      };
+      if (file !== null && valueFormat !== "text")
+        throw new Error(`${file.name} is not UTF-8 text. To send its bytes unchanged, set “Value as” to text.`);
       return command<Sent>("/api/messages/send", request);
     },
     onSuccess: onSent,
   });
+  const usesSchema = (key !== "" && typeof keyFormat !== "string") || (!isTombstone && typeof valueFormat !== "string");
   return (
     <section className="card" aria-label="Produce">
       <header>
@@ -99,7 +110,11 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
               value={value}
               disabled={isTombstone}
               aria-describedby={`${id}-value`}
-              onChange={(event) => setValue(event.target.value)}
+              placeholder={file === null ? "" : `${file.name}, ${bytesText(file.bytes)} of binary data`}
+              onChange={(event) => {
+                setValue(event.target.value);
+                setBinaryFile(null);
+              }}
               spellCheck={false}
             />
           </div>
@@ -173,13 +188,23 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
               <input
                 type="file"
                 onChange={async ({ target }) => {
-                  const [file] = target.files ?? [];
-                  if (file !== undefined) setValue(await file.text());
+                  const [chosen] = target.files ?? [];
+                  if (chosen === undefined) return;
+                  const content = await readValueFile(chosen);
+                  setValue(typeof content === "string" ? content : "");
+                  setBinaryFile(typeof content === "string" ? null : content);
                 }}
               />
             </label>
           </div>
         </details>
+        {request.value === "" ? null : usesSchema ? (
+          <p className="small muted">
+            There is no equivalent command, because the command line does not encode with schemas.
+          </p>
+        ) : (
+          <EquivalentLine line={produceCommand(request, file?.name ?? null, holdfast)} />
+        )}
         <ErrorNote error={errorOf(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
         <p className="small" role="status">
           {work.data === undefined ? "" : sentence(work.data, selectedPartition === BY_KEY)}

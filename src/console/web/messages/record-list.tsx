@@ -8,6 +8,7 @@ import { useAct } from "../ui/act";
 import { ApiError, command } from "../ui/api";
 import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
+import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
 import { bytesText, Copy, count, DialogForm, ErrorNote } from "../ui/parts";
 import { TopicField } from "./topic-field";
@@ -274,6 +275,10 @@ function ResendDialog(props: { record: Message; topic: string; topics: readonly 
   const { record, topic, topics, onClose } = props;
   const [to, setTo] = useState(topic);
   const [partition, setPartition] = useState(record.partition);
+  const holdfast = useHoldfastCommand();
+  const place = ["--partition", String(record.partition), "--offset", String(record.offset)];
+  const consume = holdfast(["consume", topic, ...place, "--max-messages", "1", "--json"]);
+  const produce = holdfast(["produce", to, "--input", "json", "--partition", String(partition)]);
   const work = useMutation({
     mutationFn: () =>
       command<{ offset: number }>("/api/messages/resend", {
@@ -305,6 +310,7 @@ function ResendDialog(props: { record: Message; topic: string; topics: readonly 
           />
         </label>
       </div>
+      <EquivalentLine title="On the command line, which also keeps the timestamp" line={`${consume} | ${produce}`} />
       <p role="status">{work.data === undefined ? "" : `Acknowledged at offset ${count(work.data.offset)}.`}</p>
     </DialogForm>
   );

@@ -2,6 +2,7 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import type { Acl, User } from "../../shapes";
+import { aclOptions, RESOURCE_TYPES } from "../access/acl-options";
 import { CreateAcl } from "../access/create-acl";
 import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
@@ -35,7 +36,7 @@ export function Page() {
   const aclColumns: readonly Column<Acl>[] = [
     ...ACL_COLUMNS,
     {
-      title: "",
+      title: "Action",
       cell: (acl) => (
         <button type="button" className="quiet" disabled={readOnly} onClick={() => setOpen(acl)}>
           Delete …
@@ -46,7 +47,7 @@ export function Page() {
   const userColumns: readonly Column<User>[] = [
     ...USER_COLUMNS,
     {
-      title: "",
+      title: "Action",
       cell: (user) => (
         <button type="button" className="quiet" disabled={readOnly} onClick={() => setOpen(user)}>
           Delete<span className="visually-hidden"> {user.user}</span> …
@@ -80,7 +81,7 @@ export function Page() {
         {acls.data === undefined ? null : shown.length === 0 ? (
           <Empty title={acls.data.length === 0 ? "No entries yet" : "No matching entries"} />
         ) : (
-          <Table label="Access control lists" columns={aclColumns} rows={shown} rowKey={(acl) => JSON.stringify(acl)} />
+          <Table label="Entries" columns={aclColumns} rows={shown} rowKey={(acl) => JSON.stringify(acl)} />
         )}
       </section>
       <section className="card" aria-label="Users">
@@ -94,14 +95,14 @@ export function Page() {
         {users.data === undefined ? null : users.data.length === 0 ? (
           <p className="muted">No user logs in with SCRAM.</p>
         ) : (
-          <Table label="Users" columns={userColumns} rows={users.data} rowKey={({ user }) => user} />
+          <Table label="Users with SCRAM" columns={userColumns} rows={users.data} rowKey={({ user }) => user} />
         )}
       </section>
       <Quotas readOnly={readOnly} />
       {open === "acl" ? <CreateAcl onClose={close} /> : null}
       {open === "user" ? <CreateUser onClose={close} /> : null}
       {open !== null && typeof open === "object" && "operation" in open ? (
-        <DeleteAcl acl={open} onClose={close} />
+        <DeleteAcl acl={open} all={acls.data ?? []} onClose={close} />
       ) : null}
       {open !== null && typeof open === "object" && "user" in open ? (
         <DeleteUser user={open.user} onClose={close} />
@@ -136,7 +137,7 @@ const USER_COLUMNS: readonly Column<User>[] = [
   },
 ];
 
-function DeleteAcl({ acl, onClose }: { acl: Acl; onClose(): void }) {
+function DeleteAcl({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClose(): void }) {
   const client = useQueryClient();
   const work = useMutation({
     mutationFn: () => command("/api/acls/delete", acl),
@@ -146,6 +147,9 @@ function DeleteAcl({ acl, onClose }: { acl: Acl; onClose(): void }) {
     },
   });
   const { principal, permission, operation, resourceType, resourceName } = acl;
+  // Without --deny, the command would also delete an entry that denies what this one allows.
+  const denial = JSON.stringify({ ...acl, permission: "deny" });
+  const isAmbiguous = permission === "allow" && all.some((each) => JSON.stringify(each) === denial);
   return (
     <DialogForm title="Delete this entry" action="Delete it" isDanger work={work} onClose={onClose}>
       <p>
@@ -154,6 +158,9 @@ function DeleteAcl({ acl, onClose }: { acl: Acl; onClose(): void }) {
           : `This entry allows ${principal} the operation “${operation}” on the ${resourceType} ${resourceName}.`}{" "}
         Other entries stay in effect.
       </p>
+      {isAmbiguous || !RESOURCE_TYPES.includes(resourceType) ? null : (
+        <Equivalent words={["acl", "delete", ...aclOptions(acl), "--host", acl.host]} />
+      )}
     </DialogForm>
   );
 }

@@ -1,8 +1,10 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
+import { type Config, configChanges, configText, parseConfig } from "../../config-text";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes";
 import { ask, command } from "../ui/api";
+import { EquivalentRequest } from "../ui/equivalent";
 import { count, counted, DialogForm, Empty, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
@@ -170,6 +172,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
                 {trace === "" ? null : <pre className="wrapped">{trace}</pre>}
               </div>
             ))}
+            <Commands connector={found} />
           </section>
           <section className="card" aria-label="Config">
             <header>
@@ -178,7 +181,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
                 Change …
               </button>
             </header>
-            <pre className="wrapped">{linesOf(found.config)}</pre>
+            <pre className="wrapped">{configText(found.config)}</pre>
           </section>
         </>
       )}
@@ -190,26 +193,42 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
   );
 }
 
-function linesOf(config: Readonly<Record<string, string>>): string {
-  return Object.entries(config)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, value]) => `${name}=${value}`)
-    .join("\n");
+/** Returns the config in a field, or null while the text is invalid. Saving reports the reason. */
+function draftOf(text: string): Config | null {
+  try {
+    return parseConfig(text);
+  } catch {
+    return null;
+  }
 }
 
-/**
- * Parses a connector's config, with one NAME=VALUE per line. Throws an Error that names the first
- * invalid line.
- */
-function configFrom(text: string): Record<string, string> {
-  const config: Record<string, string> = {};
-  for (const line of text.split("\n")) {
-    if (line.trim() === "") continue;
-    const at = line.indexOf("=");
-    if (at < 1) throw new Error(`“${line}” is not NAME=VALUE.`);
-    config[line.slice(0, at).trim()] = line.slice(at + 1);
-  }
-  return config;
+/** Returns the path of a connector in Kafka Connect's REST interface. */
+function restPath(name: string): string {
+  return `/connectors/${encodeURIComponent(name)}`;
+}
+
+/** Lists the requests behind the buttons that act immediately. */
+function Commands({ connector: { name, tasks } }: { connector: Connector }) {
+  const requests = [
+    ["Pause", "PUT", "pause"],
+    ["Resume", "PUT", "resume"],
+    ["Restart with tasks", "POST", "restart?includeTasks=true"],
+    ...tasks.map(({ id }) => [`Restart task ${id}`, "POST", `tasks/${id}/restart`]),
+  ];
+  return (
+    <details>
+      <summary>The same on the command line</summary>
+      {requests.map(([title, method, path]) => (
+        <EquivalentRequest
+          key={path}
+          title={title}
+          service="connect"
+          method={method}
+          path={`${restPath(name)}/${path}`}
+        />
+      ))}
+    </details>
+  );
 }
 
 function Problems({ problems }: { problems: readonly ConfigProblem[] }) {
@@ -234,20 +253,25 @@ function ConfigField({ value, onChange }: { value: string; onChange(value: strin
         className="mono"
         value={value}
         onChange={(event) => onChange(event.target.value)}
+        aria-describedby="connector-config-hint"
         spellCheck={false}
       />
+      <p className="small muted" id="connector-config-hint">
+        A value with several lines begins after <code>NAME="""</code> and ends before a line with <code>"""</code>.
+      </p>
     </div>
   );
 }
 
 function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onClose(): void }) {
   const client = useQueryClient();
-  const [text, setText] = useState(linesOf(connector.config));
+  // The page refreshes the connector, but only the user's own edits may be saved.
+  const [before] = useState(connector.config);
+  const [text, setText] = useState(configText(before));
+  const draft = draftOf(text);
   const work = useMutation({
     mutationFn: () => {
-      const config = configFrom(text);
-      const removed = Object.keys(connector.config).filter((name) => !(name in config));
-      const changes = { ...config, ...Object.fromEntries(removed.map((name) => [name, null])) };
+      const changes = configChanges(before, parseConfig(text));
       const path = `/api/connectors/${encodeURIComponent(connector.name)}/config`;
       return command<{ problems: readonly ConfigProblem[] }>(path, { changes });
     },
@@ -261,6 +285,14 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
       <p className="small muted">Hidden values stay unchanged. The worker validates the config before it is saved.</p>
       <ConfigField value={text} onChange={setText} />
       <Problems problems={work.data?.problems ?? []} />
+      {draft === null ? null : (
+        <EquivalentRequest
+          service="connect"
+          method="PATCH"
+          path={`${restPath(connector.name)}/config`}
+          body={configChanges(before, draft)}
+        />
+      )}
     </DialogForm>
   );
 }
@@ -271,16 +303,15 @@ function CreateDialog({ onClose }: { onClose(): void }) {
   const [name, setName] = useState("");
   const [plugin, setPlugin] = useState("");
   const [text, setText] = useState("tasks.max=1\n");
+  const draft = draftOf(text);
+  const requestFor = (config: Config) => ({ name, config: { "connector.class": plugin, ...config } });
   const hasClass = /^\s*connector\.class\s*=\s*\S/m.test(text);
   const plugins = useQuery({
     queryKey: ["connector-plugins"],
     queryFn: () => ask<readonly ConnectorPlugin[]>("/api/connector-plugins"),
   });
   const work = useMutation({
-    mutationFn: () => {
-      const config = { "connector.class": plugin, ...configFrom(text) };
-      return command<{ problems: readonly ConfigProblem[] }>("/api/connectors", { name, config });
-    },
+    mutationFn: () => command<{ problems: readonly ConfigProblem[] }>("/api/connectors", requestFor(parseConfig(text))),
     onSuccess: async ({ problems }) => {
       if (problems.length > 0) return;
       await client.invalidateQueries({ queryKey: ["connectors"] });
@@ -314,6 +345,9 @@ function CreateDialog({ onClose }: { onClose(): void }) {
       <ErrorNote error={plugins.error} />
       <ConfigField value={text} onChange={setText} />
       <Problems problems={work.data?.problems ?? []} />
+      {draft === null || name === "" ? null : (
+        <EquivalentRequest service="connect" method="POST" path="/connectors" body={requestFor(draft)} />
+      )}
     </DialogForm>
   );
 }
@@ -346,6 +380,7 @@ function DeleteConnector({ name, onClose }: { name: string; onClose(): void }) {
         <span>Name</span>
         <input value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" />
       </label>
+      <EquivalentRequest service="connect" method="DELETE" path={restPath(name)} />
     </DialogForm>
   );
 }

@@ -4,6 +4,7 @@ import { useMemo, useState } from "react";
 import { diffLines } from "../../line-diff";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes";
 import { ask, command } from "../ui/api";
+import { EquivalentRequest } from "../ui/equivalent";
 import { count, counted, DialogForm, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
@@ -216,11 +217,22 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const [chosenType, setType] = useState((latest?.type ?? null) as NewSchema["type"] | null);
   const [schema, setSchema] = useState(latest?.schema ?? "");
   const type = chosenType ?? typeFrom(schema);
-  const request: NewSchema = { type, schema, references: latest?.references ?? [] };
-  const path = `/api/subjects/${encodeURIComponent(name)}`;
-  const check = useMutation({ mutationFn: () => command<CompatibilityCheck>(`${path}/check`, request) });
+  const [referenceLines, setReferenceLines] = useState(
+    (latest?.references ?? []).map((each) => `${each.name}=${each.subject}:${each.version}`).join("\n"),
+  );
+  const { references, problem } = referencesFrom(referenceLines);
+  const request: NewSchema = { type, schema, references };
+  const path = `/subjects/${encodeURIComponent(name)}`;
+  const send = <T,>(action: string) => {
+    if (problem !== null) throw new Error(problem);
+    return command<T>(`/api${path}/${action}`, request);
+  };
+  const input = JSON.stringify([name, type, schema, referenceLines]);
+  // A result is shown only as long as the form has the input that was checked.
+  const check = useMutation({ mutationFn: (_input: string) => send<CompatibilityCheck>("check") });
+  const checked = check.variables === input ? check : null;
   const register = useMutation({
-    mutationFn: () => command(`${path}/versions`, request),
+    mutationFn: () => send("versions"),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ["subjects"] });
       await client.invalidateQueries({ queryKey: ["subject", name] });
@@ -269,20 +281,52 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
           spellCheck={false}
         />
       </div>
-      <button type="button" disabled={isIncomplete || check.isPending} onClick={() => check.mutate()}>
+      <div className="field">
+        <label htmlFor="new-references">References (one NAME=SUBJECT:VERSION per line)</label>
+        <textarea
+          id="new-references"
+          rows={2}
+          className="mono"
+          value={referenceLines}
+          placeholder="com.acme.Address=address:1"
+          onChange={(event) => setReferenceLines(event.target.value)}
+          spellCheck={false}
+        />
+      </div>
+      <button type="button" disabled={isIncomplete || check.isPending} onClick={() => check.mutate(input)}>
         Check compatibility
       </button>
-      <ErrorNote error={check.error} />
-      {check.data === undefined ? null : (
-        <div className={check.data.isCompatible ? "note" : "note is-red"} role="status">
-          {check.data.isCompatible ? "Compatible." : "Not compatible."}
-          {check.data.messages.map((each) => (
+      <ErrorNote error={checked?.error} />
+      {checked?.data === undefined ? null : (
+        <div className={checked.data.isCompatible ? "note" : "note is-red"} role="status">
+          {checked.data.isCompatible ? "Compatible." : "Not compatible."}
+          {checked.data.messages.map((each) => (
             <p key={each}>{each}</p>
           ))}
         </div>
       )}
+      {isIncomplete || problem !== null ? null : (
+        <EquivalentRequest
+          service="schemaRegistry"
+          method="POST"
+          path={`${path}/versions`}
+          body={{ schemaType: type, schema, references }}
+        />
+      )}
     </DialogForm>
   );
+}
+
+/** Parses one reference per line. `problem` names the first invalid line; null if there is none. */
+function referencesFrom(text: string) {
+  const references: NewSchema["references"][number][] = [];
+  for (const line of text.split("\n").map((each) => each.trim())) {
+    if (line === "") continue;
+    const [, name, subject, version] = /^(.+?)\s*=\s*(.+):(-1|\d+)$/.exec(line) ?? [];
+    if (name === undefined) return { references, problem: `“${line}” is not NAME=SUBJECT:VERSION.` };
+    references.push({ name, subject, version: Number(version) });
+  }
+  return { references, problem: null };
 }
 
 /** Recognizes the type of a schema by its text. */
@@ -321,6 +365,7 @@ function DeleteSubject({ name, onClose }: { name: string; onClose(): void }) {
         <span>Name</span>
         <input value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" />
       </label>
+      <EquivalentRequest service="schemaRegistry" method="DELETE" path={`/subjects/${encodeURIComponent(name)}`} />
     </DialogForm>
   );
 }

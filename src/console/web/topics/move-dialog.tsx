@@ -102,19 +102,43 @@ export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boo
     queryFn: () => ask<readonly Reassignment[]>(path),
     refetchInterval: 2000,
   });
+  const [isAsking, setIsAsking] = useState(false);
   const cancel = useMutation({
     mutationFn: () => command(path, { cancel: true }),
-    onSuccess: () => open.refetch(),
+    onSuccess: async () => {
+      await open.refetch();
+      setIsAsking(false);
+    },
   });
   const moving = open.data ?? [];
-  if (moving.length === 0) return null;
   return (
-    <div className="note is-amber" role="status" data-moving={moving.length}>
-      {count(moving.length)} {moving.length === 1 ? "partition is" : "partitions are"} being copied to other brokers.{" "}
-      <button type="button" disabled={readOnly || cancel.isPending} onClick={() => cancel.mutate()}>
-        Cancel the move
-      </button>
-      <ErrorNote error={cancel.error} />
-    </div>
+    <>
+      {moving.length === 0 ? null : (
+        <div className="note is-amber" role="status" data-moving={moving.length}>
+          {count(moving.length)} {moving.length === 1 ? "partition is" : "partitions are"} being copied to other
+          brokers.{" "}
+          <button type="button" disabled={readOnly} onClick={() => setIsAsking(true)}>
+            Cancel the move …
+          </button>
+        </div>
+      )}
+      {isAsking ? (
+        <DialogForm
+          title={`Cancel the move of ${topic}`}
+          action="Cancel it"
+          isDanger
+          isIncomplete={moving.length === 0}
+          work={cancel}
+          onClose={() => setIsAsking(false)}
+        >
+          <p>
+            {moving.length === 0
+              ? "The move has finished."
+              : "Partitions that are still being moved keep their previous replicas, and their new copies are deleted. Partitions that have finished stay where they are."}
+          </p>
+          <Equivalent words={["topic", "reassign", topic, "--cancel"]} />
+        </DialogForm>
+      ) : null}
+    </>
   );
 }

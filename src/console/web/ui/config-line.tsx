@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "react";
 import type { ConfigEntry } from "../../shapes";
 import { command } from "./api";
 import { Equivalent } from "./equivalent";
-import { ErrorNote } from "./parts";
+import { DialogForm, ErrorNote } from "./parts";
 
 interface ConfigLineProps {
   readonly entry: ConfigEntry;
@@ -24,11 +24,21 @@ interface ConfigLineProps {
  */
 export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onChanged }: ConfigLineProps) {
   const [value, setValue] = useState<string | null>(null);
+  const [isResetting, setIsResetting] = useState(false);
   const change = useMutation({
-    mutationFn: (next: string | null) => command(path, { key: entry.name, value: next }),
+    mutationFn: (next: string) => command(path, { key: entry.name, value: next }),
     onSuccess: async () => {
       setValue(null);
       await onChanged();
+    },
+  });
+  const reset = useMutation({
+    mutationFn: () => command(path, { key: entry.name, value: null }),
+    onSuccess: async () => {
+      setIsResetting(false);
+      await onChanged();
+      // The button that opened the dialog disappears.
+      changeButton.current?.focus();
     },
   });
   const isEditing = value !== null;
@@ -71,8 +81,8 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
               Change<span className="visually-hidden"> {entry.name}</span>
             </button>
             {isOwn ? (
-              <button type="button" className="quiet" onClick={() => change.mutate(null)}>
-                Reset<span className="visually-hidden"> {entry.name}</span>
+              <button type="button" className="quiet" onClick={() => setIsResetting(true)}>
+                Reset<span className="visually-hidden"> {entry.name}</span> …
               </button>
             ) : null}
           </span>
@@ -87,9 +97,18 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
           </span>
         )}
       </div>
-      {value === null || entry.sensitive ? null : (
-        <Equivalent words={["config", "alter", resource, `${entry.name}=${value}`]} />
+      {value === null ? null : (
+        <Equivalent words={["config", "alter", resource, `${entry.name}=${entry.sensitive ? "VALUE" : value}`]} />
       )}
+      {isResetting ? (
+        <DialogForm title={`Reset ${entry.name}`} action="Reset it" work={reset} onClose={() => setIsResetting(false)}>
+          <p>
+            This removes {entry.sensitive ? "the value" : `the value ${entry.value || "(empty)"}`} from{" "}
+            {resource.replace("/", " ")}. The cluster's setting or the default applies instead.
+          </p>
+          <Equivalent words={["config", "delete", resource, entry.name]} />
+        </DialogForm>
+      ) : null}
       <ErrorNote error={change.error} />
       {entry.documentation === "" ? null : <p className="small muted">{entry.documentation}</p>}
     </li>

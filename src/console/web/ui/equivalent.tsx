@@ -1,25 +1,59 @@
+import { type HoldfastCommand, shellWords } from "../../command-line";
+import type { Status } from "../../shapes";
 import { backend } from "./backend";
 import { Copy } from "./parts";
 import { useStatus } from "./status";
 
+/** Number of characters that are shown of a command. The whole command is copied. */
+const SHOWN_CHARS = 400;
+
 /**
- * Shows the command that does the same as a form, so that the user can copy it. Without an option,
- * commands choose the cluster that `holdfast up` runs on their machine. So the command names the
- * cluster, unless this console belongs to such a cluster.
+ * Returns a function that builds commands for this cluster. Without an option, commands choose the
+ * cluster that `holdfast up` runs on their machine. So the command names the cluster, unless this
+ * console belongs to such a cluster.
  */
-export function Equivalent({ words }: { words: readonly string[] }) {
+export function useHoldfastCommand(): HoldfastCommand {
   const status = useStatus().data;
   const isOfUp = backend.isInPage || status === undefined || status.processes.length > 0;
   const cluster = isOfUp ? [] : ["--bootstrap-server", status.bootstrapServers];
+  const login = status?.commandConfig ? ["--command-config", status.commandConfig] : [];
   const program = status?.usesNpx === true ? ["npx", "holdfast"] : ["holdfast"];
+  return (words) => shellWords([...program, ...words, ...cluster, ...login]);
+}
+
+/** Shows the command line that does the same as a form, so that the user can copy it. */
+export function EquivalentLine({
+  line,
+  title = "The same on the command line",
+}: {
+  line: string;
+  title?: string | undefined;
+}) {
   return (
     <p className="small muted">
-      The same on the command line: <Copy text={[...program, ...words, ...cluster].map(quoteForShell).join(" ")} />
+      {title}: <Copy text={line} label={line.length > SHOWN_CHARS ? `${line.slice(0, SHOWN_CHARS)} …` : line} />
     </p>
   );
 }
 
-/** Quotes a word for a POSIX shell if necessary. */
-function quoteForShell(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+/** Shows the command of Holdfast that does the same as a form. */
+export function Equivalent({ words }: { words: readonly string[] }) {
+  return <EquivalentLine line={useHoldfastCommand()(words)} />;
+}
+
+interface EquivalentRequestProps {
+  readonly service: keyof Status["curlLogins"];
+  readonly method: string;
+  readonly path: string;
+  readonly body?: object;
+  readonly title?: string;
+}
+
+/** Shows the curl command that sends a form's request to the schema registry or to Kafka Connect. */
+export function EquivalentRequest({ service, method, path, body, title }: EquivalentRequestProps) {
+  const status = useStatus().data;
+  if (status === undefined) return null;
+  const data = body === undefined ? [] : ["-H", "Content-Type: application/json", "-d", JSON.stringify(body)];
+  const words = ["curl", ...status.curlLogins[service], "-X", method, `${status[service]}${path}`, ...data];
+  return <EquivalentLine line={shellWords(words)} title={title} />;
 }

@@ -1,0 +1,43 @@
+// Builds the commands that pages show, for a POSIX shell.
+
+import type { ProduceRequest } from "./shapes.js";
+
+/** Returns the command line of Holdfast with these words, for the cluster that the page shows. */
+export type HoldfastCommand = (words: readonly string[]) => string;
+
+/** Joins words to a command, with quotes where they are necessary. */
+export function shellWords(words: readonly string[]): string {
+  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
+}
+
+/**
+ * Returns the command that sends the same records as `request`, which must not use a schema. If
+ * `file` is not null, the value is the content of that file.
+ */
+export function produceCommand(request: ProduceRequest, file: string | null, holdfast: HoldfastCommand): string {
+  const { topic, partition, key, value, headers, timestamp, compression, times } = request;
+  const options = [
+    ...(partition === null ? [] : ["--partition", String(partition)]),
+    ...(compression === "none" ? [] : ["--compression", compression]),
+  ];
+  const fitsArguments = file === null && timestamp === null && times === 1 && !/^-|^$|\p{Cc}/u.test(value ?? "null");
+  if (fitsArguments) {
+    const keyOption = key === null ? [] : ["--key", key];
+    const headerOptions = headers.flatMap((each) => ["--header", `${each.key}=${each.value}`]);
+    return holdfast(["produce", topic, value ?? "--tombstone", ...keyOption, ...headerOptions, ...options]);
+  }
+  const fields = {
+    ...(key === null ? {} : { key }),
+    ...(headers.length === 0 ? {} : { headers }),
+    ...(timestamp === null ? {} : { timestamp }),
+  };
+  const json = JSON.stringify({ ...fields, value: file === null ? value : { base64: "" } });
+  const end = '"}}';
+  const record =
+    file === null
+      ? shellWords([json])
+      : `${shellWords([json.slice(0, -end.length)])}"$(base64 < ${shellWords([file])} | tr -d '\\n')"'${end}'`;
+  const print = `printf '%s\\n' ${record}`;
+  const source = times === 1 ? print : `for _ in $(seq ${times}); do ${print}; done`;
+  return `${source} | ${holdfast(["produce", topic, "--input", "json", ...options])}`;
+}

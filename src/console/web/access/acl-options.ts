@@ -1,0 +1,14 @@
+import type { Acl } from "../../shapes";
+
+/** Types of resources for which `holdfast acl` has an option. */
+export const RESOURCE_TYPES = ["topic", "group", "transactional-id", "cluster"];
+
+/** Returns the options of `holdfast acl` that describe an entry, except for its host. */
+export function aclOptions(acl: Omit<Acl, "host">): string[] {
+  return [
+    ...(acl.resourceType === "cluster" ? ["--on-cluster"] : [`--${acl.resourceType}`, acl.resourceName || "NAME"]),
+    ...["--principal", acl.principal, "--operation", acl.operation],
+    ...(acl.patternType === "prefixed" ? ["--prefixed"] : []),
+    ...(acl.permission === "deny" ? ["--deny"] : []),
+  ];
+}
