@@ -1,26 +1,43 @@
 import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { commitOffsets } from "../../src/admin/groups.js";
+import { reassign } from "../../src/admin/reassignments.js";
+import { clusterStatus } from "../../src/admin/status.js";
+import { groupsOfTopic } from "../../src/admin/topic-figures.js";
 import { describeTopics } from "../../src/admin/topics.js";
-import { makeTopic, until, withAdmin } from "../support/cluster.js";
+import type { Slice } from "../../src/console/shapes.js";
+import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage } from "./browser.js";
+import { runShownCommand } from "./operations.js";
 
 // Tests the changes that operators make to topics, records and brokers in the console.
 
 let stage: Stage;
 
 before(async () => {
-  stage = await Stage.open();
+  stage = await Stage.open({ properties: { "offsets.topic.num.partitions": "3" } });
 });
 after(() => stage.close());
 
-test("Topics: the list shows figures; a topic's page shows its groups, adds partitions and deletes records", async () => {
-  const name = await makeTopic(stage.cluster, "figures:1:3");
+async function produce(topic: string, timestamps: readonly number[]): Promise<void> {
   const producer = kafkaJs(stage.cluster.bootstrapServers).producer();
   await producer.connect();
-  await producer.send({ topic: name, messages: ["a", "b", "c", "d", "e"].map((value) => ({ value })) });
+  await producer.send({ topic, messages: timestamps.map((ms) => ({ value: "a", timestamp: String(ms) })) });
   await producer.disconnect();
+}
+
+/** Returns the records of a topic's first partition. */
+async function sliceOf(topic: string): Promise<Slice> {
+  return (await fetch(`${stage.server.url}api/messages?topic=${topic}&from=oldest`)).json() as Promise<Slice>;
+}
+
+test("Topics: the list shows figures; a topic's page shows its groups, adds partitions and deletes records", async () => {
+  const name = await makeTopic(stage.cluster, "figures:1:3");
+  await produce(name, Array(5).fill(Date.now()));
   await withAdmin(stage.cluster, (admin) =>
     commitOffsets(admin, "billing", [{ topic: name, partition: 0, before: null, after: 2 }]),
   );
@@ -30,9 +47,10 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   await row.getByRole("cell", { name: "5", exact: true }).waitFor();
   await row.getByRole("cell", { name: "delete", exact: true }).waitFor();
   await row.getByRole("cell", { name: "1", exact: true }).last().waitFor();
+  await row.getByRole("cell", { name: /^[1-9]\d+ B$/ }).waitFor();
   await row.getByRole("link").click();
 
-  const groups = page.getByRole("region", { name: "Consumer groups" }).first();
+  const groups = page.getByRole("region", { name: "Consumer groups" });
   await groups.getByRole("row", { name: /^billing Empty 1 3$/ }).waitFor();
 
   // This needs only the keyboard: the dialog's field has the focus, and then its button again.
@@ -62,6 +80,60 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   await dialog.getByRole("button", { name: "Delete records" }).click();
   await dialog.waitFor({ state: "detached" });
   await page.locator("[data-partition='0']").getByRole("cell", { name: "3", exact: true }).first().waitFor();
+  await page.context().close();
+});
+
+test("Topics: a topic is created with configs; records are deleted by time, and never more than the preview showed", async () => {
+  const page = await stage.page("topics");
+  await page.getByRole("button", { name: "Create a topic" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Name").fill("dated");
+  await dialog.getByLabel("Partitions").fill("1");
+  await dialog.getByLabel("Keep records").selectOption("forever");
+  await dialog.getByLabel("Other configs").fill("segment.ms=soon");
+  await dialog.getByRole("button", { name: "Create", exact: true }).click();
+  await dialog.getByRole("alert").getByText("segment.ms").waitFor();
+  await dialog.getByLabel("Other configs").fill("segment.ms=7200000");
+  await dialog.getByRole("button", { name: "Create", exact: true }).click();
+  await page.locator(".config-line", { hasText: "retention.ms-1" }).waitFor();
+  await page.locator(".config-line", { hasText: "segment.ms7200000" }).waitFor();
+
+  await untilInSync(stage.cluster, "dated");
+  await produce("dated", ["2020-01-01", "2020-02-01", "2020-03-01"].map(Date.parse));
+  const remove = async (whileShown: () => Promise<void>): Promise<number[]> => {
+    await page.getByRole("button", { name: "Delete records" }).click();
+    await whileShown();
+    await dialog.getByLabel("Type the topic's name to confirm").fill("dated");
+    await dialog.getByRole("button", { name: "Delete records" }).click();
+    await dialog.waitFor({ state: "detached" });
+    return (await sliceOf("dated")).records.map(({ offset }) => offset);
+  };
+  const afterTime = await remove(async () => {
+    await dialog.getByRole("radio", { name: "records before a time" }).check();
+    await dialog.getByLabel("Before (").fill("2020-02-15T00:00");
+    await dialog.getByText("offsets 0 to 1").waitFor();
+  });
+  assert.deepEqual(afterTime, [2]);
+  const afterAll = await remove(async () => {
+    await dialog.getByText("offsets 2 to 2").waitFor();
+    await produce("dated", [Date.now()]);
+  });
+  assert.deepEqual(afterAll, [3]);
+  await page.context().close();
+});
+
+test("Topics: the list shows the rate at which a topic grows", async () => {
+  const name = await makeTopic(stage.cluster, "growing:1:3");
+  const page = await stage.page(`topics?q=${name}`);
+  const row = page.locator(`[data-topic='${name}']`);
+  await row.waitFor();
+  const column = (await page.getByRole("columnheader").allTextContents()).findIndex((each) =>
+    each.includes("Per second"),
+  );
+  await until("a rate above 0 is shown", 60_000, async () => {
+    await produce(name, Array(100).fill(Date.now()));
+    return /^[1-9]/.test((await row.locator("td, th").allTextContents())[column]);
+  });
   await page.context().close();
 });
 
@@ -122,6 +194,55 @@ test("Messages: a record is sent several times with headers and compression; an 
   await page.context().close();
 });
 
+test("Messages: a file is sent byte for byte with a timestamp, and the shown commands send the same records", async (t) => {
+  const name = await makeTopic(stage.cluster, "files:1:3", { "retention.ms": "-1" });
+  const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));
+  t.after(() => rm(folder, { recursive: true, force: true }));
+  await writeFile(join(folder, "a b.png"), Buffer.from("89504eff000a", "hex"));
+  const page = await stage.page(`messages?topic=${name}&partition=0`);
+  const form = page.getByRole("region", { name: "Produce" });
+  const send = async (offset: number): Promise<void> => {
+    await form.getByRole("button", { name: "Send", exact: true }).click();
+    await form.getByText(`Acknowledged at offset ${offset}.`).waitFor();
+    await runShownCommand(stage, form, folder);
+  };
+  await form.getByLabel("Key (optional)").fill("k");
+  await form.getByLabel("Value", { exact: true }).fill("it's $5");
+  await send(0);
+  await form.getByText("Partition, headers, timestamp, compression").click();
+  await form.getByLabel("Headers").fill("source=shop");
+  await form.getByLabel("Timestamp").fill("2020-02-15T12:00");
+  await form.getByLabel("Value from a file").setInputFiles(join(folder, "a b.png"));
+  await form.getByPlaceholder("a b.png, 6 B of binary data").waitFor();
+  await send(2);
+  await stage.shot(page, "produce-file");
+  const text = "\uFEFFa\r\nb";
+  await form.getByLabel("Value from a file").setInputFiles({ name: "a.txt", mimeType: "", buffer: Buffer.from(text) });
+  await form.getByPlaceholder("binary data").waitFor({ state: "detached" });
+  await form.getByLabel("Number of records").fill("2");
+  await send(4);
+  await page.locator("[data-offset='2'] button").first().click();
+  await page.getByRole("button", { name: "Send again" }).click();
+  await runShownCommand(stage, page.getByRole("dialog"));
+
+  const ms = new Date("2020-02-15T12:00").getTime();
+  const [plain, binary, lines] = [
+    ["k", "it's $5", 0, false],
+    ["k", "89504eff000a", 1, true],
+    ["k", text, 1, true],
+  ];
+  assert.deepEqual(
+    (await sliceOf(name)).records.map((each) => [
+      each.key?.text,
+      each.value?.text ?? each.value?.hex,
+      each.headers.length,
+      each.timestamp === ms,
+    ]),
+    [plain, plain, binary, binary, lines, lines, lines, lines, binary],
+  );
+  await page.context().close();
+});
+
 test("Brokers: on a phone, a broker's configs come into view; one is changed for this broker, and reset", async () => {
   const page = await stage.page("brokers", { width: 390 });
   await page.getByRole("link", { name: "Configs and versions of broker 2" }).click();
@@ -138,6 +259,63 @@ test("Brokers: on a phone, a broker's configs come into view; one is changed for
   await page.getByText("this broker (dynamic)").waitFor();
   await page.locator("button:focus", { hasText: "Change log.retention.ms" }).waitFor();
   await page.getByRole("button", { name: "Reset log.retention.ms" }).click();
+  await page.getByRole("dialog").getByText("holdfast config delete broker/2 log.retention.ms").waitFor();
+  assert.equal(await axe(page), "");
+  await stage.shot(page, "reset-config");
+  await page.getByRole("button", { name: "Reset it" }).click();
+  await page.locator("button:focus", { hasText: "Change log.retention.ms" }).waitFor();
   await page.getByText("this broker (dynamic)").waitFor({ state: "detached" });
+  await page.context().close();
+});
+
+test("Brokers: the event of a changed config does not contain its value, which may be a password", async () => {
+  const key = "listener.name.other.ssl.key.password";
+  const response = await fetch(`${stage.server.url}api/brokers/1/config`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ key, value: "canary" }),
+  });
+  assert.equal(response.status, 200, await response.text());
+  const page = await stage.page("events");
+  await page.getByLabel("Kind").selectOption("action");
+  await page.getByText(`set ${key} of broker 1`).waitFor();
+  assert.ok(!(await page.content()).includes("canary"));
+  await page.context().close();
+});
+
+test("Topics: all groups of a topic are listed, even if there are more than 1,000", async () => {
+  const topic = await makeTopic(stage.cluster, "popular:1:3");
+  const offsets = [{ topic, partition: 0, before: null, after: 0 }];
+  await withAdmin(stage.cluster, async (admin) => {
+    for (let from = 0; from < 1050; from += 50)
+      await Promise.all(Array.from({ length: 50 }, (_, at) => commitOffsets(admin, `reader-${from + at}`, offsets)));
+    assert.equal((await groupsOfTopic(admin, topic)).length, 1050);
+  });
+});
+
+// This test is the last one, because it stops a broker.
+test("Topics: a move that cannot finish is shown in progress, and is cancelled after a question", async () => {
+  const name = await makeTopic(stage.cluster, "stuck:1:1");
+  const replicas = async () =>
+    (await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name])))[0].partitions[0].replicas;
+  const before = await replicas();
+  const { controller } = await withAdmin(stage.cluster, clusterStatus);
+  const target = stage.cluster.brokers.find(({ plan }) => plan.id !== before[0] && plan.id !== controller);
+  assert.ok(target !== undefined);
+  await target.stop();
+  await withAdmin(stage.cluster, (admin) => reassign(admin, name, [{ partition: 0, replicas: [target.plan.id] }]));
+  const page = await stage.page(`topics?topic=${name}`, { theme: "light" });
+  await page.getByText("1 partition is being copied to other brokers.").waitFor();
+  await page.getByRole("button", { name: "Cancel the move" }).click();
+  await page.getByRole("dialog").getByText(`holdfast topic reassign ${name} --cancel`).waitFor();
+  assert.equal(await axe(page), "");
+  await stage.shot(page, "cancel-move");
+  await page.getByRole("button", { name: "Cancel it" }).click();
+  await page.locator("[data-moving]").waitFor({ state: "detached" });
+  await until(
+    "the partition has its previous replicas",
+    20_000,
+    async () => (await replicas()).join() === before.join(),
+  );
   await page.context().close();
 });

@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { clustersFromFile } from "../../src/cli/console-clusters.js";
 import { type ConsoleServer, serveConsoleOfAll } from "../../src/console/server/serve.js";
+import { formatProperties } from "../../src/core/config/properties.js";
 import { Holdfast } from "../../src/index.js";
 import { axe, Stage } from "./browser.js";
 
-// Tests one console that shows several clusters.
+// Tests one console that shows several clusters. One of them requires a login.
 
 let stage: Stage;
 let staging: Holdfast;
@@ -13,14 +18,24 @@ let server: ConsoleServer;
 before(async () => {
   [stage, staging] = await Promise.all([
     Stage.open({ topics: [{ name: "live", partitions: 1, replicationFactor: 3 }] }),
-    Holdfast.start({ brokers: 1, topics: ["trial"] }),
+    Holdfast.start({ brokers: 1, secure: true, topics: ["trial"] }),
   ]);
   await staging.produce("trial", ["tea"]);
-  const clusters = [
-    { name: "production", bootstrapServers: stage.cluster.bootstrapServers, readOnly: true },
-    { name: "staging", bootstrapServers: staging.bootstrapServers },
-  ];
-  server = await serveConsoleOfAll(clusters, "127.0.0.1", 0);
+  const login = Object.entries(staging.clientSettings?.java ?? {}).map(([name, value]) => [`staging.${name}`, value]);
+  const properties = {
+    "production.bootstrap.servers": stage.cluster.bootstrapServers,
+    "production.read.only": "true",
+    "staging.bootstrap.servers": staging.bootstrapServers,
+    ...Object.fromEntries(login),
+  };
+  const folder = await mkdtemp(join(tmpdir(), "holdfast-clusters-"));
+  try {
+    const file = join(folder, "clusters.properties");
+    await writeFile(file, formatProperties(properties));
+    server = await serveConsoleOfAll(await clustersFromFile(file), "127.0.0.1", 0);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 });
 after(async () => {
   await server?.close();
@@ -43,6 +58,10 @@ for (const width of [1280, 390]) {
     await page.waitForURL(/\/clusters\/staging\/topics\?.*trial/);
     await page.reload();
     await page.getByRole("heading", { name: "trial" }).waitFor();
+    await page.getByRole("button", { name: "Add partitions" }).click();
+    await page
+      .getByText(`--bootstrap-server ${staging.bootstrapServers} --command-config CLIENT_PROPERTIES_FILE`)
+      .waitFor();
     await page.goto(`${server.url}clusters/staging/messages?topic=trial`);
     await page.locator(".record .value", { hasText: "tea" }).waitFor();
     await page.getByLabel("Cluster", { exact: true }).selectOption("production");
@@ -51,3 +70,13 @@ for (const width of [1280, 390]) {
     assert.deepEqual(stage.pageErrors, []);
   });
 }
+
+test("a cluster with read.only rejects changes, and the advice names that property", async () => {
+  const response = await fetch(`${server.url}clusters/production/api/topics/live/delete`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ typed: "live" }),
+  });
+  assert.equal(response.status, 403);
+  assert.match(await response.text(), /without read\.only in its clusters file/);
+});

@@ -16,6 +16,7 @@ import { RELEASE } from "../../src/runtime/release.js";
 import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage, scriptsOf } from "./browser.js";
+import { sweep } from "./operations.js";
 
 let stage: Stage;
 
@@ -692,16 +693,7 @@ test("axe finds no problems on any page, in either theme, and every page fits a 
     "messages?topic=spread",
     "groups?group=breakdown-reader",
   ];
-  for (const theme of ["dark", "light"] as const) {
-    for (const path of [...paths, "brokers?broker=2", "events"]) {
-      const page = await stage.page(path, { theme, width: theme === "dark" ? 390 : 1280 });
-      await page.locator("h1").waitFor();
-      await page.locator(".loading").first().waitFor({ state: "detached" });
-      assert.equal(await axe(page), "", `${path} ${theme}`);
-      assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, `${path} is too wide`);
-      await page.context().close();
-    }
-  }
+  await sweep(stage, [...paths, "brokers?broker=2", "events"]);
 });
 
 test("no page logged an error", () => {

@@ -1,90 +1,54 @@
 import assert from "node:assert/strict";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { type Acl, createAcl, deleteAcls } from "../../src/admin/acls.js";
+import { type Acl, createAcl } from "../../src/admin/acls.js";
 import { commitOffsets } from "../../src/admin/groups.js";
+import {
+  type MockRequest,
+  type MockService,
+  mockService,
+  ok,
+  type Reply,
+} from "../../src/console/server/mock-service.test.support.js";
+import { MockRegistry, avroRecord as record } from "../../src/console/server/registry/mock-registry.test.support.js";
 import { type ConsoleServer, serveConsoleOf } from "../../src/console/server/serve.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
+import { runShownCommand, sweep } from "./operations.js";
 
 // Tests the pages for access control, for a schema registry and for Kafka Connect. The services are
 // mocks that respond like the real services.
 
 let stage: Stage;
 let server: ConsoleServer;
-const mocks: Server[] = [];
+const mocks: MockService[] = [];
 /** The last request to create a connector. */
 let createdConnector: unknown = null;
+/** The last config that was saved. */
+let savedConfig: Record<string, string> = {};
+const QUERY = "SELECT *\nFROM orders\nWHERE id=1";
 
-interface Reply {
-  readonly status: number;
-  readonly answer: unknown;
-}
-
-async function mock(respond: (line: string, body: unknown) => Reply): Promise<URL> {
-  const made = createServer((request, response) => {
-    let text = "";
-    request.on("data", (chunk: Buffer) => {
-      text += chunk.toString();
-    });
-    request.on("end", () => {
-      const line = `${request.method} ${decodeURIComponent(request.url ?? "")}`;
-      const { status, answer } = respond(line, text === "" ? null : JSON.parse(text));
-      response.writeHead(status, { "Content-Type": "application/json" });
-      response.end(JSON.stringify(answer));
-    });
-  });
-  mocks.push(made);
-  await new Promise<void>((resolve) => made.listen(0, "127.0.0.1", resolve));
-  return new URL(`http://127.0.0.1:${(made.address() as AddressInfo).port}`);
-}
-
-const record = (...fields: string[]) =>
-  JSON.stringify({ type: "record", name: "Order", fields: fields.map((name) => ({ name, type: "string" })) });
-
-/**
- * Returns a mock of a schema registry. It has one subject, and rejects schemas without the field
- * "id".
- */
-function registry(): (line: string, body: unknown) => Reply {
-  const schemas = [record("id"), record("id", "note")];
-  return (line, body) => {
-    const ok = (answer: unknown): Reply => ({ status: 200, answer });
-    const [, version] = /^GET \/subjects\/orders-value\/versions\/(\d+|latest)$/.exec(line) ?? [];
-    if (line === "GET /subjects") return ok(["orders-value"]);
-    if (line === "GET /subjects/orders-value/versions") return ok(schemas.map((_, index) => index + 1));
-    if (version !== undefined) {
-      const at = version === "latest" ? schemas.length : Number(version);
-      return ok({ subject: "orders-value", version: at, id: 10 + at, schema: schemas[at - 1] });
-    }
-    const [, id] = /^GET \/schemas\/ids\/(\d+)/.exec(line) ?? [];
-    if (id !== undefined) return ok({ schema: schemas[Number(id) - 11] });
-    if (line.startsWith("GET /config/orders-value")) return ok({ compatibilityLevel: "BACKWARD" });
-    const { schema = "" } = (body ?? {}) as { schema?: string };
-    if (line.startsWith("POST /compatibility")) {
-      const isCompatible = schema.includes('"id"');
-      return ok({ is_compatible: isCompatible, messages: isCompatible ? [] : ["The field id is missing."] });
-    }
-    if (line === "POST /subjects/orders-value/versions") return ok({ id: 10 + schemas.push(schema) });
-    return { status: 404, answer: { error_code: 40401, message: "Subject not found." } };
-  };
+async function mock(respond: (request: MockRequest) => Reply): Promise<URL> {
+  const service = await mockService(respond);
+  mocks.push(service);
+  return service.url;
 }
 
 /**
  * Returns a mock of a Kafka Connect worker. It has one connector, whose task fails until it is
  * restarted.
  */
-function worker(): (line: string, body: unknown) => Reply {
+function worker(): (request: MockRequest) => Reply {
   const config: Record<string, string> = {
     "connector.class": "FileStreamSource",
     file: "/tmp/a",
+    query: QUERY,
     "db.password": "canary",
     "value.converter": "org.apache.kafka.connect.converters.ByteArrayConverter",
   };
   let [state, task] = ["RUNNING", "FAILED"];
-  return (line, body) => {
+  return ({ line, body: text }) => {
+    const body = text === "" ? null : JSON.parse(text);
     const status = {
       name: "files",
       type: "source",
@@ -93,7 +57,6 @@ function worker(): (line: string, body: unknown) => Reply {
         { id: 0, state: task, worker_id: "worker:8083", ...(task === "FAILED" ? { trace: "IOException: gone" } : {}) },
       ],
     };
-    const ok = (answer: unknown): Reply => ({ status: 200, answer });
     if (line === "GET /connectors?expand=status") return ok({ files: { status } });
     if (line.startsWith("GET /connector-plugins")) return ok([]);
     if (line === "POST /connectors") {
@@ -104,6 +67,10 @@ function worker(): (line: string, body: unknown) => Reply {
     if (line === "GET /connectors/copy/config") return ok({});
     if (line === "GET /connectors/files/status") return ok(status);
     if (line === "GET /connectors/files/config") return ok(config);
+    if (line === "PUT /connectors/files/config") {
+      savedConfig = body;
+      return ok(body);
+    }
     if (line.startsWith("POST /connectors/files/tasks/0/restart")) {
       task = "RUNNING";
       return ok({});
@@ -127,10 +94,12 @@ before(async () => {
       "super.users": "User:ANONYMOUS",
     },
   });
+  const registry = new MockRegistry();
+  for (const schema of [record("id"), record("id", "note")]) registry.add("orders-value", { schema });
   server = await serveConsoleOf(stage.cluster.bootstrapServers, {
     host: "127.0.0.1",
     port: 0,
-    schemaRegistry: await mock(registry()),
+    schemaRegistry: await mock(registry.respond),
     connect: await mock(worker()),
   });
 });
@@ -177,9 +146,12 @@ test("Schemas: versions are compared, and a new version is checked before it is 
   await stage.shot(page, "schemas");
 
   await page.getByRole("button", { name: "Register a new version" }).click();
-  await page.getByLabel("Schema", { exact: true }).fill(record("note"));
   await page.getByRole("button", { name: "Check compatibility" }).click();
-  await page.getByText("The field id is missing.").waitFor();
+  await page.getByText("Compatible.", { exact: true }).waitFor();
+  await page.getByLabel("Schema", { exact: true }).fill(record("id").replace("string", "int"));
+  await page.getByText("Compatible.", { exact: true }).waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Check compatibility" }).click();
+  await page.getByText("The field id has another type in version 2.").waitFor();
   await page.getByRole("button", { name: "Register", exact: true }).click();
   await page.getByRole("alert").getByText("The schema is not compatible with orders-value.").waitFor();
   await page.getByLabel("Schema", { exact: true }).fill(record("id", "note", "total"));
@@ -200,6 +172,36 @@ test("Schemas: versions are compared, and a new version is checked before it is 
   await type.selectOption("JSON");
   await page.getByLabel("Schema", { exact: true }).fill(record("id", "note"));
   assert.equal(await type.inputValue(), "JSON");
+  await page.context().close();
+});
+
+test("Schemas: a schema is registered with a reference; a subject is deleted unless another one refers to it", async () => {
+  const page = await stage.page("schemas", { server, width: 390, theme: "light" });
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Register a schema" }).click();
+  await dialog.getByLabel("Subject", { exact: true }).fill("returns-value");
+  await dialog.getByLabel("Schema", { exact: true }).fill(record("id"));
+  await dialog.getByLabel("References").fill("Order");
+  await dialog.getByRole("button", { name: "Register", exact: true }).click();
+  await dialog.getByRole("alert").getByText("“Order” is not NAME=SUBJECT:VERSION.").waitFor();
+  await dialog.getByLabel("References").fill("Order=orders-value:1");
+  await dialog.getByText(/curl -X POST \S+\/subjects\/returns-value\/versions .*"subject":"orders-value"/).waitFor();
+  assert.equal(await axe(page), "");
+  await stage.shot(page, "register-schema");
+  await dialog.getByRole("button", { name: "Register", exact: true }).click();
+  await page.getByText("references Order (orders-value 1)").waitFor();
+
+  const remove = async (subject: string): Promise<void> => {
+    await page.goto(`${server.url}schemas?subject=${subject}`);
+    await page.getByRole("button", { name: "Delete …" }).click();
+    await dialog.getByText(new RegExp(`curl -X DELETE \\S+/subjects/${subject}`)).waitFor();
+    await dialog.getByLabel("Name").fill(subject);
+    await dialog.getByRole("button", { name: "Delete it" }).click();
+  };
+  await remove("orders-value");
+  await dialog.getByRole("alert").getByText("references exist to the schema").waitFor();
+  await remove("returns-value");
+  await page.getByRole("heading", { name: "1 subject" }).waitFor();
   await page.context().close();
 });
 
@@ -270,12 +272,24 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.getByRole("button", { name: "Restart task 0" }).click();
   await page.locator("[data-task='0']", { hasText: "✓ running" }).waitFor();
 
+  await page.getByText("The same on the command line").click();
+  await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
+
+  await page.getByRole("button", { name: "Change …" }).click();
+  const config = page.getByLabel("Config (one NAME=VALUE per line)");
+  await config.fill((await config.inputValue()).replace("/tmp/a", "/tmp/c"));
+  await page.getByText(/curl -X PATCH .* -d '\{"file":"\/tmp\/c"\}'/).waitFor();
+  await stage.shot(page, "connect-config");
+  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  assert.deepEqual([savedConfig.file, savedConfig.query, savedConfig["db.password"]], ["/tmp/c", QUERY, "canary"]);
+
   await page.getByRole("button", { name: "Change …" }).click();
   await page.getByLabel("Config (one NAME=VALUE per line)").fill("connector.class=FileStreamSource\nfile=");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("alert").getByText("File must not be empty.").waitFor();
   await page.getByRole("button", { name: "Close" }).click();
-  await page.getByRole("button", { name: "Pause" }).click();
+  await page.getByRole("button", { name: "Pause", exact: true }).click();
   await page.getByText("! paused").waitFor();
 
   await page.getByRole("link", { name: "Connect" }).last().click();
@@ -303,7 +317,9 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   };
   await withAdmin(stage.cluster, (admin) => createAcl(admin, elsewhere));
   await page.getByRole("row", { name: "User:audit describe cluster" }).waitFor();
-  await withAdmin(stage.cluster, (admin) => deleteAcls(admin, elsewhere));
+  await page.getByRole("button", { name: "Delete …" }).click();
+  await runShownCommand(stage, page.getByRole("dialog"));
+  await page.getByRole("button", { name: "Close" }).click();
   await page.getByText("No entries yet").waitFor();
   await page.getByRole("button", { name: "Create an entry" }).click();
   await page.getByLabel("Principal").fill("User:billing");
@@ -355,4 +371,12 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.getByRole("row", { name: /User:billing/ }).waitFor({ state: "detached" });
   await page.context().close();
+});
+
+test("axe finds no problems on these pages in either theme, and they fit a phone", async () => {
+  await sweep(
+    stage,
+    ["schemas", "schemas?subject=orders-value", "connect", "connect?connector=files", "access"],
+    server,
+  );
 });
