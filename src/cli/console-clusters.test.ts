@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import type { RegistryAccess } from "../console/server/registry/registry-access.js";
 import { clustersFromFile } from "./console-clusters.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-clusters-"));
@@ -19,12 +20,15 @@ test("clusters keep the order of the file, and each has its own properties", asy
     "production.bootstrap.servers=kafka-1:9092,kafka-2:9092",
     "production.read.only=true",
     "staging.bootstrap.servers=localhost:9092",
-    "staging.schema.registry.url=http://localhost:8081",
+    "staging.schema.registry.url=http://a:b,c@localhost:8081, http://localhost:8082",
+    "staging.bearer.auth.token=abc",
   );
   assert.deepEqual([production.name, production.readOnly], ["production", true]);
   assert.equal(production.bootstrapServers, "kafka-1:9092,kafka-2:9092");
   assert.deepEqual([staging.name, staging.readOnly], ["staging", false]);
-  assert.equal(staging.schemaRegistry?.href, "http://localhost:8081/");
+  const { urls, headers } = staging.schemaRegistry as RegistryAccess;
+  assert.deepEqual(urls.map(String), ["http://a:b,c@localhost:8081/", "http://localhost:8082/"]);
+  assert.deepEqual(headers, { Authorization: "Bearer abc" });
 });
 
 for (const [line, message] of [

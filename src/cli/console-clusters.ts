@@ -2,11 +2,13 @@ import { readFileSync } from "node:fs";
 import { parseBootstrapServers } from "../admin/addresses.js";
 import { securedRuntime } from "../admin/client-security.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
+import { THIS_PROCESS } from "../admin/this-process.js";
+import { type RegistryAccess, registryAccess } from "../console/server/registry/registry-access.js";
 import type { NamedCluster } from "../console/server/serve.js";
 import { fileText } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
 import { brokerListeners } from "./broker-listeners.js";
-import { httpUrl } from "./options.js";
+import { httpUrl, httpUrls } from "./options.js";
 
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
 
@@ -16,22 +18,31 @@ const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
  * of the console. Throws a usage `Failure` that names the file and the property.
  */
 export async function clustersFromFile(path: string): Promise<NamedCluster[]> {
-  let text: string;
-  try {
-    text = fileText(readFileSync(path));
-  } catch (error) {
-    throw new Failure(`--clusters ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
-  }
   const byName = new Map<string, Map<string, string>>();
-  for (const [property, { value }] of parseProperties(text)) {
+  for (const [property, value] of readProperties("--clusters", path)) {
     const [, name, rest] = /^([\w-]+)\.(.+)$/.exec(property) ?? [];
     if (name === undefined)
       throw invalidFile(path, `${property} does not begin with a cluster's name`, `Write it like ${EXAMPLE}.`);
     const properties = byName.get(name) ?? new Map<string, string>();
-    byName.set(name, properties.set(rest, value.trim()));
+    byName.set(name, properties.set(rest, value));
   }
   if (byName.size === 0) throw invalidFile(path, "the file contains no clusters", `Add one, such as ${EXAMPLE}.`);
   return Promise.all([...byName].map(([name, properties]) => parseCluster(path, name, properties)));
+}
+
+/** Returns access to a schema registry with the login in a client properties file. */
+export function registryFromFile(urls: readonly URL[], path: string): RegistryAccess {
+  return registryAccess(urls, readProperties("--command-config", path), path);
+}
+
+function readProperties(option: string, path: string): Map<string, string> {
+  let text: string;
+  try {
+    text = fileText(readFileSync(path));
+  } catch (error) {
+    throw new Failure(`${option} ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
+  }
+  return new Map([...parseProperties(text)].map(([name, { value }]) => [name, value.trim()]));
 }
 
 async function parseCluster(
@@ -52,21 +63,26 @@ async function parseCluster(
   const readOnly = properties.get("read.only") ?? "false";
   if (readOnly !== "true" && readOnly !== "false")
     throw invalidFile(path, `${name}.read.only must be true or false, not "${readOnly}"`);
-  const parseUrl = (property: string): URL | undefined => {
+  const parseUrl = <T>(property: string, parse: (text: string) => T | null): T | undefined => {
     const value = properties.get(property);
     if (value === undefined) return undefined;
-    const found = httpUrl(value);
+    const found = parse(value);
     if (found !== null) return found;
     throw invalidFile(path, `${name}.${property} must be an http or https address, not "${value}"`);
   };
+  const source = `${path}, ${name}`;
+  const registryUrls = parseUrl("schema.registry.url", httpUrls);
+  const runtime = securedRuntime(properties, source);
   return {
     name,
     bootstrapServers,
     readOnly: readOnly === "true",
-    schemaRegistry: parseUrl("schema.registry.url"),
-    connect: parseUrl("connect.url"),
+    schemaRegistry: registryUrls && registryAccess(registryUrls, properties, source),
+    connect: parseUrl("connect.url", httpUrl),
     http: http === undefined ? [] : await brokerListeners({ http }),
-    runtime: securedRuntime(properties, `${path}, ${name}`),
+    runtime,
+    // Other commands cannot read this file, so pages show a placeholder.
+    commandConfig: runtime === THIS_PROCESS ? undefined : "CLIENT_PROPERTIES_FILE",
   };
 }
 

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import type { NamedCluster } from "../console/server/serve.js";
 import {
@@ -14,7 +15,7 @@ interface ConsoleChoice extends ClusterChoice {
   readonly host: string;
   readonly port: number;
   readonly readOnly?: boolean;
-  readonly schemaRegistry?: URL;
+  readonly schemaRegistry?: readonly URL[];
   readonly connect?: URL;
   readonly http?: string;
   readonly clusters?: string;
@@ -73,8 +74,8 @@ Examples:
     const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
     const server = await serveConsoleOfAll(served, host, port);
     output.print(`Console ${server.url}`);
-    await new Promise<void>((resolve) => {
-      for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => resolve());
+    await new Promise<void>((stop) => {
+      for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());
     });
     await server.close();
   });
@@ -82,16 +83,19 @@ Examples:
 
 /** Returns the cluster that the options choose. Throws a `Failure` if no broker responds. */
 async function onlyCluster(options: ConsoleChoice): Promise<NamedCluster> {
-  const [{ Admin }, { chosenAccess }, { brokerListeners }] = await Promise.all([
+  const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
     import("../admin/admin.js"),
     import("./which-cluster.js"),
     import("./broker-listeners.js"),
+    import("./console-clusters.js"),
   ]);
   const { bootstrapServers, runtime } = await chosenAccess(options);
   (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
-  const { schemaRegistry, connect } = options;
+  const { schemaRegistry: urls, connect, commandConfig: file } = options;
+  const schemaRegistry = urls && (file === undefined ? { urls } : registryFromFile(urls, file));
+  const commandConfig = file && resolve(file);
   const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
-  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime };
+  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig };
 }
 
 /**

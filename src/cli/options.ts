@@ -30,15 +30,15 @@ export interface ClusterChoice {
 export function schemaRegistryOption(): Option {
   const option = new Option(
     "--schema-registry <url>",
-    "decode keys and values with this schema registry, and manage its schemas; with authentication, put NAME:PASSWORD@ before the host",
+    "decode keys and values with this schema registry, and manage its schemas; with authentication, put NAME:PASSWORD@ before the host; separate several servers with commas",
   );
-  return addressOption(option, "HOLDFAST_SCHEMA_REGISTRY", "http://localhost:8081");
+  return addressOption(option, "HOLDFAST_SCHEMA_REGISTRY", "http://localhost:8081", httpUrls);
 }
 
 /** Creates the option --connect of the commands that serve a console. */
 export function connectOption(): Option {
   const option = new Option("--connect <url>", "manage the connectors of this Kafka Connect cluster");
-  return addressOption(option, "HOLDFAST_CONNECT", "http://localhost:8083");
+  return addressOption(option, "HOLDFAST_CONNECT", "http://localhost:8083", httpUrl);
 }
 
 /** Parses an http or https address. Returns null if the text is something else. */
@@ -46,9 +46,21 @@ export function httpUrl(text: string): URL | null {
   return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol) ? new URL(text) : null;
 }
 
-function addressOption(option: Option, variable: string, example: string): Option {
+/** Parses http or https addresses that are separated by commas. Returns null if one is invalid. */
+export function httpUrls(text: string): URL[] | null {
+  // A password may contain a comma, so only a comma in front of a scheme separates addresses.
+  const urls = text.split(/,\s*(?=\w+:\/\/)/).map(httpUrl);
+  return urls.every((url) => url !== null) ? urls : null;
+}
+
+function addressOption(
+  option: Option,
+  variable: string,
+  example: string,
+  parse: (text: string) => URL | URL[] | null,
+): Option {
   return option.env(variable).argParser((text) => {
-    const url = httpUrl(text);
+    const url = parse(text);
     if (url !== null) return url;
     const source = process.env[variable] === text ? variable : (option.long ?? variable);
     throw new Failure(

@@ -122,7 +122,7 @@ async function startConsole(
   const { serveConsole } = await import("../console/server/serve.js");
   const server = await serveConsole(cluster, cluster.plan.host, cluster.plan.consolePort, {
     readOnly,
-    schemaRegistry,
+    schemaRegistry: schemaRegistry && { urls: schemaRegistry },
     connect,
   });
   cleanUp.push(() => server.close());

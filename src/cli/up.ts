@@ -12,7 +12,7 @@ export interface UpOptions {
   readonly consolePort: number;
   readonly console: boolean;
   readonly readOnly?: boolean;
-  readonly schemaRegistry?: URL;
+  readonly schemaRegistry?: readonly URL[];
   readonly connect?: URL;
   readonly topic: string[];
   readonly config?: string;

@@ -11,6 +11,7 @@ import { eventStream } from "./event-response.js";
 import { ConsoleFeed } from "./feed.js";
 import { type GuardOptions, guard } from "./guard.js";
 import { ProcessHistory } from "./process-history.js";
+import type { RegistryAccess } from "./registry/registry-access.js";
 import { SchemaRegistry } from "./registry/schema-registry.js";
 import { addRegistryRoutes } from "./registry-routes.js";
 import { addRoutes } from "./routes.js";
@@ -21,7 +22,7 @@ export interface ClusterOptions {
   /** Whether the console rejects all changes. */
   readonly readOnly?: boolean;
   /** Address of the schema registry for keys and values. It may include credentials. */
-  readonly schemaRegistry?: URL | undefined;
+  readonly schemaRegistry?: URL | RegistryAccess | undefined;
   /** Address of Kafka Connect. It may include credentials. */
   readonly connect?: URL | undefined;
   /** HTTP addresses at which the brokers publish events, if the cluster runs elsewhere. */

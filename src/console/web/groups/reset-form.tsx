@@ -2,6 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { partitionName, type Reading } from "../../why-lag";
 import { command } from "../ui/api";
+import { Equivalent } from "../ui/equivalent";
 import { ErrorNote, errorOf, FieldError } from "../ui/parts";
 import type { Group } from "./group";
 
@@ -18,10 +19,10 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
   const [chosen, setChosen] = useState(ALL);
   const [to, setTo] = useState("earliest");
   const [value, setValue] = useState("0");
+  const found = group.partitions.find((each) => partitionName(each) === chosen);
   const reset = useMutation({
     mutationFn: (dryRun: boolean) => {
       const number = to === "time" ? new Date(value).getTime() : Number(value);
-      const found = group.partitions.find((each) => partitionName(each) === chosen);
       const only = found === undefined ? null : { topic: found.topic, partition: found.partition };
       return command<Plan>(`/api/groups/${encodeURIComponent(group.group)}/reset`, { to, value: number, dryRun, only });
     },
@@ -112,8 +113,22 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
               </li>
             ))}
           </ul>
+          <Equivalent
+            words={[
+              ...["group", "reset", group.group],
+              ...(found === undefined ? ["--all-topics"] : ["--topic", `${found.topic}:${found.partition}`]),
+              ...targetOptions(to, value),
+            ]}
+          />
         </>
       )}
     </section>
   );
+}
+
+/** Returns the options of `holdfast group reset` for the form's target. */
+function targetOptions(to: string, value: string): string[] {
+  if (to === "time") return ["--to-datetime", new Date(value).toISOString()];
+  if (to === "offset" || to === "shift") return [to === "shift" ? "--shift-by" : "--to-offset", String(Number(value))];
+  return [`--to-${to}`];
 }
