@@ -200,6 +200,8 @@ test("a controller that lost its directory returns with a new directory and auto
     30_000,
     async () => String((await describeQuorum()).voters) === String(now),
   );
+  // DescribeQuorum lists a new voter before the change is committed. A later record commits it.
+  await until("the new voter is committed", 20_000, () => tryCreateTopic("joined"));
   await group.node(leader).kill();
   await until("a topic can be created with its vote", 20_000, () => tryCreateTopic("voted"));
   await group.node(leader).start();
