@@ -11,6 +11,8 @@ export class HoldfastEngine implements Engine {
   readonly hasHttp = true;
   readonly readyTimeoutMs = 30_000;
   private clusterId = "";
+  /** Whether the user configures TLS, which may rely on Node's certificate authorities. */
+  private hasCustomTls = false;
 
   async prepare(): Promise<void> {}
 
@@ -28,15 +30,21 @@ export class HoldfastEngine implements Engine {
 
   async format(plan: ClusterPlan): Promise<void> {
     this.clusterId = plan.clusterId;
+    this.hasCustomTls = Object.keys(plan.properties).some((name) => name.includes("ssl."));
   }
 
   command(broker: BrokerPlan): BrokerCommand {
     return {
       file: process.execPath,
       args: [brokerProgram(), "--config", broker.configFile, "--cluster-id", this.clusterId],
-      // Each fsync blocks a thread until the disk has finished, so reads and writes need additional
-      // threads.
-      env: { UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? "8" },
+      env: {
+        // Each fsync blocks a thread until the disk has finished, so reads and writes need
+        // additional threads.
+        UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? "8",
+        // With this variable, Node parses all its certificate authorities at the start, which takes
+        // longer than loading the broker. Brokers only connect to each other.
+        ...(this.hasCustomTls ? {} : { NODE_EXTRA_CA_CERTS: "" }),
+      },
       acceptsMessages: true,
     };
   }
