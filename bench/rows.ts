@@ -422,10 +422,16 @@ export const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
+/**
+ * Environment of the processes whose start is timed. Additional certificate authorities would make
+ * `node -e 0` several times as slow, and the cluster's start look short next to it.
+ */
+const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
+
 /** Returns the time that Node needs to start and exit without a program, in s. */
 function bareNodeSeconds(): number {
   const begin = performance.now();
-  spawnSync(process.execPath, ["-e", "0"]);
+  spawnSync(process.execPath, ["-e", "0"], { env: START_ENVIRONMENT });
   return (performance.now() - begin) / 1000;
 }
 
@@ -434,6 +440,7 @@ async function startupSeconds(engine: EngineName): Promise<number> {
   const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
   const begin = performance.now();
   const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine], {
+    env: START_ENVIRONMENT,
     stdio: ["ignore", "pipe", "ignore"],
   });
   const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));

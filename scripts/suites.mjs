@@ -278,7 +278,10 @@ export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
   const code = await new Promise((resolve) => {
     // If a test calls this function, this variable would make the test files report to the outer
     // test runner.
-    const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
+    const { NODE_TEST_CONTEXT: _, NODE_EXTRA_CA_CERTS: authorities, ...inherited } = process.env;
+    // Additional certificate authorities make each start of Node several times as expensive, and
+    // tests start thousands of processes. `withRegistryAccess` restores them for npm.
+    if (authorities) inherited.REGISTRY_CA_CERTS = authorities;
     const env = { ...inherited, ...suite.environment, TMPDIR: scratch, TEMP: scratch, TMP: scratch };
     const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], env });
     const forget = onInterruption(() => clearScratch(scratch, child));

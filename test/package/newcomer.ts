@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
+import { withRegistryAccess } from "../support/registry-access.js";
 import { repositoryRoot } from "../support/repository.js";
 
 export const root = repositoryRoot();
@@ -27,7 +28,7 @@ export const ROUND_TRIP_COMMAND = [
 
 /** Runs a command as the current user, and returns what it printed. */
 export function run(cwd: string, command: string, ...args: string[]): string {
-  return printed({ cwd }, command, args);
+  return printed({ cwd, env: withRegistryAccess() }, command, args);
 }
 
 function printed(options: { cwd: string; env?: NodeJS.ProcessEnv }, command: string, args: readonly string[]): string {
@@ -46,7 +47,7 @@ function registrySettings(): NodeJS.ProcessEnv {
     const value = run(root, "npm", "config", "get", name).trim();
     if (value !== "null" && value !== "undefined" && value !== "") found[`npm_config_${name}`] = value;
   }
-  for (const name of ["HTTPS_PROXY", "https_proxy", "NODE_EXTRA_CA_CERTS"])
+  for (const name of ["HTTPS_PROXY", "https_proxy"])
     if (process.env[name] !== undefined) found[name] = process.env[name];
   return found;
 }
@@ -136,6 +137,6 @@ export class Workplace {
     };
     if (isRoot) run(this.top, "chown", "-R", `${NOBODY}:${NOBODY}`, cwd);
     const words = [...(canLeaveNetwork && !isOnline ? WITHOUT_NETWORK : []), ...(isRoot ? AS_NOBODY : []), ...command];
-    return printed({ cwd, env }, words[0], words.slice(1));
+    return printed({ cwd, env: isOnline ? withRegistryAccess(env) : env }, words[0], words.slice(1));
   }
 }

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { until } from "./cluster.js";
+import { withRegistryAccess } from "./registry-access.js";
 import { repositoryRoot } from "./repository.js";
 
 /** Reason to skip tests that look for processes; false if they can run. */
@@ -183,7 +184,7 @@ export class Program {
 
 /** Runs a command, and returns its standard error. */
 function run(cwd: string, command: string, ...args: string[]): string {
-  const { status, stdout, stderr } = spawnSync(command, args, { cwd, encoding: "utf8" });
+  const { status, stdout, stderr } = spawnSync(command, args, { cwd, env: withRegistryAccess(), encoding: "utf8" });
   assert.equal(status, 0, `${command} ${args.join(" ")}: ${stdout}${stderr}`);
   return stderr;
 }
