@@ -146,7 +146,7 @@ test("a console cannot inject faults into a cluster that it did not start", asyn
   }
 });
 
-test("access from other hosts requires a token, which the printed address contains", async () => {
+test("access from other hosts requires the token in the printed URL", async () => {
   const open = await serveConsoleOf(cluster.bootstrapServers, { host: "0.0.0.0", port: 0 });
   try {
     const url = new URL(open.url);
