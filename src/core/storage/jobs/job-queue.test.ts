@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TestPorts } from "../testing/ports.js";
 import type { JobKind } from "./job-kind.js";
-import { JobQueue } from "./job-queue.js";
+import { JobQueue, type QueuedJob } from "./job-queue.js";
 
 const ANY: JobKind<never, never> = { name: "check batches", run: () => assert.fail("runs elsewhere") };
 
@@ -57,6 +57,32 @@ test("cancelling a large job stops it even if it has started", () => {
     assert.deepEqual(done, ["next"]);
     assert.deepEqual(ports.logger.lines, []);
   }
+});
+
+test("jobs still complete when every client leaves just before the oldest job would finish", () => {
+  const { ports, done, add } = openQueue();
+  // One job takes one step. A client arrives at every half step, and waits for less than four steps.
+  const clients: QueuedJob[] = [];
+  for (let step = 0; step < 40; step++) {
+    clients.push(add({}, `${step}a`, 20), add({}, `${step}b`, 20));
+    while (clients.length > 6) clients.shift()?.cancel();
+    ports.worker.runOne();
+  }
+  assert.ok(done.length >= 20, `only ${done.join(", ")} completed`);
+});
+
+test("cancelling running jobs again and again does not starve an older job", () => {
+  const { ports, done, add } = openQueue();
+  const first = add({}, "first", 20);
+  add({}, "patient", 20);
+  const second = add({}, "second", 20);
+  first.cancel();
+  ports.worker.runOne();
+  assert.equal(second.hasStarted, true);
+  add({}, "third", 20);
+  second.cancel();
+  ports.settle();
+  assert.deepEqual(done, ["patient", "third"]);
 });
 
 test("small jobs run on the main thread, up to a limit per turn", () => {

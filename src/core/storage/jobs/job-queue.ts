@@ -57,6 +57,10 @@ export class QueuedJob {
  * Queue of jobs for the worker thread, which runs one at a time. Each owner (a connection or a
  * cleaning) gets a fair share of the thread's time: a small job does not wait behind another
  * owner's many large jobs, and every job runs eventually.
+ *
+ * Under overload, the job at the front has used up most of its client's timeout, so the client
+ * leaves while the job runs, and so does the next one. To keep completing jobs, the newest job runs
+ * after a running job was cancelled, but never twice in a row.
  */
 export class JobQueue implements WorkerCompletion, TurnTask {
   readonly worker: Worker;
@@ -65,7 +69,9 @@ export class JobQueue implements WorkerCompletion, TurnTask {
   private readonly waiting: QueuedJob[];
   private running: QueuedJob | null;
   private run: WorkerRun | null;
-  /** The rank of the job that started last. */
+  /** Whether the running job was started ahead of jobs with a lower rank. */
+  private isOutOfOrder: boolean;
+  /** The rank of the last job that started in order. */
   private rank: number;
   /** The rank of the last job of each owner. */
   private readonly ranks: WeakMap<object, number>;
@@ -79,6 +85,7 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     this.waiting = [];
     this.running = null;
     this.run = null;
+    this.isOutOfOrder = false;
     this.rank = 0;
     this.ranks = new WeakMap();
     this.turnLoad = 0;
@@ -111,7 +118,7 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     this.ranks.set(owner, rank);
     const queued = new QueuedJob(this, { ...job, kind: kind.name }, load, rank, listener);
     this.waiting.push(queued);
-    this.startNext();
+    this.startNext(false);
     return queued;
   }
 
@@ -121,15 +128,17 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     else if (queued === this.running && this.worker.takes(queued.load / CANCEL_LOAD_FACTOR)) this.run?.cancel();
   }
 
-  private startNext(): void {
+  private startNext(takesNewest: boolean): void {
     const { waiting } = this;
     if (this.running !== null || waiting.length === 0) return;
     let first = 0;
     for (let i = 1; i < waiting.length; i++) if (waiting[i].rank < waiting[first].rank) first = i;
-    const [next] = waiting.splice(first, 1);
+    const chosen = takesNewest ? waiting.length - 1 : first;
+    const [next] = waiting.splice(chosen, 1);
     next.hasStarted = true;
     this.running = next;
-    this.rank = next.rank;
+    this.isOutOfOrder = chosen !== first;
+    if (!this.isOutOfOrder) this.rank = next.rank;
     this.run = this.worker.run(next.job, this);
   }
 
@@ -139,7 +148,7 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     this.run = null;
     if (result === null && running?.listener)
       this.logger.warn("The worker thread lost a job.", { job: running?.job.kind, failure });
-    this.startNext();
+    this.startNext(running?.listener === null && !this.isOutOfOrder);
     running?.listener?.onJobDone(result as never, failure);
   }
 }
