@@ -1,7 +1,4 @@
-/**
- * Operations of access control entries: their names in Apache Kafka's tools and their numbers in
- * Kafka's protocol.
- */
+/** ACL operations, by their names in Apache Kafka's tools, with their codes in Kafka's protocol. */
 export const OPERATIONS = {
   any: 1,
   all: 2,

@@ -4,7 +4,7 @@ import { OPERATIONS } from "./acl-operations.js";
 import type { Admin } from "./admin.js";
 import { ExitCode, Failure } from "./failure.js";
 
-// Names in Apache Kafka's tools, with the numbers in Kafka's protocol.
+// Resource types, by their names in Apache Kafka's tools, with their protocol codes.
 const RESOURCE_TYPES = {
   any: 1,
   topic: 2,
@@ -19,7 +19,7 @@ const PERMISSIONS = { any: 1, deny: 2, allow: 3 };
 
 /**
  * An access control entry, or a filter for entries. In a filter, the types, the operation and the
- * permission may be "any", and principal, host and name may be null, which matches all of them.
+ * permission may be "any", and principal, host and name may be null, which matches any value.
  */
 export interface Acl {
   readonly resourceType: string;

@@ -3,7 +3,7 @@ import { ExitCode, Failure } from "./failure.js";
 
 /**
  * Parses `HOST:PORT[,HOST:PORT…]` like Kafka's tools, with IPv6 hosts in brackets. Throws a usage
- * `Failure` that names `source`, the option or variable with the addresses.
+ * `Failure` that names `source`, the option or variable that the addresses came from.
  */
 export function parseBootstrapServers(text: string, source = ""): Address[] {
   const given = source === "" ? "" : `${source} ${text}: `;

@@ -18,7 +18,7 @@ interface FakeBroker {
   opened: number;
   /** Number of connections that clients closed. */
   closed: number;
-  /** Pause between the bytes of its Metadata responses, in ms. */
+  /** Delay between the bytes of the broker's Metadata responses, in ms. */
   pauseMs: number;
 }
 
@@ -116,7 +116,7 @@ test("a broker that accepts connections but does not respond delays requests onl
   admin.close();
 });
 
-test("the error contains the reasons if no broker responds", async () => {
+test("the error lists each broker's failure if no broker responds", async () => {
   const { addresses } = await startBrokers(OLD_VIEW);
   for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
   await assert.rejects(Admin.connect(addresses), /No broker responds\. Broker 127\.0\.0\.1:\d+: connect ECONNREFUSED/);

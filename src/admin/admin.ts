@@ -11,7 +11,8 @@ import { mostCurrent } from "./metadata-views.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 /**
- * Timeout for a response, in ms, because a paused broker accepts connections but never responds.
+ * Response timeout, in ms. It is needed because a paused broker accepts connections but never
+ * responds.
  */
 const RESPONSE_TIMEOUT_MS = 2_000;
 const ALL_TOPICS_TIMEOUT_MS = 10_000;
@@ -20,10 +21,10 @@ const ALL_TOPICS_TIMEOUT_MS = 10_000;
  * delaying every request.
  */
 const OTHER_BROKERS_TIMEOUT_MS = 500;
-/** Maximum number of brokers that get the same request. */
+/** Maximum number of brokers to which a request is sent in parallel. */
 const PARALLEL_REQUESTS_MAX = 5;
 const RETRY_LIMIT_MS = 30_000;
-/** Time in which a quorum normally elects a new controller, in ms. */
+/** Time within which a quorum normally elects a new controller, in ms. */
 const CONTROLLER_ELECTION_MS = 3_000;
 const RETRY_PAUSE_MS = 100;
 
@@ -49,8 +50,8 @@ export class Admin {
    */
   private preferred = "";
   /**
-   * Addresses that did not respond to the last request. They still get requests, but nothing waits
-   * for their responses.
+   * Addresses that did not respond to the last request. They are still queried, but their responses
+   * are not awaited.
    */
   private readonly silent = new Set<string>();
 
@@ -62,7 +63,7 @@ export class Admin {
   /** Maximum time to retry while a coordinator or leader is missing, in ms. */
   readonly retryLimitMs: number;
 
-  /** Clock, network and random numbers, which callers of this client use too. */
+  /** Clock, network and random number generator, shared with this client's callers. */
   readonly runtime: ClientRuntime;
 
   private constructor(
@@ -113,12 +114,12 @@ export class Admin {
       if (this.runtime.wallMs() >= deadline)
         throw new Failure(
           "There is no controller: a majority of the voters is not reachable.",
-          "Start the missing brokers. For a cluster of `holdfast up`: `holdfast fault heal all`.",
+          "Start the missing brokers. If `holdfast up` runs the cluster, use `holdfast fault heal all`.",
         );
     }
   }
 
-  /** Returns a connection to one broker by its id in the metadata. */
+  /** Returns a connection to the broker with this id. */
   async broker(id: number): Promise<BrokerLink> {
     const address = this.brokers.get(id);
     if (address === undefined) throw new Failure(`Broker ${id} is not in the cluster's metadata.`);
@@ -128,8 +129,8 @@ export class Admin {
   /** Returns the metadata of these topics; null means all. */
   async metadata(topics: readonly string[] | null, allowAutoTopicCreation = false): Promise<MetadataResponse> {
     if (topics !== null && !allowAutoTopicCreation) return (await this.refreshMetadata(topics)).response;
-    // Only one broker gets this request, because the response with all topics can be large, and a
-    // topic must be created only once.
+    // This request goes to only one broker, because a response that lists all topics can be large,
+    // and a topic must be created only once.
     const { link } = await this.refreshMetadata([]);
     const request = { topics: topics?.map((name) => ({ name })) ?? null, allowAutoTopicCreation };
     return link.call(Apis.Metadata, request, ALL_TOPICS_TIMEOUT_MS);
@@ -137,8 +138,8 @@ export class Admin {
 
   /**
    * Sends a request to several brokers and returns their responses, with the preferred broker
-   * first. Waits until most brokers have responded, so that at least one of them is not isolated.
-   * Throws a `Failure` if no broker responds.
+   * first. Waits until a majority of the brokers have responded, so that at least one of them is
+   * not isolated. Throws a `Failure` if no broker responds.
    */
   async queryBrokers<A extends Api>(
     api: A,
@@ -199,7 +200,7 @@ export class Admin {
   }
 
   /**
-   * Returns the addresses that get the next request, without duplicates and with the preferred
+   * Returns the addresses to send the next request to, without duplicates and with the preferred
    * broker first.
    */
   private addressesToQuery(): Address[] {
@@ -249,8 +250,8 @@ export async function quorumViews(admin: Admin): Promise<QuorumView[]> {
       .filter(({ partition }) => partition.errorCode === ErrorCode.NONE && partition.leaderId >= 0)
       .sort((a, b) => b.partition.leaderEpoch - a.partition.leaderEpoch);
   } catch (error) {
-    // Without a controller, a broker cannot respond to this request, although it responds to
-    // others.
+    // Without a controller, a broker cannot respond to this request, although it responds to other
+    // requests.
     if (!(error instanceof NoResponseFailure)) throw error;
     return [];
   }

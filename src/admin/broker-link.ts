@@ -32,7 +32,7 @@ const MAX_SILENCE_MS = 6_000;
 
 /**
  * A connection to one broker. Requests return promises. API versions are negotiated once. The link
- * never reconnects, because its owner decides what a lost connection means.
+ * never reconnects, because its owner decides how to handle a lost connection.
  */
 export class BrokerLink implements SessionOwner<PendingRequest> {
   readonly address: Address;
@@ -47,8 +47,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   /** Number of requests whose callers are still waiting for a response. */
   private awaitedCount = 0;
   /**
-   * Time at which the first request after the last response was sent, in ms since 1970; null if
-   * there is no such request.
+   * Send time of the first request since the last response, in ms since 1970; null if no request
+   * has been sent since then.
    */
   private silentSinceMs: number | null = null;
 
@@ -91,8 +91,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   /**
-   * Sends a request in the highest version that both sides support, but at most `versionMax`.
-   * Rejects if no data of the response arrives for `timeoutMs`.
+   * Sends a request using the highest version that both sides support, but at most `versionMax`.
+   * Rejects if no response data arrives for `timeoutMs`.
    */
   call<A extends Api>(
     api: A,
@@ -149,7 +149,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     return new Promise<ResponseOf<A>>((resolve, reject) => {
       let partialBytes = 0;
       const onTimeout = (): void => {
-        // A response that is still arriving gets more time, because it may be long and the
+        // A response that is still arriving gets more time, because it may be large and the
         // connection slow.
         const isArriving = this.session.partialBytes > 0 && this.session.partialBytes !== partialBytes;
         partialBytes = this.session.partialBytes;

@@ -13,7 +13,7 @@ export interface KnownBrokers {
   readonly brokers: readonly { readonly id: number; readonly port: number }[];
   /** Returns whether the broker is neither down nor paused. */
   isUp(broker: number): boolean;
-  /** Access to the brokers, if they require a login. */
+  /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
 }
 

@@ -10,11 +10,11 @@ export interface ClientRuntime {
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;
-  /** Returns the time on the monotonic clock that also stamps events, in ns. */
+  /** Returns the time on the monotonic clock that is also used to timestamp events, in ns. */
   monotonicNs(): number;
   /**
-   * Calls `body` once after `ms`. If `keepsAwake` is false, the pending call does not keep the
-   * process running.
+   * Calls `body` once after `ms` milliseconds. If `keepsAwake` is false, the pending call does not
+   * keep the process running.
    */
   later(ms: number, body: () => void, keepsAwake?: boolean): ScheduledCall;
   pause(ms: number): Promise<void>;

@@ -30,8 +30,8 @@ class ClientValues extends PropertyValues implements NamedValues {
 }
 
 /**
- * Returns access to brokers with the security settings in a Kafka client properties file. Throws a
- * usage `Failure` that names the file and the invalid setting.
+ * Returns a client runtime that uses the security settings in a Kafka client properties file.
+ * Throws a usage `Failure` that names the file and the invalid setting.
  */
 export function runtimeFromFile(path: string): ClientRuntime {
   let text: string;

@@ -17,8 +17,8 @@ const ROUNDS = 8;
 const TIMEOUT_MS = 1_000;
 
 /**
- * Reads a broker's `/clock` several times in sequence, because the fastest response is the most
- * precise. Returns null if there is no valid response.
+ * Reads a broker's `/clock` several times in sequence, because the fastest round trip gives the
+ * most precise reading. Returns null if there is no valid response.
  */
 export async function probeClock(address: Address, rounds = ROUNDS): Promise<ClockReading | null> {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });

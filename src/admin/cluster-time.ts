@@ -2,9 +2,9 @@ import { Apis } from "../core/protocol/apis.js";
 import { type Admin, quorumViews } from "./admin.js";
 
 /**
- * Returns the time on the brokers' clocks, in ms since 1970, which includes skipped time. It is the
- * time at which the active controller last caught up with itself. Returns this machine's time if
- * there is no controller, or the client may not describe the quorum.
+ * Returns the brokers' current time, including skipped time, in ms since 1970. The value is the
+ * active controller's own last-caught-up timestamp. Falls back to this machine's time if there is
+ * no controller, or the client is not allowed to describe the quorum.
  */
 export async function clusterTimeMs(admin: Admin): Promise<number> {
   const hasQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;

@@ -70,7 +70,7 @@ export async function describeConfigs(admin: Admin, resource: Resource): Promise
 
 /**
  * Returns the configs of a resource, sorted by name. `names` selects configs; null means all. If
- * `isExplained` is true, the configs include fallbacks and documentation.
+ * `isExplained` is true, each config includes its fallback value and documentation.
  */
 export async function configEntries(
   admin: Admin,

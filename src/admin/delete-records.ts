@@ -15,8 +15,8 @@ export type DeletionTarget =
   | { readonly kind: "time"; readonly ms: number };
 
 /**
- * Returns the records that a deletion would remove from each partition. Omits partitions that would
- * not change. If `partitions` is null, all partitions are checked.
+ * Returns the records that a deletion would remove from each partition. Omits unaffected
+ * partitions. If `partitions` is null, all partitions are checked.
  */
 export async function planDeletion(
   admin: Admin,

@@ -14,9 +14,9 @@ const ELECTION_TIMEOUT_MS = 15_000;
 const RETRY_PAUSE_MS = 50;
 
 /**
- * Returns the effect of an election on the partitions that need one. A partition needs a preferred
- * election if its leader is not its first replica, and an unclean election if it has no leader. If
- * `selected` is null, all partitions are checked.
+ * Returns the effect that an election would have on each partition that needs one. A partition
+ * needs a preferred election if its leader is not its first replica, and an unclean election if it
+ * has no leader. If `selected` is null, all partitions are checked.
  */
 export async function planElections(
   admin: Admin,
@@ -48,7 +48,11 @@ function preferredPlan(topic: string, { partition, leader, replicas, isr }: Part
     const why = leader === null ? "the partition has no leader" : "it is not in sync";
     return { ...plan, elects: null, says: `Broker ${first}, the first replica, cannot lead: ${why}.` };
   }
-  return { ...plan, elects: first, says: `Broker ${first} leads instead of broker ${leader}. Nothing is lost.` };
+  return {
+    ...plan,
+    elects: first,
+    says: `Broker ${first} takes over as leader from broker ${leader}. Nothing is lost.`,
+  };
 }
 
 /**
@@ -82,7 +86,7 @@ async function uncleanPlan(
     givenUp.length === 0
       ? " that it lacks"
       : ` that only broker${givenUp.length === 1 ? " " : "s "}${givenUp.join(", ")} ${givenUp.length === 1 ? "has" : "have"}`;
-  const says = `Broker ${elects} becomes leader${from}${lostRecords} are lost for good, including acknowledged ones.`;
+  const says = `Broker ${elects} becomes leader${from}${lostRecords} are lost permanently, including acknowledged ones.`;
   return { ...plan, elects, logEnd, givenUp, says };
 }
 

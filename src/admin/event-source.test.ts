@@ -48,7 +48,7 @@ async function startStream(
 
 const head = (to: ServerResponse): ServerResponse => to.writeHead(200, { "Holdfast-Clock": "c1" });
 
-test("events are parsed regardless of how the stream is split, and a reconnection continues after the last received event", async () => {
+test("an event stream is read without gaps across chunk boundaries and reconnections", async () => {
   const lastEventIds: unknown[] = [];
   const stream = await startStream({}, (_, request, response) => {
     lastEventIds.push(request.headers["last-event-id"]);

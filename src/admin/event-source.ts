@@ -18,7 +18,7 @@ export interface EventSourceListener {
   onEvent(event: StreamedEvent): void;
   /**
    * Called after the first connection and after each reconnection. `clock` identifies the clock
-   * that stamps the events. Only times from the same clock are comparable.
+   * that timestamps the events. Only times from the same clock are comparable.
    */
   onConnected(broker: number, clock: string): void;
   onLost(broker: number, reason: string): void;
@@ -30,8 +30,8 @@ export interface EventSourceOptions {
   /** Whether the open connection keeps the process running (default: true). */
   readonly keepsAwake?: boolean;
   /**
-   * Returns an id of the broker's current process. A restarted process numbers its events from 1,
-   * so they are read from the start.
+   * Returns an id for the broker's current process. A restarted process numbers its events from 1
+   * again, so the source then reads from the beginning.
    */
   readonly processOf?: () => number | null;
   /**
@@ -44,9 +44,8 @@ export interface EventSourceOptions {
 const RETRY_MS = 500;
 
 /**
- * Reads the events of one broker from `/events` until the object is closed. After a lost
- * connection, it continues after the last received event. From `onConnected` on, no event is
- * missed.
+ * Reads the events of one broker from `/events` until the source is closed. After a reconnection,
+ * it resumes from the last received event. No event is missed once `onConnected` has been called.
  */
 export class EventSource {
   private readonly broker: number;
@@ -150,7 +149,7 @@ export class EventSource {
 export function requireHttp(ports: readonly (number | null)[]): void {
   if (ports.every((port) => port === null)) {
     throw new Failure(
-      "This cluster's brokers publish no events over HTTP. Neither Apache Kafka's brokers nor those of `exec --in-process` do.",
+      "This cluster's brokers publish no events over HTTP. Apache Kafka and `exec --in-process` do not support this.",
       "Use a cluster of `holdfast up`, or pass its `http.listeners` with --http.",
     );
   }

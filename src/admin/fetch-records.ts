@@ -18,8 +18,8 @@ import type { RecordPorts } from "./record-sender.js";
 export const LAST_FETCH_WITH_NAMES = 12;
 const NEWEST_FETCH = 99;
 /**
- * Time to wait for a response in addition to `waitMs`, in ms. Waiting longer for a paused broker
- * would be useless, because another leader is elected soon.
+ * Extra time to wait for a response beyond `waitMs`, in ms. There is no point in waiting longer for
+ * a paused broker, because another leader will soon be elected.
  */
 const RESPONSE_TIMEOUT_MS = 5_000;
 
@@ -27,8 +27,8 @@ export interface FetchFrom {
   readonly partition: number;
   readonly offset: number;
   /**
-   * Maximum size of the partition's records, in bytes. The first batch is returned completely even
-   * if it is larger.
+   * Maximum size of the partition's records, in bytes. The first batch is returned in full even if
+   * it is larger.
    */
   readonly bytes: number;
 }
@@ -45,8 +45,8 @@ export interface FetchLimits {
    */
   readonly isolation?: Isolation;
   /**
-   * Topic id that the broker must know, so that the request fails with UNKNOWN_TOPIC_ID if the
-   * topic was recreated. Ignored by brokers without topic ids.
+   * Expected topic id, which makes the request fail with UNKNOWN_TOPIC_ID if the topic was
+   * recreated. Ignored by brokers without topic ids.
    */
   readonly topicId?: string;
 }
@@ -125,8 +125,8 @@ export interface FetchedRecord extends RecordInput {
 }
 
 /**
- * Returns the records in fetched bytes, starting at `offset` and without aborted transactions, and
- * the next offset to fetch.
+ * Decodes fetched bytes. Returns the records from `offset` onwards, excluding aborted transactions,
+ * and the next offset to fetch.
  */
 export function recordsIn(
   fetched: Uint8Array | null,
@@ -176,7 +176,7 @@ export async function fetchRecord(
   const found = await fetchPartition(admin, broker, at, { bytes: 1, waitMs: 300 });
   const bytes = found.records ?? new Uint8Array(0);
   const cursor = new RecordCursor(ports.compression);
-  // The response always contains the first batch completely. It includes the requested offset,
+  // The response always contains the whole first batch. That batch includes the requested offset,
   // unless the record was compacted away.
   if (bytes.length >= 12 && batchBytes(bytes, 0) <= bytes.length && !isControl(bytes, 0)) {
     cursor.reset(bytes, 0);

@@ -14,7 +14,7 @@ export interface GroupMember {
   readonly instanceId: string | null;
   readonly clientId: string;
   readonly host: string;
-  /** Epoch of the assignment that the member has reached; null in a classic group. */
+  /** Epoch of the member's current assignment; null in a classic group. */
   readonly epoch: number | null;
   readonly partitions: readonly TopicPartition[];
 }
@@ -27,7 +27,7 @@ export interface GroupDescription {
   /** Group epoch; null for a classic group, which has generations instead. */
   readonly epoch: number | null;
   /**
-   * Epoch of the latest assignment, which the members reach one after the other; null for a classic
+   * Epoch of the target assignment, on which the members converge one by one; null for a classic
    * group.
    */
   readonly assignmentEpoch: number | null;
@@ -55,13 +55,13 @@ export interface GroupReport {
 export interface GroupPartition extends TopicPartition {
   /** Committed offset; null if there is none. */
   readonly committed: number | null;
-  /** High watermark, where the log ends for consumers. */
+  /** High watermark, which is the end of the log for consumers. */
   readonly end: number;
   /** Number of offsets between the committed offset and `end`; null without a committed offset. */
   readonly lag: number | null;
   /**
-   * Id of the member that owns the partition; null if there is none. In a share group, several ids
-   * separated by commas.
+   * Id of the member that owns the partition; null if there is none. A share group may have several
+   * owners, whose ids are separated by commas.
    */
   readonly memberId: string | null;
   /** Ids of the members that own the partition. Only a share group can have several. */
@@ -92,7 +92,8 @@ export async function describeGroup(admin: Admin, group: string): Promise<GroupR
 }
 
 /**
- * Like `describeGroup`, but without lags, which would require requests to the partitions' leaders.
+ * Like `describeGroup`, but without the lag, which would require requests to the partitions'
+ * leaders.
  */
 export async function describeGroupWithoutLags(
   admin: Admin,
@@ -127,13 +128,13 @@ export async function membersOf(
 interface GroupKind {
   readonly api: (typeof Apis)[keyof typeof Apis];
   /**
-   * Describes a group of this kind. The error code is `GROUP_ID_NOT_FOUND` if no group of this kind
-   * has this name.
+   * Describes a group of this type. The error code is `GROUP_ID_NOT_FOUND` if there is no group of
+   * this type with that name.
    */
   describe(link: BrokerLink, group: string): Promise<{ errorCode: number; found: GroupDescription | null }>;
 }
 
-/** Kinds of groups. Each kind has its own request, which fails for groups of other kinds. */
+/** Group types. Each type has its own describe request, which fails for groups of other types. */
 const GROUP_KINDS: readonly GroupKind[] = [
   { api: Apis.DescribeGroups, describe: describeClassic },
   { api: Apis.ConsumerGroupDescribe, describe: describeConsumer },
@@ -145,7 +146,7 @@ async function describeClassic(link: BrokerLink, group: string) {
   const { groups } = await link.call(Apis.DescribeGroups, { groups: [group] }, RESPONSE_TIMEOUT_MS);
   const [{ errorCode, groupState: state, protocolType, protocolData: protocol, members }] = groups;
   if (errorCode !== ErrorCode.NONE) return { errorCode, found: null };
-  // Before version 6, brokers return this state if the group does not exist or is of another kind.
+  // Before version 6, brokers return this state if the group does not exist or has another type.
   if (state === "Dead" && members.length === 0) return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
   const found = members.map((member) => {
     const partitions = protocolType === CONSUMER_PROTOCOL_TYPE ? assignmentOf(member.memberAssignment) : null;

@@ -4,8 +4,8 @@ import type { Admin } from "./admin.js";
 import { callCoordinator } from "./groups.js";
 
 /**
- * Interval between heartbeats, in ms. It is shorter than the coordinator requests and equal to that
- * of `GroupReader`, so that members of both protocols learn of a rebalance equally fast.
+ * Interval between heartbeats, in ms. It is shorter than the interval that the coordinator requests
+ * and matches `GroupReader`, so that members of both protocols notice a rebalance equally quickly.
  */
 const HEARTBEAT_MS = 1_000;
 const REBALANCE_TIMEOUT_MS = 60_000;
@@ -14,8 +14,8 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 const FENCING_ERRORS: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH]);
 
 /**
- * A member on the consumer protocol (KIP-848) that takes and gives up the partitions of one topic
- * as its coordinator requests. It reads no records.
+ * A group member that uses the consumer protocol (KIP-848). It acquires and revokes the partitions
+ * of one topic as its coordinator directs, but reads no records.
  */
 export class HeartbeatMember {
   private readonly admin: Admin;
@@ -34,15 +34,16 @@ export class HeartbeatMember {
   }
 
   /**
-   * Sends heartbeats until `simulateCrash` is called, and reports each change of its partitions.
-   * Throws a `Failure` if the coordinator rejects the member or does not respond.
+   * Sends heartbeats until `simulateCrash` is called, and reports each change to the member's
+   * assignment. Throws a `Failure` if the coordinator rejects the member or does not respond.
    */
   async run(onPartitions: (partitions: readonly number[]) => void): Promise<void> {
     let reported: string | null = null;
     while (!this.hasCrashed) {
       await this.heartbeat();
       const partitions = this.owned.flatMap((each) => each.partitions);
-      // The next heartbeat confirms a change immediately, because another member may wait for it.
+      // The next heartbeat confirms a change immediately, because another member may be waiting for
+      // a revoked partition.
       if (partitions.join() === reported) await this.admin.runtime.pause(HEARTBEAT_MS);
       else onPartitions(partitions);
       reported = partitions.join();

@@ -168,7 +168,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
   );
 });
 
-test("each round reads a limited number of groups and partitions, and leaves the other groups for the next round", async () => {
+test("groups beyond a round's group or partition limit are left for the next round", async () => {
   const many = Array.from({ length: GROUPS_MAX + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
   const few = fakeAdmin({ committed: {}, ends: {} });
   assert.equal((await lagsOf(few.admin, many, GROUPS_MAX)).length, GROUPS_MAX);

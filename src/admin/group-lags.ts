@@ -21,9 +21,9 @@ export interface WantedGroup {
 type Offsets = readonly CommittedOffset[];
 
 /**
- * Returns the lags of the first groups in `wanted`. Sends one request per coordinator and then one
- * per leader, in which each partition appears only once. Omits groups beyond `groupsMax` or beyond
- * the limit of partitions, except for the first group.
+ * Returns the lag of each of the first groups in `wanted`. Sends one request per coordinator and
+ * then one per leader, and requests each partition only once. Omits groups beyond `groupsMax` or
+ * beyond the partition limit, but always includes the first group.
  */
 export async function lagsOf(admin: Admin, wanted: readonly WantedGroup[], groupsMax: number): Promise<GroupLag[]> {
   await admin.metadata([]);
@@ -79,7 +79,7 @@ export async function committedOffsetsByGroup(
   );
   const ordered = new Map<string, Offsets | Failure>();
   for (const { group } of wanted)
-    ordered.set(group, fetchResults.get(group) ?? new Failure("The coordinator returned nothing."));
+    ordered.set(group, fetchResults.get(group) ?? new Failure("The coordinator's response omits this group."));
   return ordered;
 }
 

@@ -24,7 +24,7 @@ export interface GroupBatch {
   readonly changes: readonly Change[];
 }
 
-/** Maximum number of members that a cause names. */
+/** Maximum number of members listed by name in the cause of a rebalance. */
 const NAMES_MAX = 3;
 
 const EPOCH_RECORDS = [
@@ -79,8 +79,8 @@ export function changeOf(group: string, { key, value, offset, timestamp: at }: F
 }
 
 /**
- * Returns the last rebalance in `batches`, which are the end of a group's log, or null if they have
- * none. `isFinal` says that older batches cannot change the result.
+ * Returns the last rebalance in `batches`, which are the tail of a group's log, or null if they
+ * contain no rebalance. `isFinal` is true if older batches cannot change the result.
  */
 export function lastRebalanceIn(batches: readonly GroupBatch[]): { last: Rebalance | null; isFinal: boolean } {
   const marks = batches.flatMap((batch) =>
@@ -113,8 +113,8 @@ export function lastRebalanceIn(batches: readonly GroupBatch[]): { last: Rebalan
 }
 
 /**
- * Returns why a consumer group got the epoch in the record at `offset`. The operation that raises
- * the epoch writes its cause directly before that record.
+ * Returns the reason for the group epoch bump in the record at `offset`. The operation that bumps
+ * the epoch writes the records that show its cause immediately before that record.
  */
 function epochCause({ changes }: GroupBatch, offset: number): string {
   const byOffset = new Map(changes.map((change) => [change.offset, change]));
@@ -124,7 +124,7 @@ function epochCause({ changes }: GroupBatch, offset: number): string {
     if (change === undefined || change.what === "epoch" || change.what === "generation") break;
     if (change.what === "member" && !change.exists) removed.unshift(change.memberId);
     else if (removed.length > 0) {
-      // The other tombstones of a removed member come before that of its member record.
+      // A removed member's other tombstones precede the tombstone of its member record.
       if (change.what === "member" || change.what === "regex") break;
     } else if (change.what === "member") {
       const next = changes.find(

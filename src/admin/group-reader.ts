@@ -30,7 +30,10 @@ export interface GroupReadOptions {
   readonly sessionTimeoutMs?: number;
   /** Interval between metadata refreshes, which find new partitions, in ms. */
   readonly metadataRefreshMs?: number;
-  /** Called with the member's partitions when it gets them, and with none before it rejoins. */
+  /**
+   * Called with the member's partitions when they are assigned, and with an empty list before the
+   * member rejoins.
+   */
   onPartitions?(partitions: readonly number[]): void;
 }
 
@@ -41,7 +44,7 @@ const RETRY_PAUSE_MS = 100;
 const CONSUMER = "consumer";
 const LAST_COMMIT_WITH_NAMES = 9;
 /**
- * Recoveries after which the member still owns its partitions, because the next heartbeat may
+ * Recovery actions after which the member still owns its partitions, because the next heartbeat may
  * succeed.
  */
 const KEEPS_MEMBERSHIP: ReadonlySet<MemberRecovery> = new Set(["find-coordinator", "retry"]);
@@ -50,8 +53,8 @@ const NO_OFFSETS: ReadonlyMap<number, number> = new Map();
 /**
  * Reads a topic as a member of a consumer group, with the classic protocol. The member reads the
  * partitions that it is assigned, and commits delivered records. Before each rebalance, it commits
- * and stops reading. This allows it to revoke all partitions, as `range` and `roundrobin` require,
- * or to keep them, as `cooperative-sticky` does.
+ * and stops reading. This lets it either revoke all partitions, as `range` and `roundrobin`
+ * require, or keep them, as `cooperative-sticky` does.
  */
 export class GroupReader {
   private readonly admin: Admin;
@@ -66,7 +69,7 @@ export class GroupReader {
   private needsJoin = false;
   private isStopping = false;
   private hasCrashed = false;
-  /** Returns the next offset of each partition; empty while this member does not read. */
+  /** Returns the next offset of each partition; empty while this member is not reading. */
   private nextOffsets: () => ReadonlyMap<number, number> = () => NO_OFFSETS;
   /** Committed offsets of the group, as far as this member knows. */
   private committed = new Map<number, number>();
@@ -148,8 +151,8 @@ export class GroupReader {
   ): Promise<boolean> {
     const from = await this.startOffsets(partitions);
     this.nextOffsets = () => from;
-    // Committing the start immediately ensures that the next owner of a partition continues there,
-    // and not at a later log end offset.
+    // Committing the start offsets immediately ensures that a partition's next owner resumes from
+    // them, rather than from a later log end offset.
     await this.commitAll();
     let wantsMore = true;
     const reader = new RecordReader(this.admin, this.topic, this.ports, {
@@ -312,8 +315,8 @@ export class GroupReader {
       if ((isExcluded || (await this.hasNewPartitions())) && generation === this.generation) this.needsJoin = true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      // The coordinator does not respond. The next heartbeat finds its successor, which reports if
-      // the session has expired.
+      // The coordinator is not responding. The next heartbeat finds the new coordinator, which
+      // reports whether the session has expired.
     }
   }
 
@@ -338,8 +341,8 @@ export class GroupReader {
   }
 
   /**
-   * Commits until the coordinator accepts the offsets or rejects them permanently. Throws a
-   * `Failure` after a timeout.
+   * Retries the commit until the coordinator accepts the offsets or rejects them permanently.
+   * Throws a `Failure` after a timeout.
    */
   private async commitAll(): Promise<void> {
     const deadline = this.admin.runtime.wallMs() + this.admin.retryLimitMs;
@@ -398,7 +401,7 @@ export class GroupReader {
     });
   }
 
-  /** Prepares another attempt to join. Throws if that attempt would fail too. */
+  /** Prepares to retry the join. Throws if the error is not recoverable. */
   private async recover(errorCode: number): Promise<void> {
     const recovery = memberRecovery(errorCode);
     if (recovery === "fail") throw this.groupFailure(errorCode);

@@ -12,8 +12,8 @@ import { THIS_PROCESS } from "./this-process.js";
 const LOG = { start: 10, end: 40 };
 
 /**
- * Simulates a topic "t" with partitions 0 to 3, whose logs have the offsets 10 to 39. Broker 1
- * leads the even partitions, and broker 2 the odd ones.
+ * Simulates a topic "t" with partitions 0 to 3, whose logs contain offsets 10 to 39. Broker 1 leads
+ * the even partitions, and broker 2 the odd ones.
  */
 function cluster(silent = 0): { admin: Admin; requests: string[] } {
   const requests: string[] = [];
@@ -103,7 +103,7 @@ test("an offset outside the log is reported with the log's bounds", async () => 
   );
 });
 
-test("a silent leader or a deleted topic only affects its own partitions", async () => {
+test("an unresponsive leader or a deleted topic affects only its own partitions", async () => {
   const { admin } = cluster(2);
   const committed = [at(0, 20), at(1, 20), { topic: "gone", partition: 0, committed: 5 }];
   const found = await readingOf(admin, committed, [], await recordPorts(), 0);

@@ -33,8 +33,9 @@ interface ReadPartition extends PartitionWithLeader {
 /**
  * Returns a group's state in each partition where it has a committed offset or an owner, and in
  * other partitions of the assigned topics. Sends one Fetch per leader, whose response contains the
- * log's bounds and the next unread record. `turn` is any integer. It chooses the partition that
- * comes first in the request, because only the first batch is returned whatever its size.
+ * log's bounds and the next unread record. `turn` is any integer and selects the partition that
+ * comes first in the request. The order matters because only the first batch is exempt from the
+ * size limit.
  */
 export async function readingOf(
   admin: Admin,

@@ -8,13 +8,13 @@ export interface Rebalance {
   readonly generation: number;
 }
 
-/** What is known about a group's last rebalance. */
+/** Result of searching for a group's last rebalance. */
 export interface RebalanceReport {
   /** The last rebalance; null if there was none after `since`, or if there is a `problem`. */
   readonly last: Rebalance | null;
   /** Start of the period that was searched, in ms since 1970. */
   readonly since: number;
-  /** Reason why the coordinator's log could not be searched; null if it could. */
+  /** Reason why the coordinator's log could not be searched; null if the search succeeded. */
   readonly problem: string | null;
 }
 

@@ -16,7 +16,9 @@ import { THIS_PROCESS } from "./this-process.js";
 
 const ports = await recordPorts();
 
-/** Searches a log for group "g". Each batch has its number, counted from 1, as its time. */
+/**
+ * Searches a log for group "g". Each batch's timestamp is its position in the log, starting at 1.
+ */
 async function search(operations: readonly (readonly CoordinatorRecord[])[], errorCode: number = ErrorCode.NONE) {
   let end = 0;
   const batches = operations.map((records, index) => {
@@ -60,7 +62,7 @@ function generation(number: number, ...members: string[]): CoordinatorRecord {
 }
 
 const epoch = (number: number, group = "g") => groupEpochRecord(group, number, "0".repeat(16));
-/** Returns batches of 100 records of another group, with about 100 KB each. */
+/** Returns batches of about 100 KB, each with 100 records that belong to another group. */
 const traffic = (count: number) =>
   new Array(count).fill(new Array(100).fill(memberRecord("other", newMember("m".repeat(1000)))));
 
@@ -77,7 +79,7 @@ test("the cause of a classic rebalance is the difference between two generations
   assert.equal((await search([[epoch(4)], converted])).last?.cause, "the group changed to the classic protocol");
 });
 
-test("the cause of a new group epoch is the change directly before it in its batch", async () => {
+test("the cause of a new group epoch is the preceding change in the same batch", async () => {
   const causeOf = async (...operations: CoordinatorRecord[][]) => (await search(operations)).last?.cause;
   const removals = [...memberTombstones("g", "a"), ...memberTombstones("g", "b")];
   assert.equal(await causeOf([...removals, epoch(3)], [epoch(9, "other")]), "a, b left or were removed");
@@ -85,7 +87,7 @@ test("the cause of a new group epoch is the change directly before it in its bat
   assert.equal(await causeOf([memberRecord("g", newMember("a"))], [epoch(3)]), "the partitions of its topics changed");
 });
 
-test("the search goes back through other records, but only a few megabytes", async () => {
+test("the search for a rebalance skips unrelated records, up to a limit of a few megabytes", async () => {
   const near = await search([[generation(1, "a")], ...traffic(12), [generation(2)], ...traffic(12)]);
   assert.deepEqual(near.last, { at: 14, cause: "a left or was removed", generation: 1 });
   const far = await search([[generation(1, "a")], ...traffic(100)]);
@@ -94,7 +96,7 @@ test("the search goes back through other records, but only a few megabytes", asy
   assert.ok(far.fetchedBytes < 6_000_000, `${far.fetchedBytes} bytes`);
 });
 
-test("a log that the client may not read is reported as a problem", async () => {
+test("a log that the client is not allowed to read is reported as a problem", async () => {
   const { last, problem } = await search([[generation(1, "a")]], ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   assert.equal(last, null);
   assert.match(problem ?? "", /__consumer_offsets-0.*TOPIC_AUTHORIZATION_FAILED/);

@@ -10,17 +10,20 @@ import type { RebalanceReport } from "./group-rebalance-report.js";
 import { logOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
 
-/** Maximum size of the batches to search, in bytes. Most of them contain committed offsets. */
+/**
+ * Maximum total size of the batches to search, in bytes. Most batches contain only committed
+ * offsets.
+ */
 const SEARCH_BYTES_MAX = 4 * 1024 * 1024;
 const FETCH_BYTES = 256 * 1024;
 /** Number of offsets in the newest range of the log. Each earlier range is twice as long. */
 const FIRST_RANGE = 512;
-/** Size of a batch's offset and length, in bytes. */
+/** Size of a batch's offset and length fields, in bytes. */
 const BATCH_PREFIX_BYTES = 12;
 
 /**
- * Searches the end of the coordinator's log for a group's last rebalance. No request of Kafka's
- * protocol returns it. The client needs permission to read `__consumer_offsets`.
+ * Searches the end of the coordinator's log for a group's last rebalance. Kafka's protocol has no
+ * request for this information. The client needs permission to read `__consumer_offsets`.
  */
 export async function findRebalance(admin: Admin, group: string, ports: RecordPorts): Promise<RebalanceReport> {
   let since = admin.runtime.wallMs();
@@ -66,8 +69,8 @@ async function logOf(admin: Admin, group: string): Promise<GroupLog> {
 }
 
 /**
- * Returns the batches that contain the offsets from `from` up to `to`, exclusive. Returns null if
- * they are larger than `bytesMax`.
+ * Returns the batches that contain the offsets in the range [`from`, `to`). Returns null if their
+ * total size exceeds `bytesMax`.
  */
 async function readRange(
   admin: Admin,
@@ -93,7 +96,7 @@ async function readRange(
   return batches;
 }
 
-/** Splits fetched bytes into batches. Omits a last batch that the broker has truncated. */
+/** Splits fetched bytes into batches. Omits the last batch if the broker truncated it. */
 function completeBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = [];
   for (let at = 0; at + BATCH_PREFIX_BYTES <= bytes.length; ) {

@@ -9,7 +9,10 @@ import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 
 export interface GroupListing {
   readonly group: string;
-  /** Type of the members' protocol: "consumer" for consumers, other names for other programs. */
+  /**
+   * Protocol type of the members: "consumer" for consumers, or another name for other kinds of
+   * client.
+   */
   readonly protocolType: string;
   readonly state: string;
   /**
@@ -53,7 +56,10 @@ export async function committedOffsets(admin: Admin, group: string): Promise<Map
 
 const NO_OFFSETS: CommittedOffsets = { errorCode: ErrorCode.NONE, offsets: [] };
 
-/** New offset of a reset. `shift` adds `by` to the committed offset, but stays within the log. */
+/**
+ * Target of an offset reset. `shift` adds `by` to the committed offset, clamped to the log's
+ * bounds.
+ */
 export type ResetTarget =
   | { readonly kind: "earliest" | "latest" | "current" }
   | { readonly kind: "offset" | "shift"; readonly by: number }
@@ -156,7 +162,7 @@ export function groupHasMembers(group: string): Failure {
 }
 
 const STOP_ADVICE =
-  "Stop its consumers first; `holdfast group describe` shows them. A consumer that ended without leaving the group counts as a member until its session times out.";
+  "Stop its consumers first; `holdfast group describe` shows them. A consumer that exited without leaving the group counts as a member until its session times out.";
 
 export async function deleteGroup(admin: Admin, group: string): Promise<void> {
   const errorCode = await sendChange(admin, group, async (link) => {
@@ -334,7 +340,7 @@ async function expandTopics(
   });
 }
 
-/** Returns the partitions in which offsets are committed. */
+/** Returns the partitions that have committed offsets. */
 export function committedPartitions(committed: ReadonlyMap<string, number>): TopicPartition[] {
   return [...committed.keys()].map((name) => {
     const at = name.lastIndexOf("-");

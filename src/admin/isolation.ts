@@ -1,4 +1,4 @@
-/** Isolation levels. Their indexes are the numbers in Kafka's protocol. */
+/** Isolation levels, indexed by their codes in Kafka's protocol. */
 export const ISOLATIONS = ["read_uncommitted", "read_committed"] as const;
 export type Isolation = (typeof ISOLATIONS)[number];
 

@@ -15,8 +15,8 @@ export interface LogDirectory {
     readonly partition: number;
     readonly bytes: number;
     /**
-     * Whether this is an incomplete copy, which replaces the log in another directory of the broker
-     * when it is complete.
+     * Whether this is a future replica, which replaces the log in another of the broker's
+     * directories once it has caught up.
      */
     readonly isFuture: boolean;
   }[];

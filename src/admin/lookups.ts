@@ -27,7 +27,7 @@ export async function describeIfExists(admin: Admin, group: string): Promise<Exi
   }
 }
 
-/** Returns whether the members of a group, of any kind, are waiting for their assignments. */
+/** Returns whether the members of a group, of any type, are waiting for their assignments. */
 export function isRebalancing({ state }: ExistingGroup): boolean {
   return /Rebalance|Assigning|Reconciling/.test(state);
 }

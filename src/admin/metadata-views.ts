@@ -11,10 +11,9 @@ type Partition = MetadataResponse["topics"][number]["partitions"][number];
 
 /**
  * Returns the newest of several brokers' metadata. An isolated broker keeps returning outdated
- * metadata, in which it lists the other brokers, although they no longer list it. This function
- * therefore uses the response of the broker that most responses list, or of the first such broker
- * if there is a tie. For each partition, the result contains the leader with the highest leader
- * epoch.
+ * metadata that lists the other brokers, although they no longer list it. This function therefore
+ * uses the response of the broker that most responses list, or of the first such broker if there is
+ * a tie. For each partition, the result contains the leader with the highest leader epoch.
  */
 export function mostCurrent<V extends MetadataView>(views: readonly V[]): V {
   const brokers = views.flatMap(({ response }) => response.brokers);

@@ -14,11 +14,11 @@ export interface NewestRecords {
   readonly next: ReadonlyMap<number, number>;
 }
 
-/** State of reading one partition backwards, from its end to its start. */
+/** A cursor that reads one partition backwards, from end to start. */
 interface BackwardCursor {
   readonly partition: number;
   readonly start: number;
-  /** Lowest offset that was read so far. */
+  /** Lowest offset read so far. */
   readFrom: number;
   /**
    * Number of offsets to read next. It grows with each read, because many offsets may have no
@@ -83,8 +83,8 @@ export async function newestRecords(
   };
   const newest: ReadRecord[] = [];
   while (newest.length < count) {
-    // The newest remaining record is only known once every partition has a record to compare, or is
-    // read completely.
+    // The newest remaining record is only known once every partition has a record to compare, or
+    // has been read to its start.
     const incomplete = cursors.filter(({ records, readFrom, start }) => records.length === 0 && readFrom > start);
     if (incomplete.length > 0) {
       await read(incomplete);

@@ -13,7 +13,7 @@ export const LATEST = -1;
 const RETRY_PAUSE_MS = 50;
 /**
  * Timeout for a leader's response, in ms. A leader that does not respond may be paused, so the next
- * attempt uses the leader that was elected instead.
+ * attempt uses the newly elected leader.
  */
 const RESPONSE_TIMEOUT_MS = 4_000;
 
@@ -62,8 +62,8 @@ export interface ListedOffset {
 }
 
 /**
- * Returns the response of one broker, by partition name. `timestamp` has the same meaning as in
- * `offsetsAt`.
+ * Sends ListOffsets to one broker and returns the results by partition name. `timestamp` has the
+ * same meaning as in `offsetsAt`.
  */
 export async function listOffsets(
   link: BrokerLink,
@@ -121,13 +121,13 @@ export async function listOffsetsByLeader(
 
 export interface LogOffsets {
   readonly start: number;
-  /** High watermark, where the log ends for consumers. */
+  /** High watermark, which is the end of the log for consumers. */
   readonly end: number;
 }
 
 /**
- * Returns the start and end of logs, by partition name. Omits partitions without a result. Without
- * `withStarts`, all starts are −1.
+ * Returns the start and end offsets of logs, by partition name. Omits partitions without a result.
+ * If `withStarts` is false, all start offsets are −1.
  */
 export async function logOffsets(
   admin: Admin,

@@ -13,7 +13,7 @@ const VECTORS: [string, number][] = [
   ["schlüssel", 429656],
 ];
 
-test("a key goes to the same partition as with Kafka's own producer", () => {
+test("a key maps to the same partition as in Kafka's own producer", () => {
   for (const [key, partition] of VECTORS) {
     assert.equal(keyPartition(new TextEncoder().encode(key), 1_000_000), partition, key);
   }

@@ -11,7 +11,7 @@ const LAST_PRODUCE_WITH_NAMES = 12;
 const LAST_PRODUCE_WITHOUT_ADDING = 11;
 /** Timeout for replication to the followers, in ms. */
 const ACK_TIMEOUT_MS = 3_000;
-/** Timeout for a response, in ms, because the broker may be paused. */
+/** Response timeout, in ms. It is needed because the broker may be paused. */
 const RESPONSE_TIMEOUT_MS = 4_000;
 const RETRY_PAUSE_MS = 20;
 

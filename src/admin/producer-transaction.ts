@@ -35,8 +35,8 @@ export class ProducerTransaction {
 
   async begin(): Promise<ProducerIdentity> {
     const { transactionalId } = this;
-    // It is unknown how long the input takes, so the transaction gets the longest timeout that the
-    // cluster allows.
+    // The input may take any amount of time to arrive, so use the longest transaction timeout that
+    // the cluster allows.
     const request = { transactionalId, transactionTimeoutMs: await maxTransactionTimeoutMs(this.admin) };
     await this.sendUntilDone("begun", async (link) => {
       const { errorCode, producerId, producerEpoch } = await link.call(

@@ -4,7 +4,7 @@ import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import type { QuotaChange, QuotaClient, QuotasReport } from "./reports.js";
 
-/** Returns all quotas, sorted by their clients. */
+/** Returns all quotas, sorted by client. */
 export async function describeQuotas(admin: Admin): Promise<QuotasReport> {
   const link = await admin.any();
   const isSupported = link.versionOf(Apis.AlterClientQuotas) !== null;
@@ -28,7 +28,7 @@ export async function alterQuotas(
 ): Promise<void> {
   const link = await admin.anyWithController();
   if (link.versionOf(Apis.AlterClientQuotas) === null)
-    throw new Failure("The cluster's brokers do not support quotas.", "Brokers of newer releases do.");
+    throw new Failure("The cluster's brokers do not support quotas.", "Upgrade them to a newer release.");
   const entity = clients.map((each) => ({ entityType: each.type, entityName: each.name }));
   const ops = limits.map(({ name, value }) => ({ key: name, value: value ?? 0, remove: value === null }));
   const { entries } = await link.call(Apis.AlterClientQuotas, { entries: [{ entity, ops }] });

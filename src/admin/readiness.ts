@@ -7,7 +7,7 @@ import { Failure, messageOf } from "./failure.js";
 import type { TopicSpec } from "./topic-spec.js";
 
 export interface ReadinessWatch {
-  /** Access to the brokers, if they require a login. */
+  /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
   /** Time at which to stop waiting, in ms since 1970. */
   readonly deadline: number;

@@ -34,7 +34,8 @@ export function spreadReplicas(
   const replicaCountOf = (id: number): number => replicaCounts.get(id) ?? Number.POSITIVE_INFINITY;
   const leaderCountOf = (id: number): number => leaderCounts.get(id) ?? Number.POSITIVE_INFINITY;
 
-  // Each replica first stays on its broker, unless that broker already has its share of replicas.
+  // First, keep each replica on its current broker, unless that broker already has its share of
+  // replicas.
   const kept = partitions.map(({ replicas }) => {
     const staying = replicas.filter((id) => replicaCountOf(id) < replicasMax).slice(0, sizeOf(replicas));
     for (const id of staying) replicaCounts.set(id, replicaCountOf(id) + 1);

@@ -84,8 +84,8 @@ export async function existingTopic(admin: Admin, name: string) {
 }
 
 /**
- * Reads a topic without a consumer group. If a leader fails, it continues with the next leader. A
- * reader that follows the log also reads new partitions from their oldest record. If the topic is
+ * Reads a topic without a consumer group. If a leader fails, the reader switches to the new leader.
+ * A reader that follows the log also reads new partitions from their oldest record. If the topic is
  * deleted and recreated, it continues with the new topic.
  */
 export class RecordReader {
@@ -97,7 +97,10 @@ export class RecordReader {
   /** Whether `positions` is initialized. */
   private isOpen = false;
   private topicId = "";
-  /** Topic ids of deleted topics with this name. An outdated broker may still return them. */
+  /**
+   * Ids of deleted topics that had this name. A broker with outdated metadata may still return
+   * them.
+   */
   private readonly formerIds = new Set<string>();
   private refreshedNs = 0;
   private failingSinceMs = 0;
@@ -118,8 +121,8 @@ export class RecordReader {
   }
 
   /**
-   * Calls `onRecord` for each record, in the order of offsets within a partition. Stops when
-   * `onRecord` returns false or, unless the reader follows the log, at the end offsets.
+   * Calls `onRecord` for each record, in offset order within each partition. Stops when `onRecord`
+   * returns false or, unless the reader follows the log, at the end offsets.
    */
   async read(onRecord: (record: ReadRecord) => boolean): Promise<void> {
     const { follow, stop, metadataRefreshMs = METADATA_REFRESH_MS } = this.options;
@@ -196,9 +199,9 @@ export class RecordReader {
   }
 
   /**
-   * Returns the offset in the log that is nearest to the reader's offset. The reader's offset is
-   * outside the log after retention deleted old records, or an unclean leader election truncated
-   * new ones.
+   * Returns the offset in the log that is nearest to the reader's offset. The reader's offset can
+   * fall outside the log when retention deletes old records, or an unclean leader election
+   * truncates new ones.
    */
   private async nearestOffset(position: ReadPosition): Promise<number> {
     const start = await this.logBoundary(position, EARLIEST);
@@ -295,8 +298,8 @@ export class RecordReader {
   }
 
   /**
-   * Refreshes leaders and partitions, and detects if the topic was recreated. Changes nothing if no
-   * broker responds.
+   * Refreshes leaders and partitions, and detects whether the topic was recreated. Changes nothing
+   * if no broker responds.
    */
   private async refresh(): Promise<void> {
     this.refreshedNs = this.admin.runtime.monotonicNs();

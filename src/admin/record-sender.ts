@@ -33,13 +33,16 @@ const DELIVERY_TIMEOUT_MS = 60_000;
 const RETRY_PAUSE_MS = 2;
 const RETRY_PAUSE_MS_MAX = 20;
 const BATCH_BYTES_MAX = 512 * 1024;
-/** Time for which a batch must fail before the problem is reported, in ms. */
+/** Time for which a batch must keep failing before the problem is reported, in ms. */
 const REPORT_PROBLEM_AFTER_MS = 500;
 
 const TOO_LARGE: ReadonlySet<number> = new Set([ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE]);
 
 export interface SenderOptions {
-  /** −1 (default) for all in-sync replicas, 1 for the leader alone, 0 for no acknowledgement. */
+  /**
+   * Required acknowledgements: −1 (default) for all in-sync replicas, 1 for the leader alone, 0 for
+   * no acknowledgement.
+   */
   readonly acks?: -1 | 0 | 1;
   /**
    * Transaction that all records belong to. The caller commits or aborts it. Requires the default
@@ -100,7 +103,7 @@ export class RecordSender {
     const { transaction, onProblem } = this.options;
     // Without a controller, brokers do not respond to this request for a long time.
     const report = this.admin.runtime.later(REPORT_PROBLEM_AFTER_MS, () =>
-      onProblem?.("There is no producer id yet. This requires a majority of the controllers."),
+      onProblem?.("Still waiting for a producer id, which requires a majority of the controllers."),
     );
     try {
       const { producerId, producerEpoch } = await (transaction?.begin() ?? producerIdentity(this.admin, deadline));
@@ -163,8 +166,8 @@ export class RecordSender {
         sent.push(await this.sendBatch(partition, records.slice(first, last)));
         first = last;
       } catch (error) {
-        // The batch may be too large because of the overhead of many short records, so it is sent
-        // in smaller batches.
+        // The batch may be too large because of the overhead of many short records, so split it and
+        // retry.
         if (!(error instanceof TooLargeFailure) || last - first === 1) throw error;
         this.batchBytesMax = Math.floor(Math.min(bytes, this.batchBytesMax) / 2);
       }
@@ -264,7 +267,9 @@ export class RecordSender {
     };
   }
 
-  /** Waits until all partitions have a leader, or only the partition `needed`. */
+  /**
+   * Waits until the partition `needed` has a leader or, if none is given, until all partitions do.
+   */
   private async findLeaders(
     create: boolean,
     needed: number | null,

@@ -9,8 +9,8 @@ import type { BrokerLink } from "./broker-link.js";
 import { LATEST, listOffsets } from "./partition-offsets.js";
 
 /**
- * Replica id in ListOffsets to which followers also respond. They return their log end offset
- * instead of the high watermark.
+ * Special replica id in ListOffsets that makes followers respond too. Brokers then return their log
+ * end offset instead of the high watermark.
  */
 const DEBUGGING_REPLICA = -2;
 const TIMEOUT_MS = 2_000;

@@ -1,5 +1,5 @@
-// Reports about a cluster. This file contains only types and no imports, so that the console's
-// pages can use them.
+// Types of the reports about a cluster. This file has no code and no imports, so that the console's
+// pages can use it.
 
 export interface ClusterStatus {
   readonly clusterId: string;
@@ -26,11 +26,11 @@ export interface ClusterStatus {
    */
   readonly missingBrokers: readonly { id: number; end: string; replicas: number }[];
   /**
-   * Partitions that lost acknowledged records when a disk was wiped, if the program that wiped the
-   * disk reports them.
+   * Partitions that lost acknowledged records when a disk was wiped, as reported by the program
+   * that wiped it.
    */
   readonly lost: readonly string[];
-  /** Health of the cluster in one line, with the reason for problems. */
+  /** One-line summary of the cluster's health, including the cause of any problem. */
   readonly health: string;
   readonly healthy: boolean;
 }
@@ -126,7 +126,7 @@ export interface GroupLag {
   readonly partitions: number;
   /** Number of partitions whose leaders do not respond. */
   readonly unknown: number;
-  /** Reason why nothing is known about the group; null if its lag is known. */
+  /** Reason why the group's lag is unknown; null if it is known. */
   readonly problem: string | null;
 }
 
@@ -152,7 +152,7 @@ export interface PartitionReading {
   readonly next: { readonly offset: number; readonly timestamp: number } | null;
 }
 
-/** Figures about a topic for the console's list of topics. */
+/** Statistics about a topic, for the console's topic list. */
 export interface TopicFigures {
   readonly name: string;
   /** Number of offsets between the start and end of the logs of all partitions; −1 if unknown. */
@@ -194,9 +194,9 @@ export interface RecordDeletion {
   readonly before: number;
 }
 
-/** Why a consumer group has not received a record. */
+/** The reason why a consumer group has not received a record. */
 export interface Explanation {
-  /** Stable name of the reason. The message may change in later releases. */
+  /** Stable identifier of the reason. Unlike the message, it does not change between releases. */
   readonly reason:
     | "no-topic"
     | "no-partition"
@@ -219,18 +219,18 @@ export interface Explanation {
     | "empty-batch"
     | "stuck";
   readonly message: string;
-  /** Observations that support the explanation: each request, and what its response showed. */
+  /** Evidence for the explanation: each request that was sent, and what its response showed. */
   readonly evidence: readonly { readonly request: string; readonly found: string }[];
 }
 
-/** A transaction that has not been completely committed or aborted. */
+/** A transaction whose commit or abort has not completed. */
 export interface TransactionReport {
   /**
    * Transactional id; null for a hanging transaction, which no coordinator knows and which stays
    * open until it is aborted.
    */
   readonly transactionalId: string | null;
-  /** Name of the state in Kafka, or "Hanging". */
+  /** Kafka's name for the transaction state, or "Hanging". */
   readonly state: string;
   readonly coordinator: number | null;
   readonly producerId: number;
@@ -266,7 +266,7 @@ export interface TransactionsReport {
   readonly now: number;
   /** Transactions that have not ended, oldest first. */
   readonly transactions: readonly TransactionReport[];
-  /** Number of transactions that have not ended and are not in `transactions`. */
+  /** Number of unfinished transactions that were omitted from `transactions`. */
   readonly more: number;
   /** Partitions whose leader did not report its producers, with the reason. */
   readonly unreportedPartitions: readonly string[];
@@ -281,13 +281,13 @@ export interface QuotaClient {
   readonly name: string | null;
 }
 
-/** The limits of a user, a client id or an IP address, or of one client id of a user. */
+/** The limits of a user, a client id, an IP address, or a combination of user and client id. */
 export interface QuotaReport {
   readonly clients: readonly QuotaClient[];
   readonly limits: readonly { readonly name: string; readonly value: number }[];
 }
 
-/** A new limit; null removes it. */
+/** A change to one quota limit; a null value removes the limit. */
 export interface QuotaChange {
   readonly name: string;
   readonly value: number | null;

@@ -35,7 +35,7 @@ test("the health line names missing brokers, why they exited, and brokers that h
   assert.match(healthLine({ ...HEALTHY, hasController: false }), /^No controller: a majority/);
 });
 
-test("the health line of a single broker with a single partition has no plurals", () => {
+test("the health line uses the singular for one broker with one partition", () => {
   assert.equal(
     healthLine({ ...HEALTHY, brokers: 1, partitions: 1 }),
     "The broker is up; the only partition has its full ISR.",

@@ -12,7 +12,7 @@ const FIRST_VERSION_WITH_FENCED = 2;
 /**
  * Returns the state of a cluster. `down` contains the brokers that the caller knows to be down,
  * each with the reason why its process exited ("" if unknown). `losses` are records that were lost
- * with wiped disks, as the supervisor reports them. They are part of the state until the topic is
+ * with wiped disks, as the supervisor reports them. Each loss is reported until the topic is
  * deleted.
  */
 export async function clusterStatus(
@@ -24,7 +24,8 @@ export async function clusterStatus(
   const topics = await describeTopics(admin, null);
   const knowsQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
   const quorum = knowsQuorum ? await describeQuorum(admin) : null;
-  // Brokers also name a controller in their metadata, but it may be down or another broker.
+  // The metadata also names a controller, but that broker may be down or may not be the active
+  // controller.
   const controller = knowsQuorum || metadata.controllerId < 0 ? null : metadata.controllerId;
   const underReplicated: string[] = [];
   const offline: string[] = [];
@@ -85,7 +86,10 @@ export async function clusterStatus(
   return withFormerNames(status, { absent: "missingBrokers" });
 }
 
-/** Returns the partitions with a leader that reject acks=all, because too few replicas are in sync. */
+/**
+ * Returns the partitions that have a leader but reject acks=all, because too few replicas are in
+ * sync.
+ */
 async function partitionsUnderMinIsr(admin: Admin, topics: readonly TopicReport[]): Promise<string[]> {
   const isShort = ({ leader, isr, replicas }: TopicReport["partitions"][number]): boolean =>
     leader !== null && isr.length < replicas.length;
@@ -129,7 +133,10 @@ async function fencedBrokers(admin: Admin): Promise<number[]> {
   return (fenced[0] ?? []).filter((id) => fenced.every((ids) => ids.includes(id)));
 }
 
-/** Returns whether the cluster has a controller, or is too old to say. */
+/**
+ * Returns whether the cluster has a controller. Also returns true if the brokers are too old to
+ * report this.
+ */
 export async function hasController(admin: Admin): Promise<boolean> {
   if ((await admin.any()).versionOf(Apis.DescribeQuorum) === null) return true;
   return (await quorumViews(admin)).length > 0;
@@ -173,7 +180,7 @@ interface Health {
   readonly lost: readonly string[];
 }
 
-/** Returns the cluster's health in one line, with the reason for problems. */
+/** Returns a one-line summary of the cluster's health, including the cause of any problem. */
 export function healthLine(found: Health): string {
   const { lost } = found;
   if (lost.length === 0) return currentHealthLine(found);

@@ -6,7 +6,9 @@ const TOPIC_RESOURCE = 2;
 const CONFIGS_PER_REQUEST = 1_000;
 const RESPONSE_TIMEOUT_MS = 10_000;
 
-/** Returns the value of one config by topic. Topics without an answer are omitted. */
+/**
+ * Returns the value of one config for each topic. Omits topics for which the broker returns none.
+ */
 export async function topicConfigs(
   admin: Admin,
   names: readonly string[],

@@ -11,12 +11,12 @@ import { topicConfigs } from "./topic-configs.js";
 import { describeTopics } from "./topics.js";
 
 /**
- * Maximum number of groups whose committed offsets are read in one round of requests. The figures
- * of all topics take only one round, because more would take too long.
+ * Maximum number of groups whose committed offsets are read in one round of requests. The topic
+ * list uses only one round, because more rounds would take too long.
  */
 const GROUPS_MAX = 1_000;
 
-/** Returns the figures of all topics. Unknown figures are −1, "" or null. */
+/** Returns statistics for all topics. Unknown values are −1, "" or null. */
 export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
   const topics = await describeTopics(admin, null);
   const partitionsOfTopics = topics.flatMap(({ name, partitions }) =>

@@ -1,6 +1,6 @@
 import { ExitCode, Failure } from "./failure.js";
 
-/** A topic to create. Null values mean the broker's defaults. */
+/** A topic to create. Null values select the broker's defaults. */
 export interface TopicSpec {
   name: string;
   partitions: number | null;

@@ -6,8 +6,8 @@ import type { TopicReport } from "./reports.js";
 import type { TopicSpec } from "./topic-spec.js";
 
 /**
- * Timeout for the controller's decision, in ms. After that time the broker responds with an error,
- * so the client waits a little longer than this.
+ * Time allowed for the controller to handle a request, in ms. After that time the broker responds
+ * with an error, so the client waits a little longer than this.
  */
 const CONTROLLER_TIMEOUT_MS = 30_000;
 const RESPONSE_TIMEOUT_MS = CONTROLLER_TIMEOUT_MS + 5_000;
@@ -53,8 +53,8 @@ export interface CreatedTopic {
 }
 
 /**
- * Creates a topic. `replicas` lists the broker ids for each partition. Unless it is empty, the
- * counts in `topic` must be null.
+ * Creates a topic. `replicas` lists the broker ids for each partition. If it is not empty, the
+ * partition count and replication factor in `topic` must be null.
  */
 export async function createTopic(
   admin: Admin,
@@ -141,7 +141,7 @@ export async function deleteTopicForAll(admin: Admin, name: string): Promise<voi
   }
 }
 
-/** Adds partitions to a topic. `count` is the new total number. */
+/** Adds partitions to a topic. `count` is the new total. */
 export async function addPartitions(admin: Admin, name: string, count: number): Promise<void> {
   const link = await admin.anyWithController();
   const request = {

@@ -90,19 +90,19 @@ export interface PartitionTrace {
   readonly elr: readonly number[];
   readonly replicas: readonly ReplicaTrace[];
   /**
-   * Step after which a replica acknowledges a record; null if no record is traced or the brokers do
-   * not report this. (Apache Kafka acknowledges records after writing them to memory.)
+   * Storage step after which a replica acknowledges a record; null if no record is traced or the
+   * brokers do not report this. (Apache Kafka acknowledges records after writing them to memory.)
    */
   readonly ackAfter: "write" | "fsync" | null;
   readonly batch: BatchTrace | null;
   readonly record: RecordTrace | null;
   /**
-   * Groups with a committed offset in this partition. `read` says whether the offset is after the
-   * record. Null if a coordinator does not respond.
+   * Groups with a committed offset in this partition; null if a coordinator does not respond.
+   * `read` is true if the committed offset is past the record.
    */
   readonly groups: readonly GroupProgress[] | null;
   readonly verdict: string;
-  /** Whether everything is fine and the user need not do anything. */
+  /** Whether the trace found no problem that needs the user's attention. */
   readonly ok: boolean;
 }
 
@@ -350,7 +350,7 @@ function brokersText(ids: readonly number[]): string {
 function leaderlessVerdict(elr: readonly number[]): string {
   const waits =
     elr.length === 0 ? "" : ` Replicas with all committed records: ${elr.join(", ")}; the first to start will lead.`;
-  return `No leader: writes and reads are not possible now.${waits}`;
+  return `No leader: the partition cannot be written or read.${waits}`;
 }
 
 function powerLossNote(ackAfter: PartitionTrace["ackAfter"]): string {
@@ -360,8 +360,9 @@ function powerLossNote(ackAfter: PartitionTrace["ackAfter"]): string {
 }
 
 /**
- * Describes which failures the record survives. For three or more copies, it only mentions lost
- * disks, because losing that many brokers might leave no majority of controllers to elect a leader.
+ * Describes which failures the record would survive. With three or more copies, the note mentions
+ * only disk loss, because losing that many brokers might leave the controllers without a majority
+ * to elect a leader.
  */
 function diskLossNote(holders: number): string {
   switch (holders) {

@@ -10,7 +10,7 @@ import { coordinatorOf, retry } from "./groups.js";
 
 export interface TransactionListing {
   readonly transactionalId: string;
-  /** Name of the state in Kafka: Empty, Ongoing, PrepareCommit, CompleteCommit, … */
+  /** Kafka's name for the transaction state: Empty, Ongoing, PrepareCommit, CompleteCommit, … */
   readonly state: string;
   readonly producerId: number;
   readonly coordinator: number;
@@ -43,13 +43,13 @@ export interface OpenTransaction extends TopicPartition {
 
 const RESPONSE_TIMEOUT_MS = 4_000;
 /**
- * Kafka's default for `transaction.max.timeout.ms`, which is assumed if the client may not read
- * configs.
+ * Kafka's default for `transaction.max.timeout.ms`, which is assumed if the client is not allowed
+ * to read configs.
  */
 const DEFAULT_MAX_TIMEOUT_MS = 900_000;
 
 /**
- * Returns the transactional ids of all coordinators. If `producerIds` is not empty, returns only
+ * Returns the transactional ids from all coordinators. If `producerIds` is not empty, returns only
  * those that use one of these producer ids.
  */
 export async function listTransactions(
@@ -126,7 +126,7 @@ export async function abortHanging(
   if (owner !== undefined)
     throw new Failure(
       `The transaction at ${placeName(place)} is not hanging: broker ${owner.coordinator} coordinates it for ${owner.transactionalId} (${owner.state}).`,
-      `Its producer ends it, or the coordinator aborts it ${owner.timeoutMs} ms after its start.`,
+      `Either its producer will end it, or the coordinator will abort it ${owner.timeoutMs} ms after its start.`,
     );
   // The coordinator may have ended the transaction in the meantime, and the producer may have
   // started another one. In that case, `findOpenTransaction` throws, because no open transaction
@@ -244,8 +244,8 @@ export async function openTransactions(
 }
 
 /**
- * Returns the transactions that coordinators will end, by the `ownerKey` of each of their
- * partitions.
+ * Returns the transactions that coordinators will end, keyed by `ownerKey`, with one entry per
+ * partition.
  */
 async function ownersOf(admin: Admin, open: readonly OpenTransaction[]): Promise<Map<string, TransactionDescription>> {
   const owners = new Map<string, TransactionDescription>();
@@ -262,8 +262,8 @@ async function ownersOf(admin: Admin, open: readonly OpenTransaction[]): Promise
 }
 
 /**
- * Returns a key for a transaction in one partition. It is the same for the partition's leader and
- * for the transaction's coordinator.
+ * Returns a key for a transaction in one partition. Reports from the partition's leader and from
+ * the transaction's coordinator produce the same key.
  */
 export function ownerKey(each: TopicPartition & { readonly producerId: number }): string {
   return `${each.producerId} ${nameOf(each)}`;

@@ -32,8 +32,8 @@ export interface WhyQuestion extends TopicPartition {
 
 /**
  * Explains why a consumer group has not received a record, using only what the brokers report.
- * Kafka's protocol does not reveal whether a client polls, or its isolation level and reset policy.
- * Throws a `Failure` if a broker rejects a request, for example because of an ACL.
+ * Kafka's protocol does not reveal whether a client is polling, or which isolation level and reset
+ * policy it uses. Throws a `Failure` if a broker rejects a request, for example because of an ACL.
  */
 export async function why(
   admin: Admin,
@@ -228,7 +228,9 @@ class Investigation {
     );
   }
 
-  /** Watches whether the committed offset advances, and derives the explanation from the result. */
+  /**
+   * Watches whether the committed offset advances, and returns an explanation based on the result.
+   */
   private async explainByProgress(committed: number, client: string, watchMs: number): Promise<Explanation> {
     const { group, offset } = this.question;
     const { runtime } = this.admin;
@@ -257,7 +259,7 @@ class Investigation {
 
   /**
    * Returns advice if a fetch from `position` contains only batches that compaction emptied, which
-   * kafkajs fetches again and again. Returns null otherwise.
+   * kafkajs refetches endlessly. Returns null otherwise.
    */
   private async describeEmptyBatch(position: number): Promise<string | null> {
     if (position < this.start) return null;

@@ -73,7 +73,7 @@ async function create(options: AclOptions): Promise<void> {
   const { principal, operation } = options;
   if (resourceName === null || principal === undefined || operation === undefined) {
     throw new Failure(
-      "An entry needs a resource, a principal and an operation.",
+      "An ACL needs a resource, a principal and an operation.",
       "Use one of --topic, --group, --transactional-id and --on-cluster, then --principal and --operation.",
       ExitCode.usage,
     );
@@ -97,7 +97,7 @@ async function create(options: AclOptions): Promise<void> {
 async function remove(options: AclOptions): Promise<void> {
   const filter = filterOf(options);
   if (filter.resourceName === null && filter.principal === null)
-    throw new Failure("This would delete every entry.", "Specify a resource or a --principal.", ExitCode.usage);
+    throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
     const { deleteAcls } = await import("../admin/acls.js");
     await show(await deleteAcls(admin, filter), options);
@@ -127,7 +127,7 @@ function filterOf(options: AclOptions): Acl {
   if (options.onCluster) named.push(["cluster", "kafka-cluster"]);
   if (named.length > 1)
     throw new Failure(
-      `An entry applies to one resource, not to ${named.map(([type]) => type).join(" and ")}.`,
+      `An ACL applies to one resource, not to ${named.map(([type]) => type).join(" and ")}.`,
       "",
       ExitCode.usage,
     );

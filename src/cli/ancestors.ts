@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
-/** An ancestor of this process, as of the time when it was read. */
+/** A snapshot of one of this process's ancestors. */
 export interface Ancestor {
   readonly pid: number;
   readonly parent: number;
@@ -11,7 +11,7 @@ export interface Ancestor {
   readonly command: string;
 }
 
-/** Reads an ancestor. Returns null if the process does not exist. */
+/** Returns information about the process `pid`, or null if it does not exist. */
 export function readAncestor(pid: number): Ancestor | null {
   return process.platform === "linux" ? readFromProc(pid) : readFromPs(pid);
 }
@@ -25,7 +25,7 @@ function readFromProc(pid: number): Ancestor | null {
     const command = readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trim();
     return { pid, parent: Number(parent), session: Number(session), command };
   } catch {
-    // The process has just ended, or the system has no /proc.
+    // The process has just exited, or the system has no /proc.
     return null;
   }
 }
@@ -37,10 +37,10 @@ function readFromPs(pid: number): Ancestor | null {
 }
 
 /**
- * Returns whether `parent` adopted `child` after the child's own parent ended. A process starts in
- * the session of its parent or begins a new one, so a child in any other session was adopted. An
- * adoption within one session, as in a container, is not detected. If the sessions are unknown, all
- * children of process 1 count as adopted.
+ * Returns whether `parent` adopted `child` after the child's original parent exited. A process
+ * starts in the session of its parent or creates its own, so a child in any other session was
+ * adopted. An adoption within one session, as in a container, is not detected. If the sessions are
+ * unknown, all children of process 1 count as adopted.
  */
 export function hasAdopted(parent: Ancestor, child: Pick<Ancestor, "pid" | "session">): boolean {
   if (parent.session === null || child.session === null) return parent.pid === 1;

@@ -16,7 +16,7 @@ const environment = { ...process.env };
 before(async () => {
   scratch = await mkdtemp(join(tmpdir(), "holdfast-bad-input-"));
   for (const name of Object.keys(process.env)) if (/^(HOLDFAST|KAFKA)_/.test(name)) delete process.env[name];
-  // This directory lists no running cluster, so an accepted command line fails later, with a
+  // No running cluster is registered in this directory, so a valid command line fails later, with a
   // different message.
   process.env.XDG_RUNTIME_DIR = scratch;
 });
@@ -119,7 +119,7 @@ async function commandLines(): Promise<CommandLine[]> {
 }
 
 /**
- * Adds an option before the arguments, because `exec` passes all words after its command on to that
+ * Adds an option before the arguments, because `exec` forwards everything after its command to that
  * command.
  */
 function withOption({ path, words }: CommandLine, ...option: readonly string[]): string[] {
@@ -244,7 +244,7 @@ const NAMES = [""];
 const PORTS = [...NUMBERS, "65536"];
 
 /**
- * Invalid values for each option, or for an option of one command. A string instead of values
+ * Invalid values for each option, or for an option of one command. A string in place of the list
  * explains why every value is valid, or where the option is tested.
  */
 const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
@@ -397,7 +397,7 @@ const INVALID_COMMAND_LINES: readonly (readonly [words: readonly string[], expec
   [["topic", "alter", "a"], /Nothing to alter/],
   [["acl", "create", "--topic", "a"], /--principal and --operation/],
   [["acl", "list", "--topic", "a", "--group", "b"], /one resource/],
-  [["acl", "delete"], /would delete every entry/],
+  [["acl", "delete"], /would delete every ACL/],
   [["consume", "a", "--offset", "1"], /--offset needs exactly one --partition/],
   [["consume", "a", "--group", "g", "--partition", "0"], /--group cannot be combined with --partition/],
   [["consume", "a", "--max-messages", "0"], /--max-messages 0/],

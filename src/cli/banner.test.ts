@@ -5,7 +5,7 @@ import { javaSettings, newSecurity } from "../cluster/cluster-security.js";
 import { parseProperties } from "../core/config/properties.js";
 import { securityLines } from "./banner.js";
 
-test("the printed settings keep their meaning if the path has backslashes, quotes and umlauts", () => {
+test("the printed settings stay valid if the path contains backslashes, quotes and umlauts", () => {
   const security = { ...newSecurity([]), directory: 'C:\\Users\\tomás\\new "data"' };
   const path = join(security.directory, "ca.pem");
   const [, java, , librdkafka, , kafkajs] = securityLines(security).join("\n").split("\n\n");

@@ -36,7 +36,7 @@ export function securityLines(security: ClusterSecurity): string[] {
   const indented = (line: string): string => `    ${line}`;
   const { mechanism, username, password } = kafkajs.sasl;
   return [
-    `  ${bold("Clients need TLS and a login.")} Settings for Java, also in ${clientFileOf(security)}:`,
+    `  ${bold("Clients must use TLS and log in.")} Settings for Java, also in ${clientFileOf(security)}:`,
     "",
     ...formatProperties(java).trimEnd().split("\n").map(indented),
     "",

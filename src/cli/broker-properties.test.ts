@@ -39,7 +39,7 @@ async function read(
   }
 }
 
-/** The configuration file that Apache Kafka ships, shortened. */
+/** An abridged copy of the configuration file that Apache Kafka ships. */
 const SHIPPED = `process.roles=broker,controller
 node.id=1
 controller.quorum.bootstrap.servers=localhost:9093
@@ -53,7 +53,7 @@ num.partitions=1
 log.retention.hours=168
 `;
 
-test("properties of a single node that the cluster sets itself are ignored with one warning", async () => {
+test("per-node properties that the cluster sets itself are ignored with one warning", async () => {
   const { properties, notes } = await read(SHIPPED);
   assert.deepEqual(properties, { "num.partitions": "1", "log.retention.hours": "168" });
   assert.equal(notes.length, 1);

@@ -20,12 +20,12 @@ type Sources = Map<string, Source>;
 /**
  * Returns the properties for all brokers. Properties from --set override those from environment
  * variables, which override those from --config. The file or the variables may have been written
- * for another purpose. So properties that the cluster sets itself are ignored with a warning, and
- * so are unknown and invalid variables. All other errors are reported before anything starts.
+ * for another purpose, so properties that the cluster sets itself are ignored with a warning, as
+ * are unknown and invalid variables. All other errors are reported before anything starts.
  */
 export async function brokerPropertiesFrom(options: PropertyOptions): Promise<Record<string, string>> {
   const hasVariables = Object.keys(process.env).some((name) => name.startsWith("KAFKA_"));
-  // The definitions of all configs are only loaded if they are needed.
+  // Avoid loading the config definitions unless they are needed.
   if (options.config === undefined && options.set.length === 0 && !hasVariables) return {};
   const sources = await collectSources(options);
   ignoreReservedProperties(sources, options.dataDir);
@@ -177,7 +177,10 @@ async function validateTogether(sources: Sources): Promise<string[]> {
   }
 }
 
-/** A broker with arbitrary addresses, because only the other properties are checked. */
+/**
+ * A placeholder broker. Its addresses are arbitrary, because only the other properties are
+ * validated.
+ */
 const BROKER: BrokerPlan = {
   id: 1,
   port: 9092,

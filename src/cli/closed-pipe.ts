@@ -1,7 +1,8 @@
 import { ExitCode } from "../admin/failure.js";
 
 /**
- * Ends this command when the program that reads its output ends, as in `holdfast consume t | head`.
+ * Makes this command exit when the program reading its output exits, as in
+ * `holdfast consume t | head`.
  */
 export function endWithReader(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {

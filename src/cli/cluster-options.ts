@@ -10,8 +10,7 @@ const PORT_MAX = 65_535;
 export type ClusterShape = Omit<UpOptions, "console" | "consolePort">;
 
 /**
- * Converts the command's options to those of a cluster. Throws a usage `Failure` if they are
- * invalid.
+ * Converts the command's options to cluster options. Throws a usage `Failure` if they are invalid.
  */
 export async function clusterOptionsFrom(
   options: ClusterShape,
@@ -31,7 +30,7 @@ export async function clusterOptionsFrom(
   }
   if (options.dataDir === "") {
     // An empty value is an error. It usually comes from an unset variable in a script, and without
-    // a data directory, the data would be deleted at the end.
+    // a data directory, the data would be deleted on exit.
     const what = process.env.HOLDFAST_DATA_DIR === "" ? "--data-dir (HOLDFAST_DATA_DIR)" : "--data-dir";
     throw new Failure(`${what} is empty.`, "Use the path of a directory.", ExitCode.usage);
   }

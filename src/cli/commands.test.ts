@@ -14,7 +14,7 @@ function helpOf(command: Command): string {
   return text;
 }
 
-test("the help of every command contains an example", async () => {
+test("every command's help contains an example", async () => {
   for (const [name, load] of Object.entries(COMMANDS)) {
     const command = (await load()).define();
     const texts = [command, ...command.commands].map(helpOf);
@@ -25,7 +25,7 @@ test("the help of every command contains an example", async () => {
   }
 });
 
-test("every command for a running cluster has options to choose the cluster and to print JSON", async () => {
+test("every command for a running cluster has options to select the cluster and to print JSON", async () => {
   for (const name of ["topic", "group", "config", "acl", "produce", "consume", "events", "trace", "status", "env"]) {
     const command = (await COMMANDS[name]()).define();
     for (const each of command.commands.length > 0 ? command.commands : [command]) {

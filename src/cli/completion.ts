@@ -26,7 +26,7 @@ interface Words {
   readonly secondWords: readonly (readonly [command: string, words: string])[];
 }
 
-/** Collects all words to complete from the command definitions. */
+/** Collects the completion candidates from the command definitions. */
 async function collectWords(): Promise<Words> {
   const { COMMANDS } = await import("./commands.js");
   const secondWords: [string, string][] = [];

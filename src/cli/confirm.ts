@@ -2,8 +2,8 @@ import { createInterface } from "node:readline/promises";
 import { ExitCode, Failure } from "../admin/failure.js";
 
 /**
- * Asks for confirmation before records are lost. Without a terminal, the user must confirm with
- * --yes.
+ * Asks for confirmation before an operation that loses records. Without a terminal, the user must
+ * confirm with --yes.
  */
 export async function confirmLoss(): Promise<boolean> {
   if (process.stdin.isTTY !== true)

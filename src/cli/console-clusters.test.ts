@@ -15,7 +15,7 @@ function read(...lines: string[]) {
   return clustersFromFile(path);
 }
 
-test("clusters keep the order of the file, and each has its own properties", async () => {
+test("clusters are listed in file order, each with its own properties", async () => {
   const [production, staging] = await read(
     "production.bootstrap.servers=kafka-1:9092,kafka-2:9092",
     "production.read.only=true",

@@ -13,9 +13,9 @@ import { httpUrl, httpUrls } from "./options.js";
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
 
 /**
- * Reads several clusters from a properties file. Each property begins with the name of its cluster,
- * such as `production.bootstrap.servers`. The rest of the name is a property of a Kafka client or
- * of the console. Throws a usage `Failure` that names the file and the property.
+ * Reads several clusters from a properties file. Each property is prefixed with the name of its
+ * cluster, as in `production.bootstrap.servers`. The rest of the name is a Kafka client property or
+ * a console property. Throws a usage `Failure` that names the file and the property.
  */
 export async function clustersFromFile(path: string): Promise<NamedCluster[]> {
   const byName = new Map<string, Map<string, string>>();
@@ -30,7 +30,10 @@ export async function clustersFromFile(path: string): Promise<NamedCluster[]> {
   return Promise.all([...byName].map(([name, properties]) => parseCluster(path, name, properties)));
 }
 
-/** Returns access to a schema registry with the login in a client properties file. */
+/**
+ * Returns the settings for accessing a schema registry, with the credentials from a client
+ * properties file.
+ */
 export function registryFromFile(urls: readonly URL[], path: string): RegistryAccess {
   return registryAccess(urls, readProperties("--command-config", path), path);
 }
@@ -81,7 +84,7 @@ async function parseCluster(
     connect: parseUrl("connect.url", httpUrl),
     http: http === undefined ? [] : await brokerListeners({ http }),
     runtime,
-    // Other commands cannot read this file, so pages show a placeholder.
+    // Other commands cannot read this file, so the console's pages show a placeholder for its path.
     commandConfig: runtime === THIS_PROCESS ? undefined : "CLIENT_PROPERTIES_FILE",
   };
 }

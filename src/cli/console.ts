@@ -81,7 +81,7 @@ Examples:
   });
 }
 
-/** Returns the cluster that the options choose. Throws a `Failure` if no broker responds. */
+/** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
 async function onlyCluster(options: ConsoleChoice): Promise<NamedCluster> {
   const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
     import("../admin/admin.js"),
@@ -100,7 +100,7 @@ async function onlyCluster(options: ConsoleChoice): Promise<NamedCluster> {
 
 /**
  * Returns the clusters in a file, even if some do not respond. The console shows the problem on the
- * pages of these clusters.
+ * pages of the unreachable clusters.
  */
 async function clustersIn(path: string): Promise<NamedCluster[]> {
   const { clustersFromFile } = await import("./console-clusters.js");

@@ -7,7 +7,7 @@ export interface CsvLayout {
   /** Byte position and line number of the header row. */
   readonly headerAt: number;
   readonly headerLine: number;
-  /** Whether each separator is followed by a space, as in lists that people type. */
+  /** Whether each separator is followed by a space, as in lists that are typed by hand. */
   readonly isSpaced: boolean;
 }
 
@@ -20,10 +20,10 @@ const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
 /**
- * Finds the table at the beginning of a file. Rows with a single filled cell are titles. The first
- * row with more filled cells is the header, if the next row has the same number of cells. Returns
- * null if more bytes are needed, or if the file ends without a row. Throws a `Failure` if two
- * separators are possible.
+ * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
+ * first row with several non-empty cells is the header, provided that the next row has the same
+ * number of cells. Returns null if more bytes are needed, or if the file ends without a row. Throws
+ * a `Failure` if the separator is ambiguous.
  */
 export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | null): CsvLayout | null {
   const end = isEnd ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
@@ -52,10 +52,10 @@ interface Row {
   readonly line: number;
 }
 
-/** The table that results from splitting the first rows at one separator. */
+/** The table that results from splitting the first rows with one candidate separator. */
 interface Table {
   readonly separator: string;
-  /** Header row; null if no row has two filled cells. */
+  /** Header row; null if no row has two non-empty cells. */
   readonly header: Row | null;
   /** First row that is not empty. */
   readonly first: Row | null;

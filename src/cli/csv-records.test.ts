@@ -46,7 +46,7 @@ function csvOf(separator: string, lineEnd: string, everywhere = false): string {
   return lines.map((cells) => cells.map(cell).join(separator) + lineEnd).join("");
 }
 
-test("rows become objects of strings, for every separator", async () => {
+test("rows become JSON objects with string values, whatever the separator", async () => {
   const random = new SeededRandom(14);
   for (const separator of [",", ";", "\t", "|"]) {
     for (const lineEnd of ["\n", "\r\n", "\r"]) {

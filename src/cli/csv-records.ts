@@ -19,9 +19,9 @@ export interface CsvFormat {
 }
 
 /**
- * Yields a record for each row of a table. Its value is a JSON object with the column names as keys
- * and the cells as strings, exactly as they are in the file. `input` must be UTF-8. If a row is
- * invalid, yields the records before it and then throws a `Failure` that names the line.
+ * Yields a record for each row of a table. The record's value is a JSON object that maps column
+ * names to the unchanged text of the cells. `input` must be UTF-8. If a row is invalid, yields the
+ * records before it and then throws a `Failure` that names the line.
  */
 export async function* recordsOfCsv(
   input: AsyncIterable<Uint8Array>,
@@ -37,7 +37,8 @@ export async function* recordsOfCsv(
       start = concatBytes([start, bytes]);
       const layout = detectLayout(Buffer.from(start.buffer, start.byteOffset, start.length), isEnd, format.separator);
       if (layout === null) {
-        if (start.length > format.bytesMax) throw new Failure(`The first ${start.length} bytes contain no header.`);
+        if (start.length > format.bytesMax)
+          throw new Failure(`No header row was found in the first ${start.length} bytes.`);
         continue;
       }
       table = new CsvTable(layout, format.bytesMax);
@@ -131,7 +132,8 @@ class Columns {
 }
 
 /**
- * Returns the index of a column by its name. Ignores case if exactly one column matches that way.
+ * Returns the index of a column by its name. Falls back to a case-insensitive match if that match
+ * is unique.
  */
 function columnIndex(column: string, names: readonly string[]): number {
   const exact = names.indexOf(column);

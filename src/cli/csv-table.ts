@@ -29,7 +29,7 @@ export class CsvTable {
       on_record: (cells: string[]) => {
         this.rows.push({ cells, line: this.line });
         this.line += countLines(cells);
-        // The row is not passed on to the stream, which would drop pending rows if an error
+        // Do not pass the row to the stream, because the stream drops pending rows if an error
         // follows.
         return null;
       },
@@ -39,7 +39,7 @@ export class CsvTable {
     this.parser.resume();
   }
 
-  /** Returns the rows that these bytes complete, and the error that follows them, if any. */
+  /** Returns the rows completed by `bytes`, and the error that follows those rows, if any. */
   async read(bytes: Uint8Array, isEnd: boolean): Promise<{ rows: CsvRow[]; problem: Failure | null }> {
     const error = (await this.write(bytes)) ?? (isEnd ? await this.end() : null);
     const { rows } = this;

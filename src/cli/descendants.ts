@@ -3,7 +3,7 @@ import { readdirSync } from "node:fs";
 import { identityOf, isAlive, type ProcessIdentity } from "../cluster/process-identity.js";
 import { readAncestor } from "./ancestors.js";
 
-/** The descendants that a process has when this object is created. */
+/** A snapshot of a process's descendants, taken when this object is created. */
 export class Descendants {
   private readonly found: readonly ProcessIdentity[];
 
@@ -23,7 +23,7 @@ export class Descendants {
       try {
         process.kill(each.pid, "SIGTERM");
       } catch {
-        // The process has just ended, or belongs to another user.
+        // The process has just exited, or belongs to another user.
       }
     }
   }

@@ -88,7 +88,7 @@ async function checkPorts(): Promise<Finding> {
   const taken = shiftedBecauseOf ?? consoleMovedFrom;
   if (taken === null) return { what, ok: true, detail: "9092 to 9094 and 9080 are free" };
   const next = shiftedBecauseOf === null ? `serve the console on ${ports.console}` : `use ${ports.brokers.join(", ")}`;
-  // If the list of clusters cannot be read, another finding reports that.
+  // If the list of clusters cannot be read, another check reports the error.
   const owner = (await runningClusters().catch(() => [])).find(
     ({ brokers, console }) => brokers.some(({ port }) => port === taken) || console?.includes(`:${taken}/`),
   );

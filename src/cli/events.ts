@@ -14,7 +14,7 @@ interface EventsOptions extends CommonOptions {
   readonly maxEvents?: number;
 }
 
-/** All kinds of events. `docs/guide/cli.md` describes them. */
+/** All event kinds, as described in `docs/guide/cli.md`. */
 export const KINDS = [
   "produce-received",
   "validated",
@@ -40,8 +40,8 @@ export const KINDS = [
   "compacted",
 ];
 /**
- * Time to hold events back before sorting them, in ms. Each broker has its own connection, so
- * events that happened at about the same time may arrive out of order.
+ * Time to buffer events before sorting them, in ms. Each broker has its own connection, so events
+ * that happened at about the same time may arrive out of order.
  */
 const SORT_DELAY_MS = 50;
 
@@ -143,8 +143,8 @@ class Printer {
     this.timer = null;
     const events = this.waiting;
     this.waiting = [];
-    // Sorting does not reorder events without a time. If brokers use different clocks, their times
-    // cannot be compared, so events stay in the order of arrival.
+    // Sorting does not reorder events without a timestamp. If brokers use different clocks, their
+    // times cannot be compared, so events stay in arrival order.
     const isOneClock = new Set(this.clocks.values()).size === 1;
     if (isOneClock) events.sort((a, b) => (a.tNs ?? 0) - (b.tNs ?? 0));
     for (const event of events) {

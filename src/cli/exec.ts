@@ -91,7 +91,7 @@ async function startProcesses(
   return cluster;
 }
 
-/** Default timeout for the start of brokers within this process, in ms. */
+/** Default timeout for starting in-process brokers, in ms. */
 const READY_TIMEOUT_MS = 30_000;
 
 async function startInProcess(
@@ -145,7 +145,7 @@ async function startInProcess(
   }
 }
 
-/** Runs the command until it ends. Returns its exit code. */
+/** Runs the command to completion and returns its exit code. */
 async function runWith(
   plan: ClusterPlan,
   guardian: Guardian,
@@ -176,7 +176,7 @@ async function runWith(
   void stop.first.then((signal) => {
     descendants = new Descendants(pid);
     // At a terminal, Ctrl-C already reaches the command, because the terminal sends SIGINT to all
-    // its processes.
+    // foreground processes.
     if (signal !== "SIGINT" || !isAtTerminal()) child.kill(signal);
   });
   stop.onSecondRequest = () => child.kill("SIGKILL");

@@ -11,7 +11,7 @@ const machine = {
   docker0: [{ address: "172.17.0.1", family: "IPv4", internal: false }],
 } as unknown as ReturnType<typeof networkInterfaces>;
 
-test("an address other than loopback needs --allow-plaintext and is advertised to clients", () => {
+test("a non-loopback address requires --allow-plaintext and is advertised to clients", () => {
   assert.throws(
     () => extraListeners({ listen: "192.168.1.5", advertise: [] }, machine),
     /--allow-plaintext|without encryption/,

@@ -74,7 +74,7 @@ function parseBrokers(text: string): number[] {
   throw new Failure(`Invalid list of brokers: "${text}".`, "Use comma-separated ids, such as 2,3.", ExitCode.usage);
 }
 
-/** Maximum delay of a disk, in ms. */
+/** Maximum delay that can be added to a disk, in ms. */
 const DELAY_MAX_MS = 60_000;
 
 function parseDelay(ms: string): number {
@@ -133,7 +133,7 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
   }
 }
 
-/** Time that a started broker gets to accept connections, in ms. */
+/** Time allowed for a newly started broker to begin accepting connections, in ms. */
 const LISTEN_LIMIT_MS = 10_000;
 
 /** Waits until a broker accepts connections. Returns false if it does not do so in time. */

@@ -4,7 +4,7 @@ import { groupedByTopic } from "../core/base/topic-partition.js";
 import { formatTime } from "./instant.js";
 import { counted, table } from "./output.js";
 
-/** Describes a group for people: its state, last rebalance, offsets and members. */
+/** Formats a group as human-readable text: its state, last rebalance, offsets and members. */
 export function groupText(report: GroupReport, rebalance: RebalanceReport): string {
   const { group, state, epoch, assignmentEpoch, coordinator, members, offsets } = report;
   const count = counted(members.length, "member");

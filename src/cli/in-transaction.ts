@@ -28,8 +28,8 @@ export async function runInTransaction(
 }
 
 /**
- * Aborts the transaction because of `error`. Then throws `error` again, with the result of the
- * abort in its message.
+ * Aborts the transaction because of `error`. Then rethrows `error`, with the outcome of the abort
+ * added to its message.
  */
 async function abort(transaction: ProducerTransaction, error: unknown): Promise<never> {
   // Closing standard input ensures that this process does not wait for the rest of the input.

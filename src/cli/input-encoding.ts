@@ -2,7 +2,7 @@ import { Failure } from "../admin/failure.js";
 import { concatBytes, EMPTY_BYTES } from "../core/base/bytes.js";
 import { Utf8OrWindows1252, windows1252Text } from "./utf8-or-windows1252.js";
 
-/** Format of the input: lines with any bytes, JSON values, or a table. */
+/** Format of the input: lines of arbitrary bytes, JSON values, or a table. */
 export type InputForm = "text" | "json" | "csv";
 
 export interface EncodingOptions {
@@ -14,19 +14,22 @@ export interface EncodingOptions {
 }
 
 const UTF8_MARK = [0xef, 0xbb, 0xbf];
-/** Maximum length of the first line for detecting UTF-16 without a byte order mark. */
+/**
+ * Maximum number of bytes of the first line to examine when detecting UTF-16 without a byte order
+ * mark.
+ */
 const FIRST_LINE_BYTES_MAX = 64 * 1024;
 
 /**
- * Converts the next bytes to UTF-8. Until `isEnd`, it may hold back an incomplete character or
- * line.
+ * Converts the next chunk to UTF-8. Unless `isEnd` is true, it may buffer an incomplete character
+ * or line.
  */
 type Decode = (bytes: Uint8Array, isEnd: boolean) => Uint8Array;
 
 /**
  * Yields the input as UTF-8 without a byte order mark. UTF-16 is detected by its byte order mark or
- * by its zero bytes. In other encodings, lines of text stay unchanged, because values may be
- * binary, and a table is read as Windows-1252.
+ * by its zero bytes. In any other encoding, a table is read as Windows-1252, but lines of text are
+ * left unchanged because values may be binary.
  */
 export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: EncodingOptions): AsyncGenerator<Uint8Array> {
   let start: Uint8Array = EMPTY_BYTES;
@@ -53,7 +56,7 @@ export async function* withEnd<T>(input: AsyncIterable<T>): AsyncGenerator<T | n
 }
 
 interface DetectedEncoding {
-  /** Name of the encoding; null for UTF-8, or if the first bytes do not show the encoding. */
+  /** Name of the encoding; null for UTF-8, or if the first bytes do not reveal the encoding. */
   readonly name: string | null;
   readonly markBytes: number;
 }
@@ -72,8 +75,8 @@ function encodingOf(bytes: Uint8Array, isEnd: boolean, { form, encoding }: Encod
   if (!isWide) return { name: null, markBytes: 0 };
   const wide = { name: first === 0 ? "utf-16be" : "utf-16le", markBytes: 0 };
   if (form !== "text") return wide;
-  // A binary value may also begin with a zero byte. In UTF-16, however, the first line break has
-  // two bytes.
+  // A binary value may also begin with a zero byte. In UTF-16, however, the first line break is two
+  // bytes long.
   const lineFeed = bytes.indexOf(10);
   const isCut = lineFeed < 0 ? bytes.length < FIRST_LINE_BYTES_MAX : lineFeed === bytes.length - 1;
   if (isCut && !isEnd) return null;
@@ -96,8 +99,8 @@ function decoderFor(name: string | null, { form, encoding, onNote }: EncodingOpt
 }
 
 /**
- * Returns a decoder for this encoding. It throws a `Failure` that names the line if bytes are
- * invalid.
+ * Returns a decoder for this encoding. On invalid bytes, the decoder throws a `Failure` that names
+ * the line.
  */
 function decoderOf(name: string): Decode {
   const encoder = new TextEncoder();

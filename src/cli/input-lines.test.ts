@@ -15,7 +15,7 @@ test("LF and CR LF end a line, and all other bytes stay unchanged", async () => 
   assert.deepEqual(lines.map(latin1), ["a;1", "b;\xfc", "", "\xef\xbb\xbfb", "\x00\xff\r", "last"]);
 });
 
-test("a line that is too long is rejected before it ends, but the lines before it are returned", async () => {
+test("a line that is too long is rejected early, after the preceding lines are returned", async () => {
   const seen: string[] = [];
   const limits = { bytesMax: 4, limitName: "the limit" };
   async function* endless() {

@@ -5,7 +5,7 @@ const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
 export interface LineLimits {
-  /** Maximum length of a line, in bytes. A longer line is rejected before it is read completely. */
+  /** Maximum length of a line, in bytes. A longer line is rejected without being read in full. */
   readonly bytesMax: number;
   /** Description of the limit, for the error message. */
   readonly limitName: string;

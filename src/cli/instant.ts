@@ -3,8 +3,8 @@ import { ExitCode, Failure } from "../admin/failure.js";
 const TIME_FORMAT = /^(\d{4})-(\d\d)-(\d\d)(?:T(\d\d):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?(Z|[+-]\d\d:?\d\d)?)?$/;
 
 /**
- * Returns a parser for times on the command line. It returns ms since 1970. A time without a zone
- * is local, and a date alone means the start of that day.
+ * Returns a parser for times on the command line. The parser returns ms since 1970. A time without
+ * a zone is local, and a date alone means the start of that day.
  */
 export function timeParser(option: string): (text: string) => number {
   return (text) => {
@@ -13,8 +13,8 @@ export function timeParser(option: string): (text: string) => number {
       new Failure(`${option} ${text}: ${why}.`, "Use the form 2026-01-31T12:00:00Z.", ExitCode.usage);
     if (found === null) throw invalidTime("invalid time");
     const [year, month, day, hour, minute, second] = found.slice(1, 7).map((word) => Number(word ?? 0));
-    // JavaScript accepts a day or hour that does not exist and returns a later date, which reveals
-    // the invalid time.
+    // JavaScript rolls an out-of-range day or hour over into a later date, so a changed date
+    // reveals an invalid time.
     const asUtc = new Date(Date.UTC(year, month - 1, day, hour, minute, second));
     const isReal =
       asUtc.getUTCMonth() === month - 1 && asUtc.getUTCDate() === day && hour < 24 && minute < 60 && second < 60;

@@ -1,6 +1,6 @@
 /**
- * Writes the commands in a text as the user has to type them. The command of a package that is
- * installed in a project is not on the PATH, so npx must find it.
+ * Rewrites the commands in `text` as the user must type them. A package installed in a project is
+ * not on the PATH, so its command must be run through npx.
  */
 export function asTyped(text: string): string {
   if (process.env.npm_command !== "exec") return text;

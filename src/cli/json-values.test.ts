@@ -39,7 +39,7 @@ test("a truncated JSON value ends where the next value begins, so that the error
   );
 });
 
-/** Returns a random JSON value, whose strings contain characters of JSON's syntax. */
+/** Returns a random JSON value whose strings contain JSON syntax characters. */
 function valueFrom(random: SeededRandom, depth = 0): unknown {
   const text = () => Array.from({ length: random.below(4) }, () => '{}[]",:\\ü\n 1'[random.below(12)]).join("");
   const kind = random.below(depth < 3 ? 6 : 4);

@@ -24,8 +24,8 @@ const OBJECT = 123;
 const OBJECT_END = 125;
 
 /**
- * Yields the JSON values of an input. They may follow each other, each on one or more lines, or be
- * the elements of one array. This function only finds where each value ends, so it never buffers
+ * Yields the JSON values of an input. The input is either a sequence of values, each on one or more
+ * lines, or a single array. This function only finds where each value ends, so it never buffers
  * more than one incomplete value. The caller parses the values with `JSON.parse`, which detects
  * errors.
  */
@@ -62,7 +62,7 @@ class JsonSplitter {
     this.bytesMax = bytesMax;
   }
 
-  /** Returns the values that these bytes complete. */
+  /** Returns the values completed by `chunk`. */
   split(chunk: Uint8Array): JsonValue[] {
     const values: JsonValue[] = [];
     let from = 0;
@@ -91,7 +91,10 @@ class JsonSplitter {
     return values;
   }
 
-  /** Returns the value that the end of the input completes or truncates; null if there is none. */
+  /**
+   * Returns the last value, complete or truncated, at the end of the input; null if none is
+   * pending.
+   */
   end(): JsonValue | null {
     return this.valueLine === 0 ? null : this.completeValue(new Uint8Array(0));
   }

@@ -9,10 +9,7 @@ const HELP = `
   o    open the console       s  list the brokers           q quit
 `;
 
-/**
- * Handles the keys that the user presses in the terminal. Returns a function that restores the
- * terminal.
- */
+/** Handles key presses in the terminal. Returns a function that restores the terminal. */
 export function listenToKeys(
   cluster: LocalCluster,
   consoleUrl: string | null,

@@ -4,7 +4,7 @@ import { parseAssignment } from "../admin/assignments.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { isTopicName, TOPIC_NAMES } from "../admin/topic-spec.js";
 
-/** Returns the options that choose a cluster. */
+/** Returns the options that select a cluster. */
 export function clusterOptions(): Option[] {
   return [
     new Option("--bootstrap-server <host:port,…>", "addresses of the brokers (any Kafka cluster)").argParser(
@@ -26,7 +26,7 @@ export interface ClusterChoice {
   readonly commandConfig?: string;
 }
 
-/** Creates the option --schema-registry of the commands that serve a console. */
+/** Creates the --schema-registry option for the commands that serve a console. */
 export function schemaRegistryOption(): Option {
   const option = new Option(
     "--schema-registry <url>",
@@ -35,18 +35,18 @@ export function schemaRegistryOption(): Option {
   return addressOption(option, "HOLDFAST_SCHEMA_REGISTRY", "http://localhost:8081", httpUrls);
 }
 
-/** Creates the option --connect of the commands that serve a console. */
+/** Creates the --connect option for the commands that serve a console. */
 export function connectOption(): Option {
   const option = new Option("--connect <url>", "manage the connectors of this Kafka Connect cluster");
   return addressOption(option, "HOLDFAST_CONNECT", "http://localhost:8083", httpUrl);
 }
 
-/** Parses an http or https address. Returns null if the text is something else. */
+/** Parses an http or https URL. Returns null if `text` is not such a URL. */
 export function httpUrl(text: string): URL | null {
   return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol) ? new URL(text) : null;
 }
 
-/** Parses http or https addresses that are separated by commas. Returns null if one is invalid. */
+/** Parses a comma-separated list of http or https URLs. Returns null if any of them is invalid. */
 export function httpUrls(text: string): URL[] | null {
   // A password may contain a comma, so only a comma in front of a scheme separates addresses.
   const urls = text.split(/,\s*(?=\w+:\/\/)/).map(httpUrl);
@@ -90,7 +90,7 @@ export function wholeNumber(option: string, min: number, max: number, variable =
   };
 }
 
-/** Like `wholeNumber`, but also for negative numbers. */
+/** Like `wholeNumber`, but also accepts negative numbers. */
 export function integer(option: string, min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -112,8 +112,8 @@ export function nonEmpty(option: string, variable = ""): (value: string) => stri
 }
 
 /**
- * Returns a parser for separators, in which \t, \n and \\ are escape sequences. In single quotes, a
- * shell passes them on unchanged.
+ * Returns a parser for separators, in which \t, \n and \\ are escape sequences. These are needed
+ * because a shell does not interpret escapes inside single quotes.
  */
 export function separator(option: string): (value: string) => string {
   const notEmpty = nonEmpty(option);
@@ -129,7 +129,7 @@ export function encodingName(option: string): (value: string) => string {
     } catch {
       throw new Failure(
         `${formatOption(option, value)}: unknown encoding.`,
-        "Use for example utf-8, utf-16le, windows-1252 or shift_jis.",
+        "Use an encoding such as utf-8, utf-16le, windows-1252 or shift_jis.",
         ExitCode.usage,
       );
     }

@@ -107,7 +107,7 @@ class ProduceRun {
     let sender: RecordSender | null = null;
     try {
       for await (const records of batches) {
-        // The sender creates the topic, so it is only opened if there are records.
+        // Opening the sender creates the topic, so open it only if there are records.
         sender ??= await this.openSender();
         if (partition === undefined) await sender.send(records);
         else await sender.sendTo(partition, records);
@@ -156,7 +156,7 @@ class ProduceRun {
     });
     const isMissing = !json && (await isTopicMissing(admin, topic));
     await sender.open();
-    // The name may be misspelled, so the user should notice that this created a topic.
+    // The name may be misspelled, so point out that a new topic was created.
     if (isMissing) {
       const size = `${counted(sender.partitionCount, "partition")}, ${counted(sender.replicationFactor, "replica")}`;
       note(`Created the topic ${topic} (${size}).`);
@@ -168,7 +168,9 @@ class ProduceRun {
     return sender;
   }
 
-  /** Prints that a batch is being retried, but only once until a batch is acknowledged again. */
+  /**
+   * Reports that a batch is being retried. Prints nothing more until another batch is acknowledged.
+   */
   private reportProblem(problem: string): void {
     if (this.isTroubleReported) return;
     this.isTroubleReported = true;
@@ -216,13 +218,13 @@ function formatOf({ input, key, keySeparator, keyFormat, header }: ProduceOption
 
 /**
  * Returns the maximum length of a line, so that a line that is too long for the topic is rejected
- * before it is read completely. Compressed lines may be longer, up to the maximum request size.
+ * without being read in full. Compressed lines may be longer, up to the maximum request size.
  */
 async function lineLimit(admin: Admin, topic: string, { compression, input }: ProduceOptions): Promise<LineLimits> {
   if (compression !== "none" || input !== "text") return REQUEST_LIMIT;
   const topicMax = await readNumericConfig(admin, { type: "topic", name: topic }, "max.message.bytes");
   if (topicMax !== null) return { bytesMax: topicMax, limitName: `max.message.bytes of ${topic}` };
-  // The topic does not exist yet, and will get the brokers' default.
+  // The topic does not exist yet, so the brokers' default limit will apply.
   const [{ nodeId }] = (await admin.metadata([])).brokers;
   const brokerMax = await readNumericConfig(admin, { type: "broker", name: String(nodeId) }, "message.max.bytes");
   return brokerMax === null

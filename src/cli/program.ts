@@ -30,7 +30,9 @@ export async function run(words: readonly string[]): Promise<void> {
  * brokers first.
  */
 const SELF_CHECKING_COMMANDS: ReadonlySet<string> = new Set(["up", "exec"]);
-/** Time before the first check of the parent process, in ms. Most commands have ended by then. */
+/**
+ * Time before the first check of the parent process, in ms. Most commands have finished by then.
+ */
 const FIRST_CHECK_DELAY_MS = 300;
 
 function endWithPackageManager(): void {
@@ -82,8 +84,8 @@ function configureErrors(command: Command): void {
 }
 
 /**
- * Suggests `up` to users who try `start`, because the parser suggests a command with similar
- * letters.
+ * Suggests `up` to users who try `start`, because the parser would only suggest a command with a
+ * similar spelling.
  */
 function suggestUp(text: string): string {
   return text.replace(/^(error: unknown command 'start')(\n\(Did you mean .*\))?/, "$1\n(Did you mean up?)");

@@ -11,7 +11,7 @@ interface QuotaOptions extends CommonOptions {
   readonly ip?: string;
 }
 
-/** Name of a client that means all clients without a quota of their own. */
+/** Client name that stands for the default quota, which applies to clients without their own. */
 const EVERY = "*";
 const NAMES = `
 Quotas for users and client ids: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate.
@@ -106,5 +106,5 @@ function clientsOf({ user, clientId, ip }: QuotaOptions): QuotaClient[] {
     name === undefined ? [] : [{ type, name: name === EVERY ? null : name }],
   );
   if (clients.length > 0) return clients;
-  throw new Failure("Quotas of which client?", "Use --user, --client-id or --ip.", ExitCode.usage);
+  throw new Failure("No client was specified.", "Use --user, --client-id or --ip.", ExitCode.usage);
 }

@@ -65,7 +65,7 @@ async function* recordsOfParts(
   }
 }
 
-/** Yields the lines with their numbers, without blank lines at the end of the input. */
+/** Yields the lines with their numbers, omitting blank lines at the end of the input. */
 async function* withoutLastBlanks(
   lines: AsyncIterable<readonly Uint8Array[]>,
   { keySeparator }: LineFormat,

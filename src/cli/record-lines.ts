@@ -20,7 +20,7 @@ export function recordOfLine(line: Uint8Array, { key, keySeparator, keyFormat, h
   return { key: keyBytes(line.subarray(0, at), keyFormat), value: line.subarray(at + keySeparator.length), headers };
 }
 
-/** Parts of JSON records that were ignored: the number of timestamps, and names of fields. */
+/** Ignored parts of JSON records: the number of timestamps and the names of unknown fields. */
 export interface IgnoredInput {
   timestamps: number;
   /** Names of unknown fields. */
@@ -35,7 +35,7 @@ const FIELDS: ReadonlySet<string> = new Set([
 /**
  * Converts a JSON object to a record. The object may come from `consume --json`, from the console's
  * export, or from a user. A key, value or header that is not a string becomes JSON text, with its
- * numbers as they were written. Topic, partition and offset are ignored. Throws a `Failure` if the
+ * numbers exactly as written. Topic, partition and offset are ignored. Throws a `Failure` if the
  * record is invalid.
  */
 export function recordOfJson(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {

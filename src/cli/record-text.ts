@@ -1,6 +1,6 @@
 /**
- * Returns bytes of a record as a JSON value: a string, or an object with Base64 if the bytes are
- * not UTF-8.
+ * Returns a record's key, value or header as a JSON value: a string, or an object with Base64 if
+ * the bytes are not UTF-8.
  */
 export function textOf(bytes: Uint8Array | null): string | null | { base64: string } {
   if (bytes === null) return null;

@@ -17,8 +17,8 @@ import { note } from "./output.js";
 import type { StopSignals } from "./stop-signals.js";
 
 /**
- * Registers a cluster of this process, so that other commands of the same user can find it. Returns
- * a function that removes the registration.
+ * Registers a cluster that this process runs, so that other commands of the same user can find it.
+ * Returns a function that removes the registration.
  */
 export async function registerCluster(
   cluster: LocalCluster | InProcessCluster,
@@ -30,7 +30,7 @@ export async function registerCluster(
   const { clusterId } = plan;
   const twin = (await runningClusters()).find((each) => each.clusterId === clusterId);
   if (twin !== undefined && details.isForCommand !== true && twin.isForCommand !== true)
-    note(`The cluster of ${twin.directory} has the same id, because one data directory is a copy of the other.`);
+    note(`The cluster in ${twin.directory} has the same id, because one data directory is a copy of the other.`);
   const name = nameOfRun(clusterId, twin);
   const record: ClusterRecord = {
     clusterId,

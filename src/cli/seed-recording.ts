@@ -10,8 +10,8 @@ type RecordedEvent = Omit<ConsoleEvent, "seq">;
 /** Kinds of events that belong to every recording, whichever partition it shows. */
 const CLUSTER_EVENTS: ReadonlySet<string> = new Set(["process", "fenced", "unfenced"]);
 /**
- * Client id in the recording for the producer of the followed record. In the simulation, that
- * producer also sends other records.
+ * Client id under which the recording shows the producer of the followed record. In the simulation,
+ * that producer also sends other records.
  */
 const RECORDED_CLIENT = "the followed record's producer";
 const RUN_ID = "seed";

@@ -16,11 +16,12 @@ import { describeViolation, SeedRecording } from "./seed-recording.js";
 
 /**
  * Arguments of the simulator, `npm run sim -- …`. With `--seed N [--transcript] [--shrink]
- * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With `--seeds
- * COUNT [--from N]`, it runs a batch and prints a summary. With `--planted NAME [--seeds COUNT]
- * [--open]`, it plants a bug and looks for a seed that finds it. `--planted list` prints the names
- * of these bugs. The exit code is 0 if all seeds are clean or the planted bug was found, 1 if there
- * was a violation or the planted bug was not found, and 2 for invalid arguments.
+ * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With
+ * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. With
+ * `--planted NAME [--seeds COUNT] [--open]`, it plants a bug and looks for a seed that exposes it.
+ * `--planted list` prints the names of the available bugs. The exit code is 0 if all seeds are
+ * clean or the planted bug was found, 1 if there was a violation or the planted bug was not found,
+ * and 2 for invalid arguments.
  */
 interface Arguments {
   seed: number | null;

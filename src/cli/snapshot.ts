@@ -27,8 +27,7 @@ The file contains all records, including deleted ones that are still on disk, bu
     );
   for (const option of [...clusterOptions(), jsonOption()]) save.addOption(option);
   save.action(async (file: string, options: SaveOptions) => {
-    if (file === "")
-      throw new Failure("The name of the file is empty.", "Use a path such as bug.snapshot.", ExitCode.usage);
+    if (file === "") throw new Failure("The file name is empty.", "Use a path such as bug.snapshot.", ExitCode.usage);
     const [saved, { note, print, printJson }] = await Promise.all([
       saveTo(resolve(file), options),
       import("./output.js"),
@@ -59,7 +58,7 @@ All brokers restart on the same ports, and clients may stay connected.`,
     ]);
     const now = await restoreSnapshot((await chosenCluster(options)).controlSocket, resolve(file));
     if (options.json) printJson({ file: resolve(file), now });
-    else print(`The cluster has the data of ${file} again.`);
+    else print(`Restored the cluster from ${file}.`);
   });
   return snapshot;
 }

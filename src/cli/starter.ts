@@ -1,7 +1,7 @@
 import { type Ancestor, hasAdopted, readAncestor } from "./ancestors.js";
 
 const CHECK_INTERVAL_MS = 200;
-/** Maximum number of ancestors to read, which real command lines never reach. */
+/** Maximum number of ancestors to inspect. Real process chains are always shorter. */
 const ANCESTORS_MAX = 12;
 
 /**
@@ -15,8 +15,8 @@ const BACKGROUND = /(^|[^&>])&(?![&>])/;
 const THIS_PROGRAM = /^\s*(\w+=\S*\s+)*['"]?(\S*\/)?holdfast['"]?(\s|$)/;
 
 /**
- * Watches the processes that started this program, and calls `onEnded` once when one of them has
- * ended.
+ * Watches the processes that started this program, and calls `onEnded` once, as soon as any of them
+ * exits.
  */
 export class Starter {
   private readonly onEnded: () => void;
@@ -29,9 +29,9 @@ export class Starter {
   }
 
   /**
-   * Watches the package manager that runs this command. Without this, its exit would go unnoticed,
-   * because the package manager passes SIGTERM to its shell, but the shell does not pass it on, and
-   * SIGKILL is never passed on. A command that a script started in the background continues to run.
+   * Watches the package manager that runs this command. Its exit would otherwise go unnoticed: it
+   * forwards SIGTERM to its shell, which does not forward the signal, and SIGKILL is never
+   * forwarded. A command that a script started in the background continues to run.
    */
   watchPackageManager(): void {
     const { npm_execpath: path, npm_lifecycle_event: event } = process.env;
@@ -40,7 +40,7 @@ export class Starter {
     const ancestors = this.ancestors();
     const manager = ancestors.findLastIndex(({ command }) => PACKAGE_MANAGER.test(command));
     if (manager >= 0) this.watch(ancestors.slice(0, manager + 1));
-    // The package manager ended before this program could read its ancestors. The current parent
+    // The package manager exited before this program could read its ancestors. The current parent
     // only adopted this program.
     else if ((ancestors.length > 1 || THIS_PROGRAM.test(this.script)) && isOrphaned(ancestors)) this.end();
   }
@@ -62,7 +62,7 @@ export class Starter {
 
   /**
    * Watches the shell of a package script. Call this method when the cluster is ready. If the shell
-   * still exists then, the script runs this program in the foreground and waits for it.
+   * still exists at that point, the script is running this program in the foreground.
    */
   watchScript(): void {
     const isWatched = process.env.npm_lifecycle_event !== undefined && process.platform !== "win32";
@@ -70,7 +70,9 @@ export class Starter {
     this.watch([this.unknownParent]);
   }
 
-  /** The parent process without details, for cases where only its id is known or needed. */
+  /**
+   * The parent process with only its id, for cases where other details are unknown or not needed.
+   */
   private get unknownParent(): Ancestor {
     return { pid: this.parent, parent: 0, session: null, command: "" };
   }
@@ -80,8 +82,8 @@ export class Starter {
   }
 
   /**
-   * Returns the ancestors from the parent up to the first one that does more than start the next
-   * process.
+   * Returns the ancestors from the parent up to the first one that is not merely a launcher for its
+   * child.
    */
   private ancestors(): Ancestor[] {
     const found: Ancestor[] = [];
@@ -98,14 +100,14 @@ export class Starter {
   private onlyRunsNext({ command }: Ancestor): boolean {
     if (PACKAGE_MANAGER.test(command)) return true;
     if (this.script !== "" && /^\S+ (-\w+ )*-\w*c /.test(command) && command.includes(this.script)) return true;
-    // This matches a shell that runs this program's command line, and the wrapper of a version
-    // manager for Node.
+    // This matches a shell that runs this program's command line, or the wrapper of a Node version
+    // manager.
     const words = normalized(process.argv.slice(2).join(" "));
     return ["holdfast", "cli.js"].some((name) => `${normalized(command)} `.includes(` ${name}${words} `));
   }
 
   /**
-   * Checks regularly whether one of these ancestors has ended. An ended ancestor's child has a new
+   * Polls for the exit of any of these ancestors. When an ancestor exits, its child gets a new
    * parent, even while the ancestor is still a zombie.
    */
   private watch(ancestors: readonly Ancestor[]): void {
@@ -126,8 +128,8 @@ export class Starter {
 }
 
 /**
- * Removes quotation marks from a command line, and replaces the characters between commands and in
- * paths with spaces.
+ * Removes quotation marks from a command line, and replaces command separators and path separators
+ * with spaces.
  */
 function normalized(command: string): string {
   return ` ${command.replaceAll(/['"]/g, "").replaceAll(/[/\\;&|()<>]/g, " ")}`.trimEnd();

@@ -53,7 +53,7 @@ export function define(): Command {
   });
 }
 
-/** Returns the command that repairs brokers whose processes are down or paused. */
+/** Returns the command that restarts or resumes brokers whose processes are down or paused. */
 function remedyFor(down: readonly ProcessReport[]): string {
   if (down.length > 1) return "Repair them with `holdfast fault heal all`.";
   const [{ broker, state }] = down;
@@ -64,8 +64,8 @@ function remedyFor(down: readonly ProcessReport[]): string {
 
 /**
  * Returns the states of the broker processes if `holdfast up` runs the cluster on this machine;
- * empty otherwise. The supervisor notices immediately that a broker has ended, but the other
- * brokers notice it only later.
+ * empty otherwise. The supervisor notices immediately that a broker has exited, whereas the other
+ * brokers take a while.
  */
 async function processesOf(admin: Admin): Promise<readonly ProcessReport[]> {
   const [{ runningClusters }, { sendControl }] = await Promise.all([
@@ -73,8 +73,8 @@ async function processesOf(admin: Admin): Promise<readonly ProcessReport[]> {
     import("../cluster/control.js"),
   ]);
   const { clusterId, brokers } = await admin.metadata([]);
-  // The cluster's id is not enough, because clusters with copies of a data directory have the same
-  // id.
+  // The cluster's id is not enough, because clusters started from copies of one data directory have
+  // the same id.
   const ports = new Set(brokers.map(({ port }) => port));
   const record = (await runningClusters()).find(
     (each) => each.clusterId === clusterId && each.brokers.some(({ port }) => ports.has(port)),

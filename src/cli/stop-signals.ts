@@ -1,8 +1,8 @@
 import { Starter } from "./starter.js";
 
 /**
- * Time within which several signals count as one, in ms. The terminal sends Ctrl-C to npm and to
- * this process, and npm passes it on.
+ * Window in which several signals count as one, in ms. Ctrl-C can arrive twice, because the
+ * terminal sends it to both npm and this process, and npm forwards it.
  */
 const SAME_KEYSTROKE_MS = 500;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -33,7 +33,7 @@ export class StopSignals {
     });
     for (const signal of SIGNALS) process.on(signal, this.onSignal);
     this.starter = new Starter(() => {
-      // The parent may have passed on its own signal before it ended, so this must not count as a
+      // The parent may have forwarded a signal before it exited, so its exit must not count as a
       // second request.
       if (!this.requested) this.request("SIGTERM");
     });

@@ -2,7 +2,10 @@ import { Command } from "commander";
 import { Failure } from "../admin/failure.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 
-/** Time to wait for the cluster to stop, in ms. The supervisor allows its brokers less time. */
+/**
+ * Time to wait for the cluster to stop, in ms. This exceeds the time that the supervisor allows its
+ * brokers.
+ */
 const TIMEOUT_MS = 20_000;
 
 export function define(): Command {

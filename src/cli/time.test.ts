@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseDuration } from "./time.js";
 
-test("a duration consists of numbers with units, which are added up", () => {
+test("the parts of a duration, each a number with a unit, are added up", () => {
   for (const [text, minutes] of [
     ["8d", 8 * 1440],
     ["1d12h", 36 * 60],
@@ -12,7 +12,7 @@ test("a duration consists of numbers with units, which are added up", () => {
     assert.equal(parseDuration(text), minutes * 60_000, text);
 });
 
-test("the error for an invalid duration contains the duration", () => {
+test("the error for an invalid duration quotes the input", () => {
   for (const [text, message] of [
     ["", /^"" is not a duration/],
     ["8", /^"8" is not a duration/],

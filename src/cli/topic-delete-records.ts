@@ -82,7 +82,7 @@ function targetOf({ all, beforeOffset, beforeDatetime }: DeleteRecordsOptions): 
   if (beforeDatetime !== undefined) targets.push({ kind: "time", ms: beforeDatetime });
   if (targets.length === 1) return targets[0];
   throw new Failure(
-    targets.length === 0 ? "No records were chosen." : "Only one choice of records is allowed.",
+    targets.length === 0 ? "No records were selected." : "Only one way of selecting records is allowed.",
     "Use one of --all, --before-offset and --before-datetime.",
     ExitCode.usage,
   );

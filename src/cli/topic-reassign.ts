@@ -54,7 +54,7 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
   const choices = [options.brokers !== undefined, options.replicas.length > 0, options.cancel === true];
   if (choices.filter(Boolean).length !== 1)
     throw new Failure(
-      "Choose where the replicas go.",
+      "Specify where to move the replicas.",
       "Use one of --brokers, --replicas and --cancel.",
       ExitCode.usage,
     );
@@ -124,7 +124,7 @@ function requireEnoughBrokers(topic: string, replicas: number, brokers: number):
   if (replicas <= brokers) return;
   throw new Failure(
     `${topic} has ${replicas} replicas per partition, but --brokers names ${brokers} broker${brokers === 1 ? "" : "s"}.`,
-    `Name at least ${replicas}, or add --replication-factor ${brokers}.`,
+    `List at least ${replicas} brokers, or add --replication-factor ${brokers}.`,
   );
 }
 
@@ -132,7 +132,7 @@ function idParser(option: string): (text: string) => number[] {
   return (text) => {
     const ids = parseIds(text);
     if (ids === null)
-      throw new Failure(`Invalid ${option}: "${text}".`, "Use different broker ids, such as 1,2,3.", ExitCode.usage);
+      throw new Failure(`Invalid ${option}: "${text}".`, "Use distinct broker ids, such as 1,2,3.", ExitCode.usage);
     return ids;
   };
 }
@@ -145,7 +145,7 @@ function parsePlacement(text: string): Placement {
   return { partition: Number(partition), replicas };
 }
 
-/** Parses a list of distinct broker ids. Returns null if the text is something else. */
+/** Parses a list of distinct broker ids. Returns null if `text` is not such a list. */
 function parseIds(text: string): number[] | null {
   const words = text.split(",").map((word) => word.trim());
   return words.every((word) => /^\d{1,9}$/.test(word)) && new Set(words).size === words.length

@@ -8,8 +8,8 @@ import type { ConsoleEvent } from "../console/event.js";
 import type { Journey, JourneyStop } from "../learn/story/journey.js";
 
 /**
- * Time to wait for events, in ms. The last events, about the followers' next fetches, arrive within
- * half a second.
+ * Time to wait for events, in ms. The last events, which report the followers' next fetches, arrive
+ * within half a second.
  */
 const EVENTS_TIMEOUT_MS = 3_000;
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -85,8 +85,7 @@ export async function sendAndWatch(
       if (event !== null) journey.add(event, run, leader, false);
       return expected.every((key) => journey.has(key));
     });
-    // Clocks drift, so they are compared again. The times of the events lie between the two
-    // comparisons.
+    // Clocks drift, so compare them again. The events happened between the two comparisons.
     await readClocks(brokers, journey);
   } finally {
     collector.close();
@@ -154,8 +153,8 @@ class EventCollector {
   }
 
   /**
-   * Passes events to `isDone` until it returns true or the time is up. Before each wait, `isDone`
-   * is also called with null.
+   * Passes events to `isDone` until it returns true or `timeoutMs` elapses. Before each wait,
+   * `isDone` is also called with null.
    */
   async waitUntil(timeoutMs: number, isDone: (event: ConsoleEvent | null) => boolean): Promise<void> {
     for (const deadline = performance.now() + timeoutMs; ; ) {
@@ -186,10 +185,11 @@ class EventCollector {
 
 /**
  * Formats the journey as a waterfall chart. Each bar begins where the previous one ends, and the
- * scale goes from the received request to the acknowledgement. `~` marks times that are ranges.
+ * scale runs from the arrival of the request to its acknowledgement. `~` marks times that are
+ * ranges.
  */
 export function formatWaterfall({ journey, boundsNote, unreachableBrokers }: SentRecord): string[] {
-  if (journey.length === 0) return ["No broker reported events of this record."];
+  if (journey.length === 0) return ["No broker reported events for this record."];
   const steps = journey.filter(({ key }) => key !== "read" && key !== "position");
   const span = Math.max(1, ...steps.map(({ low, high }) => (Number.isFinite(high) ? high : low)));
   const width = Math.max(...journey.map(({ label }) => label.length));

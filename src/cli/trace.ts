@@ -176,11 +176,11 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   }
   if (record !== null) {
     lines.push(
-      `Record of ${record.exactTimestamp ?? momentIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
+      `Record timestamped ${record.exactTimestamp ?? momentIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
     );
   }
   if (trace.groups === null)
-    lines.push("Which groups have read it is unknown, because a broker that may coordinate groups does not respond.");
+    lines.push("Cannot tell which groups have read the record, because a possible coordinator does not respond.");
   for (const { group, committed, read } of trace.groups ?? []) {
     const what = read === null ? "" : read ? " and has read the record" : " and has not read the record yet";
     lines.push(`Group ${group} committed ${committed}${what}.`);

@@ -4,13 +4,13 @@ import type { BrokerProcess } from "../cluster/broker-process.js";
 import type { LocalCluster } from "../cluster/local-cluster.js";
 import { note } from "./output.js";
 
-/** Prints why brokers ended. Reports a failure if no broker can run any longer. */
+/** Prints why brokers exited, and reports a failure when all brokers are permanently down. */
 export class BrokerEndReporter {
   /** Rejects with a `Failure` when all brokers are down and restarting them would not help. */
   readonly allDown: Promise<never>;
   /**
    * The cluster; null until it is ready. Until then, nothing is printed, because startup fails if a
-   * broker ends.
+   * broker exits.
    */
   cluster: LocalCluster | null = null;
   private rejectAllDown: (failure: Failure) => void = () => undefined;
@@ -36,7 +36,7 @@ export class BrokerEndReporter {
   }
 }
 
-/** Describes how and why a broker ended. */
+/** Describes how and why a broker exited. */
 export function describeEnd({ plan: { id }, lastEnd }: BrokerProcess, { reason }: BrokerEnd): string {
   return `Broker ${id} died (${lastEnd}).${reason === "" ? "" : ` ${reason}`}`;
 }

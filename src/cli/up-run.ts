@@ -21,7 +21,7 @@ export async function runUp(options: UpOptions, isExplicit: IsExplicit): Promise
   try {
     await runCluster(shape, options, stop, startMs);
   } catch (error) {
-    // After a request to stop, errors are consequences of the stop.
+    // Once a stop has been requested, errors are side effects of stopping.
     if (!stop.requested) throw asFailure(error);
   } finally {
     stop.close();
@@ -59,7 +59,7 @@ async function runCluster(
     isReady = true;
     endReporter.cluster = cluster;
     // Watch the script before anything is printed, because a program that reads the ready line may
-    // end the parent immediately.
+    // terminate the parent immediately.
     stop.starter.watchScript();
     const readyMs = Math.round(performance.now() - startMs);
     cleanUp.push(await registerCluster(cluster, cluster.guardian, { console: consoleUrl }, stop));
@@ -86,8 +86,8 @@ async function runCluster(
 }
 
 /**
- * Waits until the cluster must stop. Keeps this process alive even while no broker runs, because
- * `holdfast fault restart` needs it.
+ * Waits until the cluster must stop. Keeps this process alive even while no broker is running,
+ * because `holdfast fault restart` needs it.
  */
 async function waitUntilStopped(stop: StopSignals, endReporter: BrokerEndReporter): Promise<void> {
   const keepAlive = setInterval(() => undefined, 2 ** 30);
@@ -98,7 +98,10 @@ async function waitUntilStopped(stop: StopSignals, endReporter: BrokerEndReporte
   }
 }
 
-/** Checks the outputs of the command before anything starts, so that errors appear immediately. */
+/**
+ * Validates the console and ports file options before anything starts, so that errors appear
+ * immediately.
+ */
 async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOptions): Promise<void> {
   if (open && !wantsConsole) throw new Failure("--open and --no-console cannot be combined.", "", ExitCode.usage);
   if (portsFile === undefined) return;

@@ -141,7 +141,7 @@ function topicSpec(value: string): string {
 }
 
 /**
- * Properties for directories. They are ignored, because the cluster gives each broker its own
+ * Properties that set directories. They are ignored, because the cluster gives each broker its own
  * directories.
  */
 export const DIRECTORY_PROPERTIES = new Set(["log.dir", "log.dirs", "metadata.log.dir"]);

@@ -7,8 +7,9 @@ const CARRIAGE_RETURN = 13;
 
 /**
  * Converts text of unknown encoding to UTF-8. The text is either UTF-8 already or Windows-1252, in
- * which any bytes are valid. The first line with non-ASCII bytes decides. A later line that does
- * not fit is an error, because neither encoding would be right for all lines.
+ * which every byte is valid. The first line with non-ASCII bytes determines the encoding. A later
+ * line that contradicts this choice is an error, because neither encoding would be right for all
+ * lines.
  */
 export class Utf8OrWindows1252 {
   private readonly onNote: (text: string) => void;
@@ -22,8 +23,8 @@ export class Utf8OrWindows1252 {
   }
 
   /**
-   * Returns the lines that these bytes complete, as UTF-8. If `isEnd` is true, they include the
-   * last line. Throws a `Failure` that names the line if the encoding is ambiguous.
+   * Returns the lines completed by `bytes`, as UTF-8. If `isEnd` is true, also returns an
+   * unterminated last line. Throws a `Failure` that names the line if the encoding is ambiguous.
    */
   decode(bytes: Uint8Array, isEnd: boolean): Uint8Array {
     // A carriage return at the end does not end the line yet, because the next bytes may begin with
@@ -71,8 +72,8 @@ export class Utf8OrWindows1252 {
 const SYMBOLS = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
 
 /**
- * Decodes Windows-1252. Does not use `TextDecoder`, which in Node 20 decodes it as Latin-1, without
- * a euro sign.
+ * Decodes Windows-1252. Avoids `TextDecoder`, because Node 20 treats this encoding as Latin-1,
+ * which has no euro sign.
  */
 export function windows1252Text(bytes: Uint8Array): string {
   const latin1 = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");

@@ -4,7 +4,7 @@ import { ownsAddresses, sharesBroker } from "./which-cluster.js";
 
 const brokers = [9092, 9093].map((port, id) => ({ id, host: "127.0.0.1", port, httpPort: null, dataDir: "" }));
 
-test("a cluster's login is used for any spelling of its addresses, and for no other address", () => {
+test("a cluster's credentials are used for any spelling of its addresses, and for no other address", () => {
   for (const own of ["127.0.0.1:9092,127.0.0.1:9093", "localhost:9092", "[::1]:9093, LOCALHOST:9092"]) {
     assert.equal(ownsAddresses({ brokers }, own), true, own);
   }
@@ -13,7 +13,7 @@ test("a cluster's login is used for any spelling of its addresses, and for no ot
   }
 });
 
-test("the address of another machine does not choose a local cluster with the same port", () => {
+test("the address of another machine does not select a local cluster with the same port", () => {
   assert.equal(sharesBroker({ brokers }, "kafka.example:9092"), false);
   assert.equal(sharesBroker({ brokers }, "localhost:9094,localhost:9092"), true);
 });

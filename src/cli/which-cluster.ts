@@ -8,8 +8,8 @@ import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
 
 /**
- * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS, or else those
- * of the only cluster that runs on this machine.
+ * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS, and falls back
+ * to those of the only cluster running on this machine.
  */
 export async function chosenBootstrapServers(choice: ClusterChoice): Promise<string> {
   if (choice.bootstrapServer !== undefined) return choice.bootstrapServer;
@@ -23,7 +23,8 @@ export async function chosenBootstrapServers(choice: ClusterChoice): Promise<str
 }
 
 /**
- * The chosen cluster's bootstrap servers, and the access to its brokers if they require a login.
+ * The selected cluster's bootstrap servers, and a client runtime with credentials if its brokers
+ * require authentication.
  */
 export interface ClusterAccess {
   readonly bootstrapServers: string;
@@ -31,8 +32,8 @@ export interface ClusterAccess {
 }
 
 /**
- * Like `chosenBootstrapServers`, with the login and TLS settings from --command-config. For a
- * secured cluster that `up` runs on this machine, these settings are known.
+ * Like `chosenBootstrapServers`, but adds the credentials and TLS settings from --command-config.
+ * For a secured cluster that `up` runs on this machine, these settings are found automatically.
  */
 export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess> {
   const bootstrapServers = await chosenBootstrapServers(choice);
@@ -45,17 +46,20 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
 
 type Brokers = Pick<ClusterRecord, "brokers">;
 
-/** Returns whether all addresses are those of a cluster's brokers. */
+/** Returns whether every address belongs to one of the cluster's brokers. */
 export function ownsAddresses(cluster: Brokers, bootstrapServers: string): boolean {
   return parseBootstrapServers(bootstrapServers).every((address) => ownsAddress(cluster, address));
 }
 
-/** Returns whether at least one address is that of a cluster's broker. */
+/** Returns whether at least one address belongs to one of the cluster's brokers. */
 export function sharesBroker(cluster: Brokers, bootstrapServers: string): boolean {
   return parseBootstrapServers(bootstrapServers).some((address) => ownsAddress(cluster, address));
 }
 
-/** The port alone does not identify a broker, because clusters on other machines use it too. */
+/**
+ * The port alone does not identify a broker, because clusters on other machines may use the same
+ * port.
+ */
 function ownsAddress({ brokers }: Brokers, { host, port }: Address): boolean {
   return isLoopback(host) && brokers.some((each) => each.port === port);
 }
@@ -69,7 +73,10 @@ export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
   return Admin.connect(bootstrapServers, undefined, undefined, runtime);
 }
 
-/** Returns the cluster that the options choose among those that this user runs on this machine. */
+/**
+ * Returns the cluster selected by the options, from those that this user is running on this
+ * machine.
+ */
 export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecord> {
   const running = await runningClusters();
   const matching = running.filter((record) => {

@@ -5,8 +5,8 @@ import type { Engine } from "./engine.js";
 import type { BrokerPlan, ClusterPlan } from "./plan.js";
 
 /**
- * Formats the empty log directories of a cluster's brokers. Runs never overlap, even if several
- * brokers are wiped at the same time.
+ * Formats the empty log directories of a cluster's brokers. Formatting runs never overlap, even if
+ * several brokers are wiped at the same time.
  */
 export class BrokerDirectories {
   private readonly plan: ClusterPlan;

@@ -29,20 +29,20 @@ for (const [what, given, reason, isPermanent] of [
       exitStatus: "SIGABRT",
       log: `FATAL ERROR: Reached heap limit Allocation failed - JavaScript heap out of memory\n${nativeStack}`,
     },
-    /^It ran out of memory\. Give the machine or container more/,
+    /^The broker ran out of memory\. Give the machine or container more/,
     false,
   ],
   [
     "is explained by the system's out-of-memory killer",
     { exitStatus: "SIGKILL", wasMemoryShort: true },
-    /^The system ran out of memory and killed it\. /,
+    /^The system ran out of memory and killed the broker\. /,
     false,
   ],
   ["is unexplained after an external SIGKILL", { exitStatus: "SIGKILL", log: "No space left on device" }, /^$/, false],
   [
     "is explained by a crash of Node on Windows",
     { exitStatus: "exit code 3221226505" },
-    /^Node crashed, .* before 24\.16 .* Install a newer one\.$/,
+    /^Node crashed, .* before 24\.16 .* Install a newer version\.$/,
     false,
   ],
   [
@@ -67,7 +67,7 @@ for (const [words, reason] of [
   ],
   ["java.nio.file.AccessDeniedException: /data/meta.properties", /^This user may not use \S+ .*chown/],
   ["java.io.IOException: Too many open files", /too many open files .*ulimit -n/],
-  ["java.lang.OutOfMemoryError: Java heap space", /^It ran out of memory\./],
+  ["java.lang.OutOfMemoryError: Java heap space", /^The broker ran out of memory\./],
 ] as const) {
   test(`Apache Kafka's error "${words}" is explained with the remedy`, async () => {
     const log = `2026-11-25 18:25:27,033 ERROR kafka.Kafka$ Exiting Kafka due to fatal exception\n${words}\n`;

@@ -7,26 +7,26 @@ import type { EndReport } from "../runtime/process/end-report.js";
 import type { Engine } from "./engine.js";
 import type { BrokerPlan } from "./plan.js";
 
-/** Explanation of why a broker's process ended unexpectedly. */
+/** Explanation of why a broker's process exited unexpectedly. */
 export interface BrokerEnd {
   /** Reason and remedy; "" if nothing but the exit code or signal is known. */
   readonly reason: string;
-  /** Whether the cause persists after a restart, until somebody removes it. */
+  /** Whether the cause persists across restarts until the user fixes it. */
   readonly isPermanent: boolean;
   /** Last meaningful lines of the broker's log. */
   readonly lastLogLines: string;
-  /** Exit code for a command that started the broker. */
+  /** Exit code that the command which started the broker should use. */
   readonly exitCode: ExitCode;
 }
 
-/** Evidence of why a broker's process ended. */
+/** Evidence of why a broker's process exited. */
 export interface EndEvidence {
   readonly plan: Pick<BrokerPlan, "dataDir">;
   /** Exit code or signal, such as "exit code 1" or "SIGKILL". */
   readonly exitStatus: string;
-  /** Report that the process wrote before it ended; null if there is none. */
+  /** Report that the process wrote before it exited; null if there is none. */
   readonly report: EndReport | null;
-  /** End of the log that the process wrote. */
+  /** Tail of the process's log. */
   readonly log: string;
   /**
    * Whether the operating system has killed any process for lack of memory since the broker's
@@ -35,7 +35,7 @@ export interface EndEvidence {
   readonly wasMemoryShort: boolean;
 }
 
-/** Patterns for the operating systems' error messages in logs, with the error codes. */
+/** Patterns that match operating system error messages in logs, each with its error code. */
 const SYSTEM_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/No space left on device|ENOSPC/, "ENOSPC"],
   [/Read-only file system|EROFS/, "EROFS"],
@@ -56,9 +56,9 @@ export async function explainEnd(engine: Engine, evidence: EndEvidence): Promise
 }
 
 function permanentReason(lastLogLines: string, { exitStatus, plan }: EndEvidence): string | null {
-  // With these exit codes, a shell reports that it could not start the program.
+  // A shell uses these exit codes when it cannot start the program.
   if (exitStatus === "exit code 126" || exitStatus === "exit code 127") {
-    return `The program that runs it could not be started (${lastLogLines.split("\n").at(-1)}). Was it updated or removed? Start the cluster again.`;
+    return `The broker's program could not be started (${lastLogLines.split("\n").at(-1)}). Was it updated or removed? Start the cluster again.`;
   }
   if (exitStatus === "SIGKILL") return null;
   const known = SYSTEM_ERRORS.find(([words]) => words.test(lastLogLines));
@@ -86,18 +86,19 @@ async function fullDiskReason({ exitStatus, plan }: EndEvidence): Promise<string
 }
 
 function memoryReason({ exitStatus, log, wasMemoryShort }: EndEvidence): string {
-  if (exitStatus === "SIGKILL" && wasMemoryShort) return `The system ran out of memory and killed it. ${MORE_MEMORY}`;
+  if (exitStatus === "SIGKILL" && wasMemoryShort)
+    return `The system ran out of memory and killed the broker. ${MORE_MEMORY}`;
   if (/heap out of memory|OutOfMemoryError|Cannot allocate memory/.test(log))
-    return `It ran out of memory. ${MORE_MEMORY}`;
+    return `The broker ran out of memory. ${MORE_MEMORY}`;
   return "";
 }
 
-/** Exit status on Windows if Node damaged its stack (0xC0000409). */
+/** Exit status on Windows after stack corruption in Node (0xC0000409). */
 const STACK_DAMAGE_STATUS = "exit code 3221226505";
 
 function crashReason(exitStatus: string): string {
   if (exitStatus !== STACK_DAMAGE_STATUS) return "";
-  return "Node crashed, which versions before 24.16 sometimes do on Windows when they open a connection. Install a newer one.";
+  return "Node crashed, which versions before 24.16 sometimes do on Windows when they open a connection. Install a newer version.";
 }
 
 /**

@@ -17,7 +17,8 @@ import { asFailure } from "./system-failure.js";
 /** Descriptors 0 to 2 are standard input, output and error, and 3 is the guardian's pipe. */
 const REPORT_DESCRIPTOR = 4;
 /**
- * Number of bytes to read from the end of the log. Earlier lines do not explain why a broker ended.
+ * Number of bytes to read from the end of the log. Earlier lines do not explain why a broker
+ * exited.
  */
 const LOG_END_BYTES = 64 * 1024;
 
@@ -25,10 +26,10 @@ const LOG_END_BYTES = 64 * 1024;
 export class BrokerProcess implements RunningBroker {
   readonly plan: BrokerPlan;
   state: BrokerState = "stopped";
-  /** How the last process ended, such as "exit code 1" or "SIGKILL"; "" if none has ended. */
+  /** How the last process exited, such as "exit code 1" or "SIGKILL"; "" if none has exited. */
   lastEnd = "";
   /**
-   * Why the last process ended unexpectedly; null while a process is running, or if the reason is
+   * Why the last process exited unexpectedly; null while a process is running, or if the reason is
    * unknown.
    */
   explanation: BrokerEnd | null = null;
@@ -41,7 +42,7 @@ export class BrokerProcess implements RunningBroker {
   private child: ChildProcess | null = null;
   private exited: Promise<void> = Promise.resolve();
   private targetState: BrokerState = "stopped";
-  /** Report of the last process about why it exited; "" if it wrote none. */
+  /** Exit report written by the last process; "" if it wrote none. */
   private report: Promise<string> = Promise.resolve("");
   /** Byte offset in the log file at which the last process began to write. */
   private logStart = 0;
@@ -114,7 +115,7 @@ export class BrokerProcess implements RunningBroker {
     this.notifyState(child.pid ?? null);
   }
 
-  /** Sends SIGKILL. Resolves when the process has ended. */
+  /** Sends SIGKILL. Resolves when the process has exited. */
   async kill(): Promise<void> {
     await this.end("killed", "SIGKILL");
   }
@@ -164,7 +165,7 @@ export class BrokerProcess implements RunningBroker {
     }
   }
 
-  /** Returns the evidence of why the last process ended. */
+  /** Returns the evidence of why the last process exited. */
   async collectEvidence(): Promise<EndEvidence> {
     const { plan, lastEnd: exitStatus } = this;
     const wasMemoryShort = countMemoryKills() > this.memoryKillsAtStart;
@@ -203,7 +204,7 @@ export class BrokerProcess implements RunningBroker {
     }
     this.targetState = targetState;
     this.signal(signal);
-    // A paused process receives signals other than SIGKILL only after it continues.
+    // A paused process receives signals other than SIGKILL only after it resumes.
     if (this.state === "paused") this.signal("SIGCONT");
     await this.exited;
   }
@@ -228,7 +229,7 @@ export class BrokerProcess implements RunningBroker {
 
 /**
  * Removes the variables that a node would read as properties. The node's configuration file already
- * contains them, unless the command line overrides them.
+ * contains them, unless they were overridden on the command line.
  */
 function withoutKafkaVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(Object.entries(environment).filter(([name]) => !name.startsWith("KAFKA_")));

@@ -45,7 +45,7 @@ export class CertificateAuthority {
   }
 
   /**
-   * Issues a certificate for these hosts that both servers and clients can use. If `days` is
+   * Issues a certificate for `hosts`, valid for both server and client authentication. If `days` is
    * negative, the certificate has already expired.
    */
   issue(commonName: string, hosts: readonly string[], days = VALID_DAYS): CertifiedKey {

@@ -3,8 +3,7 @@ import { type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.js";
 import type { BrokerPlan } from "./plan.js";
 
 /**
- * A fault of a cluster's network, of a broker's disk or of requests. Does not include faults of
- * whole processes, such as a crash.
+ * A network, disk or request fault in a cluster. Process faults, such as a crash, are not included.
  */
 export type ClusterFault =
   | {
@@ -25,7 +24,7 @@ export type ClusterFault =
 /** A broker with the ports on which it accepts connections. */
 type FaultyBroker = Pick<BrokerPlan, "id" | "port" | "controllerPort">;
 
-/** Keeps the active faults of a cluster, and derives the fault state of each broker from them. */
+/** Tracks the active faults of a cluster, and derives the fault state of each broker from them. */
 export class ClusterFaults {
   private readonly brokers: readonly FaultyBroker[];
   private readonly apply: (broker: number, state: FaultState) => Promise<void>;
@@ -43,7 +42,7 @@ export class ClusterFaults {
     this.lastId = 0;
   }
 
-  /** Adds a fault. Resolves when the fault is in effect, with a function that ends it. */
+  /** Adds a fault. Resolves when the fault is in effect, with a function that heals it. */
   async add(fault: ClusterFault): Promise<() => Promise<void>> {
     const id = ++this.lastId;
     this.active.set(id, fault);
@@ -58,7 +57,7 @@ export class ClusterFaults {
     };
   }
 
-  /** Ends all faults that affect this broker; null ends all faults. */
+  /** Heals all faults that affect `broker`, or all faults in the cluster if it is null. */
   async heal(broker: number | null): Promise<void> {
     for (const [id, fault] of [...this.active]) {
       const brokers = affectedBrokers(fault);

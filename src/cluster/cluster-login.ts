@@ -7,7 +7,7 @@ const SETTINGS_SOURCE = "The settings of the secured cluster";
 
 /**
  * Waits until all brokers are ready, and then logs in as a broker to create the user for clients.
- * Returns access to the brokers as the new user.
+ * Returns a client runtime that logs in as the new user.
  */
 export async function createClusterUser(
   security: ClusterSecurity,

@@ -12,7 +12,7 @@ import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
 export interface ClusterSecurity {
   /** Certificate of the authority, in PEM, which clients must trust. */
   readonly authority: string;
-  /** Certificate and key of all brokers. */
+  /** Certificate and key shared by all brokers. */
   readonly broker: CertifiedKey;
   /** User name and password for clients. */
   readonly username: string;
@@ -142,8 +142,8 @@ export function securityProperties(
 }
 
 /**
- * Returns the settings for clients. They name the certificate's file if there is one, and otherwise
- * contain the certificate.
+ * Returns the settings for clients. They refer to the certificate file if there is one, and
+ * otherwise embed the certificate.
  */
 export function clientSettings(security: ClientSecurity): ClientSettings {
   const { authority, directory, username, password } = security;
@@ -173,8 +173,8 @@ export function javaSettings({ authority, directory, username, password }: Clien
 }
 
 /**
- * Returns client properties with the brokers' own login, for requests that must be sent before any
- * user exists.
+ * Returns client properties with the brokers' own credentials, for requests that must be sent
+ * before any user exists.
  */
 export function brokerSettings(security: ClusterSecurity): Record<string, string> {
   return {

@@ -25,7 +25,7 @@ interface RestoreRequest {
 /** A request to skip time on the brokers' clocks. */
 interface SkipRequest {
   readonly skipMs: number;
-  /** Whether the sessions of all group members expire first. */
+  /** Whether to expire the sessions of all group members first. */
   readonly areSilent: boolean;
 }
 
@@ -35,8 +35,8 @@ const LINE_LENGTH_MAX = 1_048_576;
 
 /**
  * Accepts commands from other processes of this user. Each connection carries one request and one
- * response, each as a line of JSON. After the response to a request to end the cluster, calls
- * `end`, which must stop this process and thereby close the connection.
+ * response, each as a line of JSON. After responding to an `end` request, calls `end`, which must
+ * stop this process and thereby close the connection.
  */
 export async function serveControl(cluster: RunningCluster, path: string, end: () => void): Promise<Server> {
   if (process.platform !== "win32") await rm(path, { force: true });
@@ -151,7 +151,7 @@ export function skipTime(path: string, skipMs: number, areSilent: boolean): Prom
 async function sendForTime(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
   const reply = await send(path, request);
   if ("now" in reply) return reply.now;
-  throw new Failure("The cluster's supervisor does not know this command.", "Is it an earlier release of Holdfast?");
+  throw new Failure("The cluster's supervisor does not support this command.", "Is it an earlier release of Holdfast?");
 }
 
 async function send(path: string, request: Request): Promise<SuccessReply> {

@@ -132,8 +132,8 @@ export async function openPersistentDirectory(
       "Choose an empty or new directory with --data-dir; for a directory of one Apache Kafka broker use `holdfast serve`.",
     );
   }
-  // Without process start times, a reused process id looks like the owner's, so a lock decides
-  // whether the directory is in use.
+  // Without process start times, a reused process id cannot be distinguished from the owner's, so
+  // use a lock to detect whether the directory is in use.
   if (!isExact(identityOf(process.pid))) lock(directory, owner);
   await writeOwner(directory);
   return { directory, saved };

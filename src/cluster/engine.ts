@@ -30,7 +30,7 @@ export interface Engine {
   format(plan: ClusterPlan, brokers: readonly BrokerPlan[]): Promise<void>;
   command(broker: BrokerPlan): BrokerCommand;
   /**
-   * Returns the part of the log that explains why a broker ended. `exitStatus` is the exit code or
+   * Returns the part of the log that explains why a broker exited. `exitStatus` is the exit code or
    * signal, as in `BrokerProcess.lastEnd`.
    */
   lastLogLines(log: string, exitStatus: string): LogExcerpt;
@@ -39,7 +39,7 @@ export interface Engine {
 export interface LogExcerpt {
   /** Last relevant lines of the log. */
   readonly text: string;
-  /** Exit code for a command that started the broker. */
+  /** Exit code that the command which started the broker should use. */
   readonly exitCode: ExitCode;
 }
 

@@ -6,13 +6,13 @@ export const FAULTS = ["kill", "stop", "restart", "pause", "partition", "slow-di
 export type FaultVerb = (typeof FAULTS)[number];
 
 export interface ControlRequest {
-  /** Command; `end` stops the whole cluster cleanly. */
+  /** Command to run; `end` stops the whole cluster cleanly. */
   readonly verb: FaultVerb | "processes" | "end";
   /** Id of the affected broker; null for every broker. */
   readonly broker: number | null;
   /** The two groups of brokers to separate; only for `partition`. */
   readonly partition?: { readonly a: readonly number[]; readonly b: readonly number[]; readonly oneWay: boolean };
-  /** Additional duration of each write, in ms; only for `slow-disk`. */
+  /** Delay added to each write, in ms; only for `slow-disk`. */
   readonly msPerWrite?: number;
 }
 
@@ -32,11 +32,11 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
   const targets = targetsOf(cluster, request);
   const before = targets.map((broker) => ({ broker: broker.plan.id, pid: broker.pid }));
   if (request.verb === "slow-disk" && request.msPerWrite === undefined) {
-    throw new Failure("The fault slow-disk requires a number of milliseconds.", "", ExitCode.usage);
+    throw new Failure("The slow-disk fault requires a number of milliseconds.", "", ExitCode.usage);
   }
   if (request.verb === "partition") {
     if (request.partition === undefined)
-      throw new Failure("The fault partition requires two groups of brokers.", "", ExitCode.usage);
+      throw new Failure("The partition fault requires two groups of brokers.", "", ExitCode.usage);
     cluster.requireFaults();
     await cluster.faults.add({ kind: "partition", ...request.partition });
   } else {

@@ -16,9 +16,9 @@ export class Guardian {
   }
 
   /**
-   * Returns the command that runs a program so that it is killed when this process ends. The
-   * program keeps the pipe open until it has reported its own process id, because the cleanup would
-   * otherwise miss a program that was just starting.
+   * Wraps a command so that its program is killed when this process exits. The program keeps the
+   * pipe open until it has reported its own process id, because the cleanup would otherwise miss a
+   * program that was just starting.
    */
   guard(file: string, args: readonly string[]): { file: string; args: readonly string[]; pipe: Writable | "ignore" } {
     const pipe = this.shell?.stdin ?? null;
@@ -26,20 +26,17 @@ export class Guardian {
     return { file: "/bin/sh", args: ["-c", GUARDED_COMMAND, "sh", file, ...args], pipe };
   }
 
-  /**
-   * Removes a program that `guard` started and that has ended, because its process id may be
-   * reused.
-   */
+  /** Stops tracking a guarded program that has exited, because its process id may be reused. */
   forget(pid: number): void {
     this.send("-", String(pid));
   }
 
-  /** Adds the user's own program, which gets SIGTERM instead of SIGKILL. */
+  /** Registers the user's own program for cleanup. It gets SIGTERM instead of SIGKILL. */
   addUserProgram(pid: number): void {
     this.send("t", String(pid));
   }
 
-  /** Adds a directory to delete, including its contents. */
+  /** Registers a directory to delete during cleanup, including its contents. */
   removeDirectory(path: string): void {
     this.send("d", path);
   }
@@ -49,14 +46,14 @@ export class Guardian {
   }
 
   /**
-   * Adds a file to delete. Other programs may replace it, so it is only deleted if it still
-   * contains this text.
+   * Registers a file to delete during cleanup. Other programs may replace it, so it is only deleted
+   * if it still contains this text.
    */
   removeFileWith(text: string, path: string): void {
     this.send("w", `${text} ${path}`);
   }
 
-  /** Ends the guardian without a cleanup, because everything is already cleaned up. */
+  /** Stops the guardian without running the cleanup, because everything is already cleaned up. */
   close(): void {
     this.send("x", "");
     this.shell?.stdin?.end();
@@ -73,9 +70,8 @@ export class Guardian {
 const GUARDED_COMMAND = `trap '' PIPE; echo "+ $$" >&3; exec "$@" 3>&-`;
 
 /**
- * Process ids are kept in a list separated by spaces, and paths in a list with one path per line. A
- * killed process may still write for a moment, so directories are deleted repeatedly until they are
- * gone.
+ * Process ids are kept in a space-separated list, and paths in a newline-separated list. A killed
+ * process may still write for a moment, so directories are deleted repeatedly until they are gone.
  */
 const GUARDIAN_SCRIPT = `trap '' INT TERM HUP
 pids=' '; terms=''; nl='
@@ -112,7 +108,8 @@ function startShell(): ChildProcess {
   shell.unref();
   const stdin = shell.stdin as (typeof shell)["stdin"] & { unref?: () => void };
   stdin?.unref?.();
-  // EPIPE means that somebody killed the shell. From then on, only a regular stop ends the brokers.
+  // EPIPE means that somebody killed the shell. From then on, the brokers are only stopped by a
+  // normal shutdown.
   stdin?.on("error", () => undefined);
   return shell;
 }

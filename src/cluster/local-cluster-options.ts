@@ -37,9 +37,9 @@ export interface LocalClusterOptions {
   readonly secure?: boolean;
   /** Initial data; null or undefined for an empty cluster. Cannot be combined with `dataDir`. */
   readonly from?: ClusterSnapshot | null;
-  /** Whether to restart a broker that ended unexpectedly. */
+  /** Whether to restart a broker that exits unexpectedly. */
   readonly respawn: boolean;
-  /** Timeout for the start, in ms; 0 for the engine's default. */
+  /** Startup timeout, in ms; 0 for the engine's default. */
   readonly readyTimeoutMs: number;
 }
 
@@ -62,13 +62,13 @@ export const DEFAULT_OPTIONS: LocalClusterOptions = {
 export interface ClusterObserver {
   onPortsShifted?(taken: number, plan: ClusterPlan): void;
   /**
-   * Called when a broker's process has ended unexpectedly. `startsAgain` says whether it is being
+   * Called when a broker's process has exited unexpectedly. `startsAgain` says whether it is being
    * restarted.
    */
   onBrokerDied?(broker: BrokerProcess, end: BrokerEnd, startsAgain: boolean): void;
   /**
-   * Called if the cluster could not start exactly as requested, and started differently. `text`
-   * says how.
+   * Called if the cluster had to deviate from the requested options in order to start. `text`
+   * describes the deviation.
    */
   onWarning?(text: string): void;
 }

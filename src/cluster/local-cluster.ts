@@ -46,7 +46,7 @@ export class LocalCluster implements RunningCluster {
   private readonly faultToken: string;
   private readonly observer: ClusterObserver;
   private readonly clock: SkippingClock;
-  /** Whether brokers that end unexpectedly are restarted. */
+  /** Whether brokers that exit unexpectedly are restarted. */
   private restartsBrokers = false;
   private stopping: Promise<void> | null = null;
 
@@ -182,7 +182,8 @@ export class LocalCluster implements RunningCluster {
     const deadline = wallMs() + timeoutMs;
     const watch = { deadline, check: () => this.requireAlive() };
     const addresses = this.plan.brokers.map(({ port }) => ({ host: this.plan.host, port }));
-    // This module includes the protocol, so it is loaded while the brokers start.
+    // This module imports the protocol definitions, which is slow, so load it while the brokers
+    // start.
     const { waitForBrokers, waitForTopics } = await import("../admin/readiness.js");
     const { security = null } = this.plan;
     if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
@@ -201,10 +202,7 @@ export class LocalCluster implements RunningCluster {
     );
   }
 
-  /**
-   * Throws a `Failure` if the brokers are Apache Kafka's, which only support faults of whole
-   * processes.
-   */
+  /** Throws a `Failure` if the brokers are Apache Kafka's, which only support process faults. */
   requireFaults(): void {
     if (this.engine.hasHttp) return;
     throw new Failure(
@@ -228,7 +226,7 @@ export class LocalCluster implements RunningCluster {
     if (process.platform === "win32") {
       const advice = "Run the cluster with --data-dir, stop it, and use `holdfast snapshot save FILE --data-dir DIR`.";
       throw new Failure(
-        "On Windows, no snapshot can be taken while the brokers' processes run.",
+        "On Windows, a snapshot cannot be taken while the broker processes are running.",
         advice,
         ExitCode.usage,
       );
@@ -254,7 +252,7 @@ export class LocalCluster implements RunningCluster {
   }
 
   async recordLosses(id: number): Promise<void> {
-    // This module includes the protocol, so it is only loaded when needed.
+    // This module imports the protocol definitions, so load it only when needed.
     const { findOnlyCopies } = await import("./losses.js");
     this.losses.push(...(await findOnlyCopies(this, id)));
   }
@@ -274,7 +272,7 @@ export class LocalCluster implements RunningCluster {
   private async applyFaults(id: number, state: FaultState): Promise<void> {
     const broker = this.broker(id);
     this.setInitialFaults(broker, state);
-    // A stopped broker receives its faults when it starts, and a paused one when it continues.
+    // A stopped broker receives its faults when it starts, and a paused one when it resumes.
     if (broker.plan.httpPort === null || !broker.isUp) return;
     const response = this.sendFaults(broker, { host: this.plan.host, port: broker.plan.httpPort });
     if (broker.state === "paused") return;
@@ -339,8 +337,8 @@ export class LocalCluster implements RunningCluster {
   }
 
   /**
-   * Whether all brokers are down, and restarting them would not help, because at least one of them
-   * is down for a permanent reason.
+   * Whether all brokers are down and restarting them would not help, because at least one has a
+   * permanent failure.
    */
   get areAllDownForGood(): boolean {
     const isExplained = this.brokers.every(
@@ -349,7 +347,10 @@ export class LocalCluster implements RunningCluster {
     return isExplained && this.brokers.some(({ explanation }) => explanation?.isPermanent === true);
   }
 
-  /** Reports why a broker's process ended unexpectedly, and restarts it if requested and useful. */
+  /**
+   * Reports why a broker's process exited unexpectedly, and restarts it if restarts are enabled and
+   * could help.
+   */
   private async handleDeath(broker: BrokerProcess): Promise<void> {
     const end = await explainEnd(this.engine, await broker.collectEvidence());
     if (broker.state !== "died") return;
@@ -360,11 +361,11 @@ export class LocalCluster implements RunningCluster {
   }
 
   /**
-   * Throws a `Failure` with the reason if a broker ended and is not restarted, because the cluster
-   * would never become ready.
+   * Throws a `Failure` with the reason if a broker has exited and will not be restarted, because
+   * the cluster would never become ready.
    */
   private async requireAlive(): Promise<void> {
-    if (this.stopping !== null) throw new Failure("The cluster was stopped while it started.");
+    if (this.stopping !== null) throw new Failure("The cluster was stopped during startup.");
     const dead = this.brokers.find((broker) => broker.state === "died");
     if (dead === undefined) return;
     const { reason, isPermanent, lastLogLines, exitCode } = await explainEnd(this.engine, await dead.collectEvidence());
@@ -381,8 +382,8 @@ ${lastLogLines}`,
 }
 
 /**
- * Returns the options with the values that the snapshot determines. Throws a `Failure` if an option
- * contradicts the snapshot.
+ * Returns `options`, completed with the values that the snapshot dictates. Throws a `Failure` if an
+ * option contradicts the snapshot.
  */
 function withSnapshot(options: LocalClusterOptions, from: ClusterSnapshot): LocalClusterOptions {
   const count = from.disks.length;
@@ -391,7 +392,7 @@ function withSnapshot(options: LocalClusterOptions, from: ClusterSnapshot): Loca
     throw new Failure(text, "", ExitCode.usage);
   }
   if (options.dataDir !== null) {
-    const advice = "Omit the data directory. The data of the snapshot is deleted when the cluster stops.";
+    const advice = "Omit the data directory. The restored data is deleted when the cluster stops.";
     throw new Failure("A snapshot and a data directory cannot be combined.", advice, ExitCode.usage);
   }
   if (options.isBrokerCountExplicit === true && options.brokers !== count) {

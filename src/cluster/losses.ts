@@ -10,7 +10,7 @@ const RESPONSE_TIMEOUT_MS = 2_000;
 /** The part of a cluster that `findOnlyCopies` uses. */
 export interface InspectedCluster {
   readonly plan: { readonly host: string };
-  /** Access to the brokers, if they require a login. */
+  /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
   readonly brokers: readonly {
     readonly plan: { readonly id: number; readonly port: number };
@@ -23,8 +23,8 @@ export interface InspectedCluster {
 }
 
 /**
- * Returns partitions with records whose only complete replica is on this broker; empty if no broker
- * is running.
+ * Returns the non-empty partitions whose only complete replica is on this broker; empty if no
+ * broker is running.
  */
 export async function findOnlyCopies(cluster: InspectedCluster, broker: number): Promise<Loss[]> {
   const up = cluster.brokers.filter(({ state }) => state === "running");

@@ -86,8 +86,7 @@ export async function makePlan(
       observer.onWarning?.(`Port ${consoleMovedFrom} is taken, so the console uses ${ports.console} instead.`);
     }
     if (!ephemeral) {
-      // The directory keeps the console's preferred port, so that a later start uses that port if
-      // it is free.
+      // Save the console's preferred port, so that a later start uses that port if it is free.
       const savedPorts = { ...ports, console: consoleMovedFrom ?? ports.console };
       await saveClusterState(directory, { format: 1, engine: engine.name, clusterId, ports: savedPorts });
     }

@@ -7,7 +7,7 @@ export interface ClusterPlan {
   readonly clusterId: string;
   /** Directory with the brokers' data, configuration files and logs. */
   readonly directory: string;
-  /** Whether the data is deleted at the end. */
+  /** Whether the data is deleted when the cluster stops. */
   readonly ephemeral: boolean;
   readonly host: string;
   /**

@@ -19,10 +19,10 @@ const chosen = async (): Promise<number[]> => {
   return [...brokers, ...controllers, ...http, console as number];
 };
 
-// The test below runs this file as another program.
+// The test below runs this file as a child process.
 if (process.send !== undefined && process.env.CHOOSE_PORTS === "1") {
   process.send(await chosen());
-  // The other program stays alive, but listens on none of its ports.
+  // The child process stays alive, but does not listen on any of its ports.
   await once(process, "message");
   process.exit();
 }

@@ -17,8 +17,8 @@ const FIRST_HOLDER_PORT = FIRST_PORT + BLOCK_SIZE * BLOCK_COUNT;
 export const BLOCK_PORTS = { from: FIRST_PORT, to: FIRST_HOLDER_PORT - 1 };
 
 /**
- * Interval after which the search for a free block starts one block further on, in ms. Released
- * ports therefore stay free for a while, so a restarted cluster can use them again.
+ * Interval at which the starting point of the search for a free block advances by one block, in ms.
+ * Released ports therefore stay free for a while, so a restarted cluster can use them again.
  */
 const STEP_MS = 250;
 let lastStep = 0;
@@ -51,7 +51,8 @@ export async function takePorts(count: number, isFree: (port: number) => Promise
 }
 
 /**
- * Reserves ports that were chosen in another way, unless another program already owns their block.
+ * Reserves ports that did not come from `takePorts`, unless another program already owns their
+ * block.
  */
 export async function reservePorts(ports: readonly number[]): Promise<void> {
   for (const port of ports) {

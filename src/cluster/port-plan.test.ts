@@ -36,7 +36,7 @@ test("ports chosen with `any` are distinct", async () => {
   assert.equal(new Set(all).size, 13);
 });
 
-test("all ports are raised by the same amount if one of the brokers' preferred ports is taken", async () => {
+test("all ports are shifted by the same amount if one of the brokers' preferred ports is taken", async () => {
   const port = await firstPort();
   const preferences = { ...anyPorts, any: false, port, consolePort: port + 4 };
   const squatter = await occupyPort(port + 1);
@@ -72,7 +72,7 @@ test("the brokers keep their ports if only the console's port is taken", async (
   }
 });
 
-test("a console port set by the user stays if the brokers' ports are raised", async () => {
+test("a console port set by the user is kept when the brokers' ports are shifted", async () => {
   const port = await firstPort();
   const squatter = await occupyPort(port);
   try {
@@ -85,7 +85,7 @@ test("a console port set by the user stays if the brokers' ports are raised", as
   }
 });
 
-test("with `strict`, a taken port causes exit code 4 and a message that names the port", async () => {
+test("with `strict`, a port that is in use causes exit code 4 and a message that names the port", async () => {
   const { ports } = await choosePorts(anyPorts);
   const squatter = await occupyPort(ports.brokers[0]);
   try {

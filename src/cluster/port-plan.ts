@@ -14,7 +14,7 @@ export interface ClusterPorts {
 export interface PortPreferences {
   readonly brokers: number;
   readonly host: string;
-  /** A second address on which the client ports should be free too. Ignored with `strict`. */
+  /** A second address on which the client ports should also be free. Ignored if `strict` is set. */
   readonly secondHost?: string | null;
   /** Port of the first broker; the other brokers use the ports after it. */
   readonly port: number;
@@ -34,7 +34,7 @@ const SHIFTS_MAX = 50;
 
 export interface ChosenPorts {
   readonly ports: ClusterPorts;
-  /** The taken port that made the brokers use other ports; null if there is none. */
+  /** The occupied port that forced the brokers onto other ports; null if there is none. */
   readonly shiftedBecauseOf: number | null;
   /**
    * The console's preferred port, if it was taken and the console uses another port; null
@@ -45,7 +45,7 @@ export interface ChosenPorts {
 
 /**
  * Returns the preferred ports if all of them are free. If a broker's port is taken, all ports are
- * raised together by the smallest multiple of ten at which all are free. If only the console's port
+ * shifted up by the smallest multiple of ten that makes them all free. If only the console's port
  * is taken, only the console gets another port.
  */
 export async function choosePorts(preferences: PortPreferences): Promise<ChosenPorts> {
@@ -70,7 +70,8 @@ export async function choosePorts(preferences: PortPreferences): Promise<ChosenP
 }
 
 /**
- * Chooses the brokers' ports. If they are raised, the console's preferred port is raised with them.
+ * Chooses the brokers' ports. If they are shifted, the console's preferred port is shifted with
+ * them.
  */
 async function chooseBrokerPorts(
   preferences: PortPreferences,
@@ -80,7 +81,7 @@ async function chooseBrokerPorts(
     const ports = layOut(preferences, shift * SHIFT_STEP);
     if (shift === 0) requireDistinct(ports);
     const brokerPorts = { ...ports, console: null };
-    // A console port that the user set is never raised, so the brokers must not use it.
+    // A console port that the user set is never shifted, so the brokers must not use it.
     if (preferences.isConsolePortExplicit === true && allPorts(brokerPorts).includes(preferences.consolePort ?? 0))
       continue;
     const taken =
@@ -104,9 +105,9 @@ async function chooseBrokerPorts(
 }
 
 /**
- * Reserves and returns the console's preferred port if it is free, or else the next free port.
- * Throws if the preferred port is taken and the user set it, or `strict` is set. `others` are the
- * ports of the same cluster.
+ * Reserves and returns the console's preferred port if it is free, and otherwise the next free
+ * port. Throws if the preferred port is taken and the user set it, or `strict` is set. `others` are
+ * the cluster's other ports.
  */
 export async function chooseConsolePort(
   { host, strict, isConsolePortExplicit }: Pick<PortPreferences, "host" | "strict" | "isConsolePortExplicit">,
@@ -197,8 +198,8 @@ function wrappedPort(port: number): number {
 }
 
 /**
- * Throws a `Failure` if a port is used twice. All ports are raised together, so raising them would
- * never make them distinct.
+ * Throws a `Failure` if a port is used twice. All ports are shifted by the same amount, so shifting
+ * would never make them distinct.
  */
 function requireDistinct(ports: ClusterPorts): void {
   const all = allPorts(ports);

@@ -2,14 +2,14 @@ import { readFileSync } from "node:fs";
 import { bootId } from "../runtime/time/boot-id.js";
 
 /**
- * Identifies a process in a file. Process ids are reused, so on Linux the identity includes the
- * start time and the id of the boot. Other systems do not provide the start time cheaply.
+ * The identity of a process, as saved in files. Process ids are reused, so on Linux the identity
+ * includes the start time and the boot id. Other systems do not provide the start time cheaply.
  */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Start time in clock ticks since boot, as a string; "" if the system does not provide it. */
   readonly started: string;
-  /** Id of the boot; absent if `started` is "", and in files of earlier releases. */
+  /** Boot id; absent if `started` is "", and in files of earlier releases. */
   readonly boot?: string;
 }
 
@@ -34,7 +34,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
     if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
   }
   const { state, started } = statOf(identity.pid);
-  // The process has ended, but its parent has not collected its exit code yet.
+  // The process has exited, but its parent has not collected its exit code yet.
   if (state === "Z" || state === "X") return false;
   return started === "" || identity.started === "" || started === identity.started;
 }

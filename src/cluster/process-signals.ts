@@ -12,12 +12,12 @@ const HAS_SIGNALS = process.platform !== "win32";
 const RESUME_DESCRIPTOR = 5;
 
 /**
- * Options for starting a broker's process so that it can receive signals and ends with this
+ * Options for starting a broker's process so that it can receive signals and exits with this
  * process.
  *
  * On systems with signals, the broker runs in its own session, so that Ctrl-C in the terminal only
  * reaches the supervisor, which stops the brokers cleanly. On Windows, a process that is not
- * detached ends with its parent, and a broker ignores Ctrl-C.
+ * detached exits with its parent, and a broker ignores Ctrl-C.
  */
 export const SIGNAL_OPTIONS: {
   readonly detached: boolean;
@@ -45,13 +45,13 @@ export function signalBroker(child: ChildProcess, signal: BrokerSignal, acceptsM
 }
 
 function send(child: ChildProcess, message: SupervisorMessage): void {
-  // An error means that the process is ending, which its `exit` event reports.
+  // An error means that the process is exiting, which its `exit` event reports.
   child.send(message, () => undefined);
 }
 
 function resume(child: ChildProcess): void {
   const pipe = child.stdio.at(RESUME_DESCRIPTOR) as Writable;
-  // As in `send`, an error means that the process is ending.
+  // As in `send`, an error means that the process is exiting.
   if (pipe.listenerCount("error") === 0) pipe.on("error", () => undefined);
   pipe.write("\n");
 }

@@ -10,7 +10,7 @@ import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 /**
  * State of a broker. `pause` and `resume` switch between `running` and `paused`. In both states,
  * the broker can be stopped or killed, or can die, and `start` makes it run again. `died` is the
- * only state in which the broker ended without a request.
+ * only state in which the broker exited unexpectedly.
  */
 export type BrokerState = "running" | "paused" | "stopped" | "killed" | "died";
 
@@ -29,7 +29,7 @@ export interface RunningBroker {
   readonly state: BrokerState;
   /** Whether the broker is running or paused. */
   readonly isUp: boolean;
-  /** How the broker last ended, if known; "" if it has not ended yet. */
+  /** How the broker last exited, if known; "" if it has never exited. */
   readonly lastEnd: string;
   /**
    * Listeners that are called after each change of `state`, with the process id if there is one.
@@ -37,7 +37,7 @@ export interface RunningBroker {
   readonly stateListeners: Set<(broker: RunningBroker, pid: number | null) => void>;
   /** Starts the broker, and returns long before it is ready. Does nothing if the broker is up. */
   start(): Promise<void> | void;
-  /** Acts like SIGKILL: the broker's code stops, and written data stays. */
+  /** Acts like SIGKILL: the broker's code stops, and data already written is kept. */
   kill(): Promise<void> | void;
   /**
    * Performs a controlled shutdown, and kills the broker after `limitMs` (default `STOP_LIMIT_MS`).
@@ -63,13 +63,10 @@ export interface RunningBroker {
 export interface RunningCluster {
   readonly plan: Pick<ClusterPlan, "clusterId" | "host" | "ephemeral" | "properties">;
   readonly engine: { readonly name: EngineName };
-  /** Access to the brokers, if they require a login. */
+  /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
   readonly brokers: readonly RunningBroker[];
-  /**
-   * Faults of the network, of disks and of requests. Only available if `requireFaults` does not
-   * throw.
-   */
+  /** Network, disk and request faults. Only available if `requireFaults` does not throw. */
   readonly faults: Pick<ClusterFaults, "add" | "heal">;
   /**
    * Subscribes to events of all brokers; null if brokers publish events over HTTP, or not at all.
@@ -80,7 +77,7 @@ export interface RunningCluster {
    * broker has this id.
    */
   broker(id: number): RunningBroker;
-  /** Throws a `Failure` if the cluster only supports faults of whole processes, such as a crash. */
+  /** Throws a `Failure` if the cluster only supports process faults, such as a crash. */
   requireFaults(): void;
   /** Stops a broker in any state, and starts it again. */
   restart(id: number): Promise<void>;
@@ -119,7 +116,8 @@ export function brokerOf<B extends RunningBroker>(brokers: readonly B[], id: num
 }
 
 /**
- * Subscribes to events of brokers in this program. Returns a function that ends the subscription.
+ * Subscribes to the events of all brokers in this program. Returns a function that ends the
+ * subscription.
  */
 export function subscribeToAll(
   brokers: readonly { readonly plan: { readonly id: number }; readonly events: EventFeed }[],

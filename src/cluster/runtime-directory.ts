@@ -30,13 +30,14 @@ export interface ClusterRecord {
   readonly clientProperties?: string;
   /**
    * Whether `exec` started the cluster for its command. Other commands only use such a cluster if
-   * they name it.
+   * it is selected by name.
    */
   readonly isForCommand?: boolean;
 }
 
 /**
- * Maximum length of a socket's path on all supported systems (macOS: 104 including the final byte).
+ * Maximum length of a socket's path on all supported systems (macOS: 104 including the terminating
+ * null byte).
  */
 const SOCKET_PATH_MAX = 103;
 const reportedDirectories = new Set<string>();
@@ -106,8 +107,8 @@ export async function controlSocketOf(name: string): Promise<string> {
 }
 
 /**
- * Returns the base name of a cluster's files in the runtime directory. It is the cluster's id,
- * unless `twin` has the same id: a running cluster with a copy of the same data directory.
+ * Returns the base name of a cluster's files in the runtime directory. The name is the cluster id,
+ * unless that id is taken by `twin`, a running cluster that uses a copy of the same data directory.
  */
 export function nameOfRun(clusterId: string, twin: ClusterRecord | undefined): string {
   return twin === undefined ? clusterId : `${clusterId.slice(0, 12)}-${process.pid}`;

@@ -2,8 +2,8 @@ import { wallMs } from "../runtime/time/real-time.js";
 import { type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
 
 /**
- * Shuts the running brokers down, within `STOP_LIMIT_MS` in total: one after the other while a
- * majority of the brokers remains, and then the others in parallel.
+ * Shuts down the running brokers within `STOP_LIMIT_MS` in total. Stops them one at a time while a
+ * majority remains, and then stops the rest in parallel.
  */
 export async function stopInOrder(brokers: readonly RunningBroker[]): Promise<void> {
   const deadline = wallMs() + STOP_LIMIT_MS;

@@ -14,7 +14,7 @@ const POLL_MS = 5;
 
 /**
  * Changes the users and ACLs of a secured cluster. Each change resolves when it is in effect on all
- * running brokers, so that a test can rely on it with its next request.
+ * running brokers, so that a test can rely on it in its next request.
  */
 export class AccessControl {
   private readonly plan: ClusterPlan;
@@ -67,7 +67,10 @@ export class AccessControl {
     }
   }
 
-  /** Returns why a broker is not known to have applied the change of an entry, or null. */
+  /**
+   * Returns null if a broker has applied the ACL change, or otherwise the reason why this is not
+   * confirmed.
+   */
   private async whyOutdated(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
     try {
       const found = await describeAcls({ any: () => this.views.link(broker) }, acl);

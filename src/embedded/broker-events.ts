@@ -5,8 +5,8 @@ import type { BrokerEvent } from "../core/base/events.js";
 const SOURCE_OPTIONS = { retryMs: 20, keepsAwake: false };
 
 /**
- * Subscribes to the events of all brokers. As soon as every running broker sends its events,
- * resolves with a function that unsubscribes. Returns null if the engine publishes no events.
+ * Subscribes to the events of all brokers. Resolves with an unsubscribe function once every running
+ * broker is streaming its events. Returns null if the engine publishes no events.
  */
 export function listenToBrokers(
   cluster: RunningCluster,

@@ -26,7 +26,7 @@ export type HoldfastErrorCode =
   | "STOPPED"
   | "FAILED";
 
-/** The error that all functions of this API throw. Codes are stable, messages may change. */
+/** The error that all functions of this API throw. Codes are stable, but messages may change. */
 export class HoldfastError extends Error {
   readonly code: HoldfastErrorCode;
 

@@ -7,7 +7,7 @@ interface BaseEvent<K extends string> {
   readonly kind: K;
   /** Sequence number of the event, counted from 1 in this program. */
   readonly seq: number;
-  /** Time at which this program received the event, in ns of its monotonic clock. */
+  /** Time at which this program received the event, in ns on its monotonic clock. */
   readonly tNs: number;
   /** Id of the broker that reported the event. */
   readonly broker: number;
@@ -81,7 +81,7 @@ export type OffsetCommittedEvent = BaseEvent<"offset-committed"> & {
   readonly offset?: number;
 };
 
-/** An event on a broker. `kind` distinguishes the types. */
+/** An event reported by a broker, discriminated by `kind`. */
 export type HoldfastEvent =
   | RecordEvent
   | HighWatermarkEvent
@@ -100,8 +100,8 @@ export type HoldfastEventKind = HoldfastEvent["kind"];
 const KEPT_EVENTS_MAX = 10_000;
 
 /**
- * Numbers the events of all brokers in the order in which they arrive, and keeps the newest.
- * Subscribes to the brokers on first use.
+ * Numbers the events of all brokers in arrival order, and keeps the most recent ones. Subscribes to
+ * the brokers on first use.
  */
 export class EventLog {
   private readonly cluster: RunningCluster;
@@ -189,8 +189,8 @@ export class EventIterable implements AsyncIterable<HoldfastEvent> {
     this.since = since;
     this.signal = signal;
     this.subscribed = log.subscribe();
-    // The iteration awaits the same promise and reports its error, so the rejection is handled
-    // here.
+    // The iteration awaits the same promise and reports its error, so the rejection must not count
+    // as unhandled.
     this.subscribed.catch(() => undefined);
   }
 

@@ -18,7 +18,8 @@ export interface ExpiredEndpoint {
 export async function openExpiredEndpoint(host: string): Promise<ExpiredEndpoint> {
   const authority = new CertificateAuthority("Holdfast throw-away CA");
   const { key, certificate } = authority.issue("broker", [host], -1);
-  // Loaded here, because it would delay the start of clusters without TLS.
+  // Load the TLS module only here, because loading it would slow down the start of clusters without
+  // TLS.
   const { createServer } = process.getBuiltinModule("node:tls");
   const server = createServer({ key, cert: certificate }, (socket) => socket.destroy());
   const sockets = new Set<Socket>();

@@ -10,8 +10,8 @@ export type ApiName = keyof typeof Apis;
 export type ErrorName = Exclude<keyof typeof ErrorCode, "NONE">;
 
 /**
- * Selects the requests that a fault affects. Requests between brokers and requests of this API are
- * never affected.
+ * Selects the requests that a fault affects. Requests between brokers and requests sent by the
+ * embedded API itself are never affected.
  */
 export interface RequestMatch {
   readonly api: ApiName | readonly ApiName[];
@@ -188,7 +188,7 @@ function apisOf({ api }: RequestMatch): readonly ApiName[] {
   return typeof api === "string" || !Array.isArray(api) ? [api as ApiName] : api;
 }
 
-/** Converts a fault of this API to faults of the cluster. */
+/** Converts a `FaultSpec` to the corresponding cluster faults. */
 export function clusterFaultsOf(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
   switch (spec.type) {
     case "partition":

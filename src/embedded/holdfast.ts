@@ -53,7 +53,7 @@ const POLL_MS = 5;
 
 type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
 
-/** The record that a consumer group has not received, and the group. */
+/** Arguments of `Holdfast.why`: a consumer group, and the record that it has not received. */
 export interface WhyQuestion {
   readonly topic: string;
   /** Partition of the record. Default: 0. */
@@ -68,23 +68,23 @@ export interface ConsoleHandle {
   close(): Promise<void>;
 }
 
-/** A cluster that `Holdfast.start` started. */
+/** A running cluster, created by `Holdfast.start`. */
 export class Holdfast implements AsyncDisposable {
   /** Addresses for clients, such as "127.0.0.1:10001,127.0.0.1:10002,127.0.0.1:10003". */
   readonly bootstrapServers: string;
   /** The same addresses as a list. */
   readonly brokerList: string[];
-  /** Address of the web console, if the option `console` is set. */
+  /** Address of the web console, if the `console` option is set. */
   readonly consoleUrl?: string;
   readonly clusterId: string;
-  /** TLS and login settings of the user "admin", if the option `secure` is set. */
+  /** TLS and login settings of the user "admin", if the `secure` option is set. */
   readonly clientSettings?: ClientSettings;
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
-  /** Passwords of the users in the option `secure`, by name. */
+  /** Passwords of the users in the `secure` option, by user name. */
   readonly #users: ReadonlyMap<string, string>;
-  /** Source of clients' settings; null if the cluster is not secured. */
+  /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
   readonly #log: EventLog;
   readonly #views: BrokerViews;
@@ -226,8 +226,9 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Writes records with acks=all, and returns their partitions and offsets in the same order.
-   * Strings are values; objects may have a key, headers, a partition and a timestamp.
+   * Writes records with acks=all, and returns their partitions and offsets in the same order. A
+   * string is used as the record's value; an object may also have a key, headers, a partition and a
+   * timestamp.
    */
   produce(
     topic: string,
@@ -246,7 +247,7 @@ export class Holdfast implements AsyncDisposable {
 
   /**
    * Explains why a consumer group has not received a record. Watches the group for 6 s if its
-   * current state does not explain that.
+   * current state gives no explanation.
    */
   why(question: WhyQuestion): Promise<Explanation> {
     const { topic, partition = 0, offset, group } = namedOptions(question, "topic", "partition", "offset", "group");
@@ -260,8 +261,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns the addresses and settings for a client of a secured cluster. With a `problem`, the
-   * client fails to connect, and other clients are not affected.
+   * Returns the addresses and settings for a client of a secured cluster. If `problem` is set, a
+   * client with these settings fails to connect. Other clients are not affected.
    */
   async login(options: LoginOptions = {}): Promise<Login> {
     const named = namedOptions(options, "user", "problem");
@@ -270,7 +271,7 @@ export class Holdfast implements AsyncDisposable {
 
   /**
    * Adds an entry to the access control lists of a secured cluster. Resolves when all running
-   * brokers enforce it, for clients that are already connected too.
+   * brokers enforce it, even for clients that are already connected.
    */
   async createAcl(acl: AclSpec): Promise<void> {
     this.#requireSecured("createAcl");
@@ -325,7 +326,7 @@ export class Holdfast implements AsyncDisposable {
       const { faults } = this.#cluster;
       const ends = await Promise.all(clusterFaultsOf(resolved).map((each) => faults.add(each)));
       return faultOf(spec, async () => {
-        // Stopping the cluster ended all faults.
+        // Stopping the cluster has already healed all faults.
         if (this.#stopping === null) await this.#run(() => Promise.all(ends.map((end) => end())));
       });
     }, "UNSUPPORTED");
@@ -407,8 +408,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns the events of all brokers, beginning now or after the event with the number `since`,
-   * until the cluster stops or `signal` is aborted.
+   * Returns the events of all brokers, beginning now or after the event with the sequence number
+   * `since`, until the cluster stops or `signal` is aborted.
    */
   events(options: { since?: number; signal?: AbortSignal } = {}): AsyncIterable<HoldfastEvent> {
     this.#requireRunning();

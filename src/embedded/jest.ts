@@ -8,7 +8,7 @@ import type { ClusterOptions } from "./options.js";
 import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
 
 /**
- * Key of the global property with which the global setup passes its stop function to the global
+ * Key of the global property through which the global setup passes its stop function to the global
  * teardown. Jest loads the two modules separately, but in the same process.
  */
 const STOP_KEY = Symbol.for("holdfast.jest.stop");
@@ -46,8 +46,8 @@ export interface JestHooks {
 const HOOK_TIMEOUT_MS = 60_000;
 
 /**
- * Starts a cluster for the test file. Call this outside the tests. Within tests, the returned
- * function returns the cluster.
+ * Starts a cluster for the test file. Call this outside the tests. Inside a test, call the returned
+ * function to get the cluster.
  */
 export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = globalHooks()): () => Holdfast {
   let cluster: Holdfast | null = null;
@@ -62,8 +62,8 @@ export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = glo
 
 /**
  * Opens a namespace on the shared cluster for the test file, and deletes its topics and groups
- * afterwards. Call this outside the tests. Within tests, the returned function returns the
- * namespace. A string is the option `prefix`.
+ * afterwards. Call this outside the tests. Inside a test, call the returned function to get the
+ * namespace. A string argument is shorthand for the `prefix` option.
  */
 export function useNamespace(options?: string | NamespaceOptions, hooks: JestHooks = globalHooks()): () => Namespace {
   let opened: { namespace: Namespace; close(): Promise<void> } | null = null;

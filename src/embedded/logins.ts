@@ -7,14 +7,14 @@ import { invalidValue } from "./options.js";
  * A reason why a client cannot connect:
  *
  * - `wrong-password`: the brokers reject the login
- * - `untrusted-certificate`: the client trusts another authority than that of the brokers
- * - `expired-certificate`: the address is that of a port with an expired certificate
+ * - `untrusted-certificate`: the client does not trust the brokers' certificate authority
+ * - `expired-certificate`: the address points to a port that presents an expired certificate
  */
 export type LoginProblem = "wrong-password" | "untrusted-certificate" | "expired-certificate";
 
 /** Options of `Holdfast.login`. */
 export interface LoginOptions {
-  /** A name in `secure.users`. Default: "admin", who may do everything. */
+  /** A user name from `secure.users`. Default: "admin", which has all permissions. */
   readonly user?: string;
   /** Makes connections with these settings fail. Default: no problem. */
   readonly problem?: LoginProblem;
@@ -30,7 +30,7 @@ export interface Login extends ClientSettings {
 
 const PROBLEMS: readonly LoginProblem[] = ["wrong-password", "untrusted-certificate", "expired-certificate"];
 
-/** Creates the settings with which clients log in to a secured cluster, or fail to. */
+/** Creates client settings for a secured cluster, including settings that deliberately fail. */
 export class Logins {
   private readonly security: ClusterSecurity;
   private readonly passwords: ReadonlyMap<string, string>;
@@ -77,7 +77,7 @@ export class Logins {
   }
 
   async close(): Promise<void> {
-    // If the port could not be opened, `create` has reported that.
+    // If the port could not be opened, `create` has already reported the error.
     await (await this.expired?.catch(() => null))?.close();
   }
 }

@@ -32,11 +32,11 @@ export interface ClusterOptions {
   readonly dataDir?: string;
   /**
    * With "in-process", brokers start in milliseconds, and kills are simulated. With "processes",
-   * each broker has its own process, which a kill ends with SIGKILL. Default: "in-process".
+   * each broker has its own process, and `kill` sends it SIGKILL. Default: "in-process".
    */
   readonly mode?: "in-process" | "processes";
   /**
-   * Software of the brokers. "kafka" runs Apache Kafka itself, in separate processes. Default:
+   * Broker implementation. "kafka" runs Apache Kafka itself, in separate processes. Default:
    * "holdfast".
    */
   readonly engine?: "holdfast" | "kafka";
@@ -48,8 +48,8 @@ export interface ClusterOptions {
    */
   readonly topics?: readonly (string | TopicSpec)[];
   /**
-   * Whether clients must use TLS and log in, and optionally their users and rights. The settings
-   * for clients are in `Holdfast.clientSettings` and `Holdfast.login`. Default: false.
+   * Whether clients must use TLS and log in, and optionally their users and permissions. The
+   * settings for clients are in `Holdfast.clientSettings` and `Holdfast.login`. Default: false.
    */
   readonly secure?: boolean | SecureOptions;
   /**
@@ -57,7 +57,7 @@ export interface ClusterOptions {
    * false.
    */
   readonly console?: boolean | { readonly port?: number };
-  /** Timeout of `start`, in ms. Default: 30,000, or 120,000 with Apache Kafka. */
+  /** Timeout for `start`, in ms. Default: 30,000, or 120,000 with Apache Kafka. */
   readonly readyTimeoutMs?: number;
 }
 
@@ -65,7 +65,7 @@ export interface ResolvedTopic extends ParsedTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** Validated options, including defaults. `resolveSecure` validates the option `secure`. */
+/** Validated options, including defaults. `resolveSecure` validates the `secure` option. */
 export interface ResolvedOptions {
   /**
    * Number of brokers; null for the number in the data directory, or for three if the directory is
@@ -240,8 +240,8 @@ function resolvePorts(given: unknown): readonly number[] | null {
 }
 
 /**
- * Returns the options, with the path of a snapshot file in `from` replaced by its snapshot. Throws
- * a `HoldfastError` if the file cannot be used.
+ * Returns the options, with the path of a snapshot file in `from` replaced by the snapshot loaded
+ * from it. Throws a `HoldfastError` if the file cannot be used.
  */
 export async function withSnapshot(options: ClusterOptions): Promise<ClusterOptions> {
   const { from } = options ?? {};
@@ -352,7 +352,8 @@ export function invalidValue(
 }
 
 /**
- * Returns the options of a method call. Throws a `HoldfastError` if any option is not in `names`.
+ * Validates and returns the options of a method call. Throws a `HoldfastError` if any option is not
+ * in `names`.
  */
 export function namedOptions<T extends object>(given: T, ...names: readonly (keyof T & string)[]): T {
   const allowed = `{ ${names.join(", ")} }`;

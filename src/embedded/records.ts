@@ -31,7 +31,7 @@ export interface NewRecord {
   readonly timestamp?: number;
 }
 
-/** A record of a topic. */
+/** A record read from a topic. */
 export interface TopicRecord {
   readonly topic: string;
   readonly partition: number;
@@ -48,7 +48,10 @@ export interface TopicRecord {
 }
 
 export interface ProduceOptions {
-  /** Whether to write all records in one transaction, and how it ends. Default: no transaction. */
+  /**
+   * Whether to write all records in one transaction, and whether to commit or abort it. Default: no
+   * transaction.
+   */
   readonly transaction?: "commit" | "abort";
 }
 

@@ -4,7 +4,10 @@ import { BROKER_USER, CLIENT_USER } from "../cluster/cluster-security.js";
 import { HoldfastError, type HoldfastErrorCode } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
-/** Users and rights of a secured cluster, in addition to the user "admin", who may do everything. */
+/**
+ * Users and permissions of a secured cluster, in addition to the user "admin", which has all
+ * permissions.
+ */
 export interface SecureOptions {
   /** Passwords by user name. These users log in with SCRAM, and may do only what ACLs allow. */
   readonly users?: Readonly<Record<string, string>>;
@@ -20,7 +23,7 @@ export type AclOperation = Exclude<keyof typeof OPERATIONS, "any">;
  * and `cluster`. The name "*" matches all names.
  */
 export interface AclSpec {
-  /** A name in `secure.users`, or "*" for all of them. */
+  /** A user name from `secure.users`, or "*" for all users. */
   readonly user: string;
   readonly operation: AclOperation;
   readonly topic?: string;
@@ -33,7 +36,7 @@ export interface AclSpec {
   readonly deny?: boolean;
 }
 
-/** The validated option `secure`. */
+/** The validated `secure` option. */
 export interface ResolvedSecure {
   /** Passwords by user name. */
   readonly users: ReadonlyMap<string, string>;
@@ -48,8 +51,8 @@ const OPERATION_NAMES = Object.keys(OPERATIONS).filter((name) => name !== "any")
 const CLUSTER_NAME = "kafka-cluster";
 
 /**
- * Validates the option `secure`. Returns null if it is off. Throws a `HoldfastError`, whose message
- * never contains a password.
+ * Validates the `secure` option. Returns null if security is off. Throws a `HoldfastError` if the
+ * option is invalid; the message never contains a password.
  */
 export function resolveSecure(given: unknown): ResolvedSecure | null {
   if (given === undefined || given === false) return null;
@@ -87,7 +90,10 @@ function resolveUsers(given: unknown = {}): ReadonlyMap<string, string> {
   return users;
 }
 
-/** Converts an `AclSpec` for one of `users`. Throws a `HoldfastError` if it is invalid. */
+/**
+ * Converts an `AclSpec` to an ACL for one of `users`. Throws a `HoldfastError` if the spec is
+ * invalid.
+ */
 export function resolveAcl(
   subject: string,
   given: unknown,

@@ -3,7 +3,7 @@ import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 
 /**
- * The state of a cluster at one moment: topics, records, offsets and time. A snapshot never
+ * The state of a cluster at one point in time: topics, records, offsets and time. A snapshot never
  * changes, and is kept in memory until it is garbage collected.
  */
 export interface Snapshot {

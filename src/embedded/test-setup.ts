@@ -16,7 +16,7 @@ export const BROKERS_VARIABLE = "KAFKA_BROKERS";
 
 /** Options of a namespace on the shared cluster. */
 export interface NamespaceOptions {
-  /** Beginning of the namespace's prefix. Default: "test". */
+  /** First part of the namespace's prefix. Default: "test". */
   readonly prefix?: string;
   /**
    * Path of a Kafka client properties file with the settings for TLS and login. Default: the
@@ -39,7 +39,8 @@ export async function startSharedCluster(options: ClusterOptions): Promise<() =>
     throw error;
   }
   const brokersBefore = setVariable(BROKERS_VARIABLE, cluster.bootstrapServers);
-  // An inherited file belongs to another cluster, so it is hidden even if this one is not secured.
+  // An inherited config file belongs to another cluster, so override the variable even if this
+  // cluster is not secured.
   const configBefore = setVariable(CONFIG_VARIABLE, file?.path);
   return async () => {
     setVariable(BROKERS_VARIABLE, brokersBefore);
@@ -92,7 +93,9 @@ export async function openNamespace(
   return { namespace, close: async () => admin.close() };
 }
 
-/** Returns access to the brokers with a client properties file; undefined if there is none. */
+/**
+ * Returns a client runtime configured by a client properties file; undefined if there is no file.
+ */
 async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
   if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {
     throw invalidValue("The option `commandConfig`", commandConfig, "the path of a client properties file");

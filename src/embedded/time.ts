@@ -3,7 +3,7 @@ import type { LocalCluster } from "../cluster/local-cluster.js";
 import { HoldfastError } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
-/** Time that `Holdfast.advance` skips, as the sum of all fields. */
+/** Amount of time that `Holdfast.advance` skips. The durations in all fields are added up. */
 export interface AdvanceSpec {
   readonly days?: number;
   readonly hours?: number;

@@ -41,7 +41,7 @@ export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
 
 /**
  * Fixture: a namespace on the shared cluster for each test. Its topics and groups are deleted
- * afterwards. A string is the option `prefix`.
+ * afterwards. A string argument is shorthand for the `prefix` option.
  */
 export function namespace(options?: string | NamespaceOptions): Fixture<Namespace> {
   // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter

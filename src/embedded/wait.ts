@@ -98,7 +98,7 @@ function checkField(field: string, value: unknown): void {
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 
-/** Check of each field's value, and a description of valid values. */
+/** Validator for each field, with a description of its valid values. */
 const FIELD_CHECKS: Readonly<Record<string, readonly [isValid: (value: unknown) => boolean, allowed: string]>> = {
   topic: [isText, "a name"],
   group: [isText, "a name"],
@@ -125,7 +125,7 @@ export class Wait<N extends StateName> {
   private readonly match: WaitMatches[N];
   private readonly log: EventLog;
   private readonly views: BrokerViews;
-  /** Description of the last observed state, for the message of a timeout. */
+  /** Description of the last observed state, for the timeout message. */
   private lastState: string;
   private replicas: number;
 

@@ -41,8 +41,9 @@ export class HoldfastEngine implements Engine {
         // Each fsync blocks a thread until the disk has finished, so reads and writes need
         // additional threads.
         UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? "8",
-        // With this variable, Node parses all its certificate authorities at the start, which takes
-        // longer than loading the broker. Brokers only connect to each other.
+        // If this variable is set, Node parses all its certificate authorities at startup, which
+        // takes longer than loading the broker. Brokers do not need it, because they only connect
+        // to each other.
         ...(this.hasCustomTls ? {} : { NODE_EXTRA_CA_CERTS: "" }),
       },
       acceptsMessages: true,

@@ -24,7 +24,7 @@ Caused by: java.net.BindException: Address already in use`,
   });
 });
 
-test("a port taken by another program has its own exit code", () => {
+test("a port that another program is using results in a dedicated exit code", () => {
   const log = `2026-11-25 18:25:27,033 ERROR kafka.Kafka$ Exiting Kafka due to fatal exception during startup.
 Caused by: org.apache.kafka.common.KafkaException: Socket server failed to bind to 127.0.0.1:26100: Address already in use.
 `;

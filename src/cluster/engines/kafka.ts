@@ -216,7 +216,7 @@ ${dependencies.join("\n")}
 `;
 }
 
-/** Runs a program until it ends or is cancelled. `code` is null if it could not be started. */
+/** Runs a program until it exits or is cancelled. `code` is null if it could not be started. */
 export function runProgram(
   file: string,
   args: readonly string[],

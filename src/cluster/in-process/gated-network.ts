@@ -109,7 +109,7 @@ class GatedConnection extends ForwardingConnection implements GateResource {
 
   accept(socket: Connection, handler: ListenHandler): void {
     this.socket = socket;
-    // The gate holds this call back while the broker is paused, and later events wait behind it.
+    // The gate defers this call while the broker is paused, and queues later events behind it.
     this.gate.run(() => {
       this.handler = handler.onAccept(this);
     });

@@ -38,7 +38,7 @@ export interface InProcessBrokerOptions {
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
   readonly disk: Disk;
-  /** Called when the broker has ended and its locks and files are released. */
+  /** Called when the broker has stopped and its locks and files are released. */
   readonly onEnded: () => void;
 }
 
@@ -84,7 +84,7 @@ export class InProcessBroker implements RunningBroker {
   readonly stateListeners: RunningBroker["stateListeners"];
   state: BrokerState;
   node: HoldfastNode | null;
-  /** Reason why the broker ended unexpectedly; "" if it did not, or has been restarted. */
+  /** Reason why the broker stopped unexpectedly; "" if it did not, or has been restarted. */
   lastEnd: string;
   /** Latest metadata of the previous run; null if there was none. */
   private lastImage: MetadataImage | null;
@@ -119,7 +119,7 @@ export class InProcessBroker implements RunningBroker {
     this.readyWaiters = [];
   }
 
-  /** Latest metadata that the broker knows, or knew when it ended. */
+  /** Latest metadata that the broker knows, or knew when it stopped. */
   get image(): MetadataImage | null {
     return this.node?.image ?? this.lastImage;
   }
@@ -193,8 +193,8 @@ export class InProcessBroker implements RunningBroker {
   }
 
   /**
-   * Resolves when the broker is unfenced and caught up. Rejects with a `Failure` if the broker ends
-   * first.
+   * Resolves when the broker is unfenced and caught up. Rejects with a `Failure` if the broker
+   * stops first.
    */
   waitUntilReady(): Promise<void> {
     if (this.node?.status.ready) return Promise.resolve();
@@ -207,7 +207,10 @@ export class InProcessBroker implements RunningBroker {
     if (this.gate === null) throw this.notRunningFailure();
   }
 
-  /** Acts like SIGKILL: the broker's code stops, its connections break, and written data stays. */
+  /**
+   * Acts like SIGKILL: the broker's code stops, its connections break, and data already written is
+   * kept.
+   */
   kill(): void {
     if (this.gate === null) return;
     this.gate.kill();
@@ -254,7 +257,9 @@ export class InProcessBroker implements RunningBroker {
     if (this.hasMissedDueChecks) this.catchUpWithDueChecks(this.gate, CATCH_UP_ATTEMPTS);
   }
 
-  /** Runs the checks that the broker missed while it was paused, until their work is done. */
+  /**
+   * Repeats the periodic checks that the broker missed while it was paused, until no work is left.
+   */
   private catchUpWithDueChecks(gate: ProcessGate | null, attempts: number): void {
     if (this.gate !== gate || attempts === 0 || this.runDueChecks() === null) return;
     setTimeout(() => this.catchUpWithDueChecks(gate, attempts - 1), CATCH_UP_POLL_MS).unref();

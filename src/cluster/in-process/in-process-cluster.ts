@@ -49,13 +49,18 @@ export interface InProcessOptions {
 }
 
 const HOST = "127.0.0.1";
-/** Names of this machine for the certificates of a secured cluster. */
+/** Host names of this machine, for the certificates of a secured cluster. */
 const HOSTS = ["localhost", HOST, "::1"];
 const DEFAULT_BROKERS = 3;
-/** Timeout for the work that became due when time was skipped, and the interval between checks. */
+/**
+ * Timeout for the work that falls due when time is skipped, and the polling interval, both in ms.
+ */
 const DUE_WORK_TIMEOUT_MS = 15_000;
 const DUE_WORK_POLL_MS = 2;
-/** Counted in polls instead of time, so that a stall of the process does not end the wait. */
+/**
+ * Maximum number of polls for transaction markers. The limit counts polls rather than time, so that
+ * a stalled process does not give up early.
+ */
 const MARKER_POLLS_MAX = 1000;
 
 /**
@@ -175,7 +180,7 @@ export class InProcessCluster implements RunningCluster {
   }
 
   private requireAlive(): void {
-    if (this.stopping !== null) throw new Failure("The cluster was stopped while it started.");
+    if (this.stopping !== null) throw new Failure("The cluster was stopped during startup.");
     for (const broker of this.brokers) broker.requireUp();
   }
 
@@ -216,8 +221,8 @@ export class InProcessCluster implements RunningCluster {
   }
 
   /**
-   * Waits for the markers of transactions that clients have already ended, because they belong to
-   * the time before a skip. Gives up if a partition does not accept its marker.
+   * Waits for the markers of transactions that clients have already ended, because these markers
+   * must be written before time is skipped. Gives up if a partition does not accept its marker.
    */
   private async waitForMarkers(): Promise<void> {
     const ending = () =>
@@ -228,7 +233,7 @@ export class InProcessCluster implements RunningCluster {
     }
   }
 
-  /** Returns the state of all brokers at one moment, while they keep running. */
+  /** Returns a point-in-time snapshot of all brokers, without stopping them. */
   async snapshot(): Promise<ClusterSnapshot> {
     const { plan, disks, shared, brokers } = this;
     const { clusterId, properties, security = null } = plan;
@@ -236,15 +241,16 @@ export class InProcessCluster implements RunningCluster {
       const { snapshotOfFiles } = await import("../snapshots/stored-cluster.js");
       this.requireNotStopped();
       // All files are read within one task of the event loop, so the brokers cannot acknowledge
-      // anything while they are read.
+      // anything in the meantime.
       const directories = plan.brokers.map(({ dataDir }) => dataDir);
       const { clock } = shared;
       const time = { takenAt: clock.wallMs(), skips: clock.skips };
       const stored = snapshotOfFiles({ ...time, clusterId, properties, directories });
       return { ...stored, security, members: membersOf(brokers) };
     }
-    // Each restore reads and checks all records after the last checkpoint. The first round saves
-    // the logs' indexes and epochs, and the second one records that they are saved.
+    // Checkpoint first, because each restore must verify all records after the last checkpoint. The
+    // first round saves the logs' indexes and epochs, and the second one records that they are
+    // saved.
     for (let round = 0; round < 2; round++) {
       for (const broker of brokers) broker.checkpointNow();
       await pause(DUE_WORK_POLL_MS);
@@ -282,7 +288,7 @@ export class InProcessCluster implements RunningCluster {
     if (snapshot.clusterId !== plan.clusterId || snapshot.disks.length !== brokers.length) {
       throw new Failure(
         `The snapshot belongs to cluster ${snapshot.clusterId} with ${snapshot.disks.length} brokers, not to this cluster, ${plan.clusterId} with ${brokers.length}.`,
-        "Start another cluster with the option `from`.",
+        "Start another cluster with the `from` option.",
         ExitCode.usage,
       );
     }
@@ -313,7 +319,7 @@ export class InProcessCluster implements RunningCluster {
     await withTimeout(this.readyTimeoutMs, "The restored cluster was not ready", restored());
   }
 
-  /** Throws only if the cluster was stopped, because brokers in this process support all faults. */
+  /** Throws only if the cluster was stopped, because in-process brokers support all faults. */
   requireFaults(): void {
     this.requireNotStopped();
   }
@@ -342,7 +348,7 @@ export class InProcessCluster implements RunningCluster {
   }
 
   async recordLosses(id: number): Promise<void> {
-    // This module includes the protocol, so it is only loaded when needed.
+    // This module imports the protocol definitions, so load it only when needed.
     const { findOnlyCopies } = await import("../losses.js");
     this.losses.push(...(await findOnlyCopies(this, id)));
   }
@@ -397,7 +403,7 @@ function checkSavedState(directory: string, saved: SavedClusterState, options: I
   const count = saved.ports.brokers.length;
   if (saved.engine !== "holdfast") {
     throw new Failure(
-      `The data directory ${directory} belongs to a cluster of Apache Kafka.`,
+      `The data directory ${directory} belongs to an Apache Kafka cluster.`,
       'Use `engine: "kafka"`, or choose another directory.',
     );
   }

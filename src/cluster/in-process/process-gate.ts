@@ -1,8 +1,9 @@
 import { performance } from "../../runtime/time/real-time.js";
 /**
- * Acts as the operating system process of a broker that shares a process with other brokers. All
- * events of the broker pass through the gate. While the broker is paused, they wait in order. After
- * the broker is killed, its code never runs again, and its resources are released immediately.
+ * Emulates a separate operating system process for a broker that shares its process with other
+ * brokers. All events of the broker pass through the gate. While the broker is paused, they are
+ * queued in order. After the broker is killed, its code never runs again, and its resources are
+ * released immediately.
  */
 export class ProcessGate {
   private state: "running" | "paused" | "dead";
@@ -42,8 +43,8 @@ export class ProcessGate {
   }
 
   /**
-   * Runs code of the broker, either immediately or when a paused broker resumes. Does nothing if
-   * the broker is dead.
+   * Runs broker code immediately or, if the broker is paused, when it resumes. Does nothing if the
+   * broker is dead.
    */
   run(turn: () => void): void {
     if (this.state === "dead") return;

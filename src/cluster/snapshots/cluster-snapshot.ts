@@ -10,7 +10,7 @@ import type { ClusterSecurity } from "../cluster-security.js";
 /** Member ids of each group, by group id. */
 export type Members = ReadonlyMap<string, readonly string[]>;
 
-/** The state of a cluster at one moment. */
+/** The state of a cluster at one point in time. */
 export interface ClusterSnapshot {
   readonly clusterId: string;
   /** Broker properties that the user set. */

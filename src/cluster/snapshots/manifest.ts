@@ -24,7 +24,7 @@ export interface Manifest {
 /** A file of a broker. Replicas often have identical files, whose content is stored only once. */
 export interface ManifestFile {
   readonly broker: number;
-  /** Path below the broker's log directory. */
+  /** Path relative to the broker's log directory. */
   readonly path: string;
   readonly content: number;
   readonly modifiedMs: number;
@@ -45,8 +45,8 @@ export function isSnapshotStart(bytes: Uint8Array): boolean {
 }
 
 /**
- * Parses the first line. Snapshots may come from strangers, so every field is checked. Throws an
- * Error that names the first invalid field.
+ * Parses the first line. Snapshots may come from untrusted sources, so every field is checked.
+ * Throws an Error that names the first invalid field.
  */
 export function parseManifest(line: string): Manifest {
   const manifest = JSON.parse(line) as Manifest;

@@ -2,20 +2,20 @@ import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 
 /**
  * Matches broker properties that are neither written to snapshot files nor read from them: secrets,
- * and settings of one machine, such as addresses, directories and logins.
+ * and machine-specific settings such as addresses, directories and credentials.
  */
 const LOCAL_PROPERTIES =
   /^(listener|advertised\.|inter\.broker\.|controller\.(listener|quorum)|security\.|ssl\.|sasl\.|http\.|log\.dirs?$|metadata\.log\.dir$|cordoned\.|(node|broker)\.id|process\.roles$|authorizer\.|super\.users$|allow\.everyone|principal\.|connections\.max\.reauth|delegation\.|holdfast\.(sync|ack\.after)$)|password|secret/;
 
-/** Kafka's resource type for configs of brokers. */
+/** Kafka's resource type for broker configs. */
 const BROKER_RESOURCE = 4;
 
-/** Returns whether a broker property may be in a snapshot file. */
+/** Returns whether a broker property is allowed in a snapshot file. */
 export function isPortableProperty(name: string): boolean {
   return !LOCAL_PROPERTIES.test(name);
 }
 
-/** Returns whether a metadata record may be in a snapshot file. Users' credentials may not. */
+/** Returns whether a metadata record is allowed in a snapshot file. User credentials are not. */
 export function isPortableRecord(record: MetadataRecord): boolean {
   switch (record.kind) {
     case "UserScramCredentialRecord":
@@ -28,7 +28,7 @@ export function isPortableRecord(record: MetadataRecord): boolean {
   }
 }
 
-/** Returns only the properties that may be in a snapshot file. */
+/** Returns only the properties that are allowed in a snapshot file. */
 export function portableProperties(properties: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(properties).filter(([name]) => isPortableProperty(name)));
 }

@@ -27,7 +27,7 @@ import {
 } from "./manifest.js";
 import { isPortableRecord, portableProperties } from "./portable.js";
 
-/** A fast level, because records are usually compressed already. */
+/** A fast gzip level, because records are usually compressed already. */
 const GZIP_LEVEL = 3;
 const NEWLINE = 10;
 
@@ -89,7 +89,7 @@ export function tooLargeFailure(bytes: number): Failure {
   );
 }
 
-/** Returns the files of all brokers, and one of each group of files with identical contents. */
+/** Returns the files of all brokers, and a list of their distinct contents. */
 function distinctContents(
   metadata: FileBytes,
   disks: readonly MemoryTree[],
@@ -114,8 +114,8 @@ function distinctContents(
 }
 
 /**
- * Returns whether the snapshot omits a file. It omits deleted partitions, and the metadata log,
- * because it contains the metadata separately and without secrets.
+ * Returns whether the snapshot omits a file. Deleted partitions are omitted. So is the metadata
+ * log, because the snapshot stores the metadata separately, without secrets.
  */
 function isOmitted(path: string): boolean {
   const [first] = path.split("/");
@@ -155,9 +155,12 @@ export async function readSnapshotFile(path: string): Promise<ClusterSnapshot> {
 
 /** Parses the uncompressed bytes of a snapshot file, chunk by chunk. */
 class SnapshotReader {
-  /** Whether the first bytes are those of a snapshot file. */
+  /** Whether the first bytes identify the input as a snapshot file. */
   isSnapshot = false;
-  /** The first error. If it were thrown inside the pipeline, another error would replace it. */
+  /**
+   * The first error. It is saved rather than thrown, because the pipeline would replace it with
+   * another error.
+   */
   firstError: unknown = null;
   private line: Uint8Array[] = [];
   private manifest: Manifest | null = null;
@@ -208,7 +211,7 @@ class SnapshotReader {
     const { manifest, contents } = this;
     if (this.firstError !== null) throw this.firstError;
     if (manifest === null) throw new Error("it is incomplete");
-    // Empty files have no bytes, so no chunk adds those at the end of the snapshot.
+    // Empty files at the end of the snapshot have no bytes, so no chunk has added them yet.
     while (contents.length < manifest.contents.length) contents.push(new FileBytes(0));
     if (contents.some(({ length }, index) => length !== manifest.contents[index])) throw new Error("it is incomplete");
     const records = decodeBootstrap(contents[0].copy(), { compression: new NodeCompression() });

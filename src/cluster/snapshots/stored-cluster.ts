@@ -34,8 +34,8 @@ export interface StoredCluster {
 export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
   const { clusterId, properties, directories, skips } = cluster;
   const bytes = directories.reduce((sum, directory) => sum + bytesBelow(directory), 0);
-  // Most files are identical on all brokers and count only once, so only the average can be checked
-  // here.
+  // Most files are identical on all brokers and count only once, so only the average size per
+  // broker can be checked here.
   if (bytes > CONTENT_BYTES_MAX * directories.length) throw tooLargeFailure(bytes / directories.length);
   const ports = createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });
   let metadata: StoredMetadata | null = null;
@@ -64,14 +64,14 @@ export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
 /** Reads the state of a stopped cluster from its data directory. */
 export async function snapshotOfDirectory(path: string): Promise<ClusterSnapshot> {
   if (!existsSync(join(path, "cluster.json"))) {
-    const text = `The directory ${path} contains no cluster of \`holdfast up\`, because cluster.json is missing.`;
+    const text = `The directory ${path} is not a data directory of \`holdfast up\`, because cluster.json is missing.`;
     throw new Failure(text, "Use the directory that you passed to `up --data-dir`.", ExitCode.usage);
   }
   const { directory, saved } = await openPersistentDirectory(path);
   try {
     if (saved?.engine !== "holdfast") {
       throw new Failure(
-        `The directory ${path} belongs to a cluster of Apache Kafka.`,
+        `The directory ${path} belongs to an Apache Kafka cluster.`,
         "Snapshots require Holdfast's brokers.",
       );
     }
@@ -109,7 +109,7 @@ function bytesBelow(directory: string): number {
 }
 
 /**
- * Copies all files below `from` into the tree. Returns the time of the last change, in ms since
+ * Copies all files under `from` into the tree. Returns the time of the last change, in ms since
  * 1970.
  */
 function copyTree(from: string, tree: MemoryTree, to: string): number {

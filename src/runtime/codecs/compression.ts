@@ -24,16 +24,19 @@ interface Lz4 {
 const require = createRequire(import.meta.url);
 
 /**
- * Memory needed during decompression, by codec, as a multiple of the result. It can exceed the
- * result, because the data also exists in pieces or in a buffer that doubles.
+ * Peak memory needed for decompression, by codec, as a multiple of the output size. The factor can
+ * exceed 1, because the data is also held in chunks or in a buffer that grows by doubling.
  */
 const WORKING_MEMORY_FACTORS = { 1: 2, 2: 1, 3: 3, 4: 2 } as const;
-/** Smaller input never decompresses to a size that could exhaust the memory. */
+/**
+ * Minimum input size for a memory check, in bytes. Smaller input never decompresses to a size that
+ * could exhaust memory.
+ */
 const MEMORY_CHECK_BYTES_MIN = 16384;
 
 /**
- * Returns the codecs of this machine, ready to use. Codecs without a native module are implemented
- * in JavaScript, which is slower.
+ * Returns the codecs available on this machine, fully loaded. Codecs without a native module are
+ * implemented in JavaScript, which is slower.
  */
 export async function loadCompression(): Promise<Compression> {
   const compression = new NodeCompression();
@@ -41,7 +44,7 @@ export async function loadCompression(): Promise<Compression> {
   return compression;
 }
 
-/** A module that is loaded at first use: undefined before that, null if it is not installed. */
+/** A lazily loaded module: undefined until first use, and null if it is not installed. */
 type Lazy<M> = M | null | undefined;
 
 /** Codecs based on native modules, loaded on first use because most brokers need at most one. */
@@ -149,7 +152,7 @@ function toBuffer(b: Uint8Array): Buffer {
   return Buffer.from(b.buffer, b.byteOffset, b.byteLength);
 }
 
-/** Returns a plain Uint8Array instead of a Buffer, for the core. */
+/** Converts a Buffer to the plain Uint8Array that the core expects. */
 function toPlainBytes(b: Uint8Array): Uint8Array {
   return new Uint8Array(b.buffer, b.byteOffset, b.byteLength);
 }

@@ -10,13 +10,16 @@ const BLOCK_CHECKSUMS = 0x10;
 const CONTENT_BYTES = 0x08;
 const CONTENT_CHECKSUM = 0x04;
 const DICTIONARY = 0x01;
-/** Flag in the size of a block that is stored uncompressed. */
+/** Bit in a block's size field that marks the block as uncompressed. */
 const STORED = 0x80000000;
-/** Block size code 4, which Kafka's clients use too. */
+/** Block size for size code 4, in bytes. Kafka's clients use the same size. */
 const BLOCK_BYTES = 65_536;
 const BLOCK_CODE = 4;
 const MATCH_BYTES_MIN = 4;
-/** Maximum length in one half of a token. Longer lengths continue in the bytes after the token. */
+/**
+ * Maximum length that fits in one 4-bit half of a token. Longer lengths continue in the bytes after
+ * the token.
+ */
 const HALF_MAX = 15;
 
 /**
@@ -26,8 +29,8 @@ const HALF_MAX = 15;
 const TRIES_MAX = 256;
 
 /**
- * Compresses to an lz4 frame in plain JavaScript. Used on machines without the native module, and
- * for compression levels, which that module does not support.
+ * Compresses `input` to an lz4 frame in plain JavaScript. Used on machines without the native
+ * module, and when a compression level is set, because that module does not support levels.
  */
 export function compressLz4(input: Uint8Array, level?: number): Uint8Array {
   const tries = level === undefined ? 0 : Math.min(TRIES_MAX, 1 << level);
@@ -52,7 +55,10 @@ export function compressLz4(input: Uint8Array, level?: number): Uint8Array {
   return output.subarray(0, to + 4);
 }
 
-/** Compresses one block, quickly if `tries` is 0. Returns its size in `output`. */
+/**
+ * Compresses one block into `output` and returns its compressed size. Uses the fast search if
+ * `tries` is 0.
+ */
 function compressBlock(input: Uint8Array, from: number, end: number, tries: number, output: Uint8Array): number {
   let to = 0;
   let done = from;

@@ -16,7 +16,7 @@ const HASH_BITS = 14;
 /** After 2^5 misses the search takes longer steps, to skip incompressible data quickly. */
 const MISSES_PER_STEP_BITS = 5;
 
-/** Receives each match: the `length` bytes at `at` equal those `distance` bytes before. */
+/** Callback for each match: the `length` bytes at `at` equal those `distance` bytes before. */
 export type OnMatch = (at: number, length: number, distance: number) => void;
 
 /**
@@ -127,7 +127,7 @@ function wordAt(b: Uint8Array, at: number): number {
   return b[at] | (b[at + 1] << 8) | (b[at + 2] << 16) | (b[at + 3] << 24);
 }
 
-/** Output of a decompression. It grows as needed, up to `maxBytes`. */
+/** Output buffer for decompression. It grows as needed, up to `maxBytes`. */
 export class Expansion {
   private bytes: Uint8Array;
   private readonly maxBytes: number;

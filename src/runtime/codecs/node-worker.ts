@@ -5,14 +5,14 @@ import { DISTRIBUTION } from "../distribution.js";
 import { clearTimeout, setImmediate, setTimeout } from "../time/real-time.js";
 import { isOutOfMemory, requireAddressSpace } from "./out-of-memory.js";
 
-/** Time without work after which the thread ends, in ms, to free its memory. */
+/** Idle time after which the thread exits to free its memory, in ms. */
 const IDLE_TIMEOUT_MS = 30_000;
 /**
  * A job that killed its thread is retried once, because something else may have used up the memory.
  */
 const ATTEMPTS_MAX = 2;
 /**
- * Address space that V8 reserves for a new thread, in bytes. If there is not enough, V8 ends the
+ * Address space that V8 reserves for a new thread, in bytes. If there is not enough, V8 aborts the
  * process.
  */
 const THREAD_ADDRESS_BYTES = 805306368;
@@ -31,7 +31,7 @@ interface Task {
 
 /**
  * Runs jobs in a separate thread, one at a time, because each may need as much memory as
- * `holdfast.decompressed.batch.max.bytes` allows. Jobs never run on the event loop instead.
+ * `holdfast.decompressed.batch.max.bytes` allows. Jobs never fall back to the event loop.
  */
 export class NodeWorker implements Worker {
   /** Number of started jobs. */
@@ -67,9 +67,9 @@ export class NodeWorker implements Worker {
   }
 
   /**
-   * Cancels a running job by ending its thread, because there is no other way. Waiting jobs are not
-   * started until the thread has ended, because jobs are often cancelled together when their
-   * clients give up.
+   * Cancels a running job by terminating its thread, because a job cannot be interrupted. Queued
+   * jobs are not started until the thread has exited, because jobs are often cancelled together
+   * when their clients give up.
    */
   private cancel(task: Task): void {
     if (task !== this.current) return;

@@ -23,7 +23,7 @@ export function isOutOfMemory(error: unknown): boolean {
 
 /**
  * Throws an error if `bytes` bytes of memory cannot be allocated. Call this function before native
- * code that would end the process instead.
+ * code that would abort the process instead.
  */
 export function requireMemory(bytes: number): void {
   if (bytes >= MEMORY_CHECK_BYTES_MIN) free(new ArrayBuffer(bytes));

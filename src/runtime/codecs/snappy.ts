@@ -13,7 +13,9 @@ const COPY_BYTES_MAX = 64;
  */
 const SHORT_LITERAL_MAX = 60;
 
-/** Compresses to a snappy block in plain JavaScript, for machines without the native module. */
+/**
+ * Compresses `input` to a snappy block in plain JavaScript, for machines without the native module.
+ */
 export function compressSnappy(input: Uint8Array): Uint8Array {
   // The output is largest if the input becomes a single literal, because a match replaces at least
   // four bytes with three.

@@ -27,7 +27,7 @@ function runSafely(job: WorkerJob): ThreadResponse {
     const bytes = result.bytes.map((each) => (each.byteLength === each.buffer.byteLength ? each : each.slice()));
     return { result: { ...result, bytes }, failure: "" };
   } catch (error) {
-    // Any other error is a bug. It ends the thread, and the main thread is notified.
+    // Any other error is a bug. It terminates the thread, and the main thread is notified.
     if (!isOutOfMemory(error)) throw error;
     return { result: null, failure: "the broker is out of memory" };
   }

@@ -25,7 +25,7 @@ const require = createRequire(import.meta.url);
  */
 export const webAssemblyZstd = { load: () => import("@hpcc-js/wasm-zstd") };
 
-/** Returns Node's own zstd if available, or else an implementation based on two libraries. */
+/** Returns Node's own zstd if available, and otherwise an implementation based on two libraries. */
 export function zstdOfThisNode(): Zstd {
   return builtInZstd() ?? new PortableZstd();
 }
@@ -41,10 +41,10 @@ function builtInZstd(): Zstd | null {
 }
 
 /**
- * zstd for Node versions without it (see docs/decisions/0008). It must work synchronously from the
- * first batch on, so it decompresses in plain JavaScript. It compresses with WebAssembly, which
- * takes a moment to load. Until WebAssembly is loaded, it writes frames of raw blocks, which are
- * valid zstd but not smaller.
+ * A zstd implementation for Node versions that lack one (see docs/decisions/0008). It must work
+ * synchronously from the very first batch, so it decompresses in plain JavaScript. It compresses
+ * with WebAssembly, which takes a moment to load. Until WebAssembly is loaded, it writes frames of
+ * raw blocks, which are valid zstd but not smaller.
  */
 export class PortableZstd implements Zstd {
   private writer: ((bytes: Uint8Array, level?: number) => Uint8Array) | null;

@@ -85,7 +85,7 @@ export class AtomicWrite implements DiskCompletion {
     );
   }
 
-  /** Called when the directory is synced, if that is required. */
+  /** Called after the directory sync, on systems that need one. */
   onDiskDone(error: DiskError | null): void {
     this.release();
     this.completion.onDiskDone(error);

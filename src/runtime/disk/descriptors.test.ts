@@ -40,7 +40,7 @@ function runWith(openFiles: number, script: string): string {
   return stdout.trim();
 }
 
-test("the reported limit of open files is that of this process", { skip }, () => {
+test("the reported open file limit matches the process's actual limit", { skip }, () => {
   assert.equal(runWith(123, "console.log(openFileLimit())"), "123");
 });
 
@@ -57,7 +57,7 @@ test("doctor reports a limit that is too low, and a broker refuses to start with
     config,
     `node.id=1\nprocess.roles=controller\ncontroller.quorum.voters=1@127.0.0.1:1\nlog.dirs=${root}/none\n`,
   );
-  // With even fewer files, Node may fail to load the program.
+  // With an even lower limit, Node may fail to load the program.
   const { status, stderr } = run(63, "serve", "--config", config);
   assert.equal(status, 1);
   assert.match(

@@ -9,8 +9,8 @@ import { openFileLimit } from "./open-file-limit.js";
  */
 const TASKS_MAX = 32;
 /**
- * Descriptors reserved for synchronous operations, such as saving an index, in case connections
- * have taken all others.
+ * Number of descriptors reserved for synchronous operations, such as saving an index, in case
+ * connections have used up the rest.
  */
 const SPARES_COUNT = 4;
 /** Delay before a task that found no free descriptor is retried, in ms. */
@@ -77,7 +77,7 @@ export class Descriptors {
   }
 
   /**
-   * Runs a function that opens a file. If no descriptor is free, it releases a reserved one, or
+   * Runs a function that opens a file. If no descriptor is free, releases a reserved descriptor or
    * calls `closeAnother` to close another file.
    */
   open<T>(run: () => T, closeAnother: () => boolean = () => false): T {
@@ -110,7 +110,10 @@ export class Descriptors {
     this.isShort = this.openCount > this.shortageAt || this.spares.length < SPARES_COUNT;
   }
 
-  /** Runs a task when it may open a file. The task calls `endTask` after closing the file. */
+  /**
+   * Runs a task as soon as it is allowed to open a file. The task must call `endTask` after closing
+   * the file.
+   */
   beginTask(task: () => void): void {
     if (this.tasks >= TASKS_MAX) {
       this.waiting.push(task);

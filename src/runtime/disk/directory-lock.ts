@@ -14,7 +14,7 @@ import { diskError, withDiskErrors } from "./disk-error.js";
  *   lock on that file is detected too.
  * - macOS, BSD, Windows: `.lock` is opened exclusively, which these systems support.
  *
- * The file `.lock` contains the owner's process id, for users.
+ * The file `.lock` contains the owner's process id, for information only.
  */
 export function lockDirectory(directory: string): DiskLock {
   const path = `${directory}/.lock`;
@@ -24,10 +24,10 @@ export function lockDirectory(directory: string): DiskLock {
 function bindName(directory: string, path: string): DiskLock {
   const { dev, ino } = withDiskErrors(directory, () => fs.statSync(directory, { bigint: true }));
   const server = createServer((socket) => socket.destroy());
-  // The error event comes later. Whether binding failed is checked below.
+  // Ignore the error event, which is emitted later. A failed bind is detected below.
   server.on("error", () => {});
   server.listen({ path: `\0holdfast-directory-${dev}-${ino}`, exclusive: true });
-  // Binding succeeds or fails within `listen`, although its event comes later.
+  // Binding succeeds or fails within `listen`, although its event is emitted later.
   if (!server.listening) throw lockedError(directory, path);
   server.unref();
   try {
@@ -55,7 +55,7 @@ function isLockedByKafka(path: string): boolean {
   try {
     locks = fs.readFileSync("/proc/locks", "utf8");
   } catch {
-    // The system hides its locks, so none can be detected.
+    // The system does not expose its locks, so none can be detected.
     return false;
   }
   // Example of a line: "1: POSIX  ADVISORY  WRITE 4711 08:01:1234567 0 EOF"

@@ -2,7 +2,7 @@ import { DiskError } from "../../core/ports/index.js";
 import { withDiskName } from "./mounted-disk.js";
 
 /**
- * Returns a DiskError for an error of Node's file system functions, with the system's error code.
+ * Converts an error from Node's file system functions to a DiskError with the system's error code.
  */
 export function diskError(error: unknown, path: string): DiskError {
   const { code, message } = error as NodeJS.ErrnoException;

@@ -189,7 +189,7 @@ export class NodeFile implements DiskFile {
   }
 }
 
-/** Reusable operations, pooled to avoid allocating a closure and an object for each. */
+/** Pools of reusable operations, which avoid allocating a closure and an object per operation. */
 const readOperations: ReadOperation[] = [];
 const writeOperations: WriteOperation[] = [];
 const NO_FILE = null as unknown as NodeFile;
@@ -279,8 +279,8 @@ class WriteOperation {
     if (error === null) {
       const rest = remainingChunks(this.chunks, count);
       if (rest.length > 0 && count > 0) {
-        // Only a part was written. Writing the rest reveals the error, if there is one, such as a
-        // full disk.
+        // The write was partial. If the cause is an error, such as a full disk, writing the rest
+        // will report it.
         this.chunks = rest;
         this.position += count;
         this.next();

@@ -135,7 +135,7 @@ test("system errors become DiskErrors with code and path", async () => {
   assert.equal(error?.code, "ENOENT");
   assert.equal(error?.path, `${path}/none/file`);
   const unsynced = await done((completion) => disk.syncDirectory(`${path}/none`, completion));
-  // On Windows, this does nothing, because the file system syncs names itself.
+  // On Windows, a directory sync does nothing, because the file system journals file names itself.
   assert.equal(unsynced?.code, process.platform === "win32" ? undefined : "ENOENT");
 });
 
@@ -177,7 +177,7 @@ test("files can be written in chunks, read, truncated and extended", async () =>
   file.close();
 });
 
-test("more chunks than one system call accepts are written completely", async () => {
+test("a write with more chunks than one system call accepts is written in full", async () => {
   const file = disk.open(`${folder()}/log`, true);
   const chunks = Array.from({ length: 5000 }, (_, i) => Uint8Array.of(i & 0xff, i >> 8));
   assert.equal(await done((completion) => file.write(0, chunks, completion)), null);
@@ -283,7 +283,7 @@ test("a directory lock is exclusive within a process until it is released", () =
   );
 });
 
-test("the lock of a killed process is free immediately, even if its lock file remains", async () => {
+test("the lock of a killed process is released immediately, even if its lock file remains", async () => {
   const path = folder();
   const module = new URL("./directory-lock.js", import.meta.url).href;
   const script = `import { lockDirectory } from ${JSON.stringify(module)}; lockDirectory(${JSON.stringify(path)}); console.log("held"); setInterval(() => {}, 1000);`;

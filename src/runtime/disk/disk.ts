@@ -25,9 +25,9 @@ export class NodeDisk implements Disk {
   private readonly needsSync: () => boolean;
 
   /**
-   * With a loop, small writes complete within the turn; without one, all writes use the thread
-   * pool. While `needsSync` returns false, data need not survive a machine crash, so syncs complete
-   * immediately.
+   * If `loop` is given, small writes complete within the current event loop turn. Otherwise all
+   * writes use the thread pool. While `needsSync` returns false, data need not survive a machine
+   * crash, so syncs complete immediately.
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
     this.atomicWrites = new Map();
@@ -86,8 +86,8 @@ export class NodeDisk implements Disk {
   }
 
   writeFileAtomicallySync(path: string, bytes: Uint8Array): void {
-    // The two kinds of atomic write never overlap for one file, because the synchronous kind runs
-    // only during startup and shutdown.
+    // Synchronous and asynchronous atomic writes never overlap for one file, because synchronous
+    // ones run only during startup and shutdown.
     const temporary = `${path}.tmp`;
     const needsSync = this.needsSync();
     withDiskErrors(path, () => {

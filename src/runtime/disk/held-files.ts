@@ -9,7 +9,10 @@ import { setTimeout } from "../time/real-time.js";
  * name until it is closed.
  */
 const HELD_CODES = new Set(["EPERM", "EACCES", "EBUSY", "ENOTEMPTY"]);
-/** Limit for synchronous operations, in ms, because they block the event loop. */
+/**
+ * Maximum time to retry a synchronous operation, in ms. It is short because retries block the event
+ * loop.
+ */
 const BLOCK_MS_MAX = 1_000;
 const WAIT_MS_MAX = 10_000;
 const RETRY_MS = 10;
@@ -22,8 +25,8 @@ export function isHeld(error: unknown): boolean {
 }
 
 /**
- * Runs an operation that creates, renames or deletes a file. Repeats the operation while another
- * program has the file open.
+ * Runs an operation that creates, renames or deletes a file. Retries while another program has the
+ * file open.
  */
 export function retryWhileHeld<T>(run: () => T): T {
   for (let waitedMs = 0; ; waitedMs += RETRY_MS) {
@@ -54,7 +57,7 @@ export function renameWhenReleased(from: string, to: string): Promise<void> {
   });
 }
 
-/** Replaces a small file, so that readers find either the old or the new text. */
+/** Replaces a small file, so that readers see either the old or the new contents. */
 export async function replaceFile(path: string, text: string, mode = 0o666): Promise<void> {
   const temporary = `${path}.tmp`;
   try {
@@ -79,8 +82,8 @@ export function renameWithOpenFiles(from: string, to: string): void {
 
 /**
  * Windows cannot rename a directory that contains open files, but it can move the files. They are
- * moved in the order of their names, so that `partition.metadata` is the last one. If the process
- * ends halfway, the next start still finds the topic id of the remaining files.
+ * moved in name order, so that `partition.metadata` goes last. If the process dies halfway, the
+ * next start still finds the topic id of the remaining files.
  */
 function moveEntries(from: string, to: string): void {
   fs.mkdirSync(to);

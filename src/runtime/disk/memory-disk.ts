@@ -13,7 +13,7 @@ import { captureDiskError } from "./disk-error.js";
 /**
  * A disk in memory, for temporary clusters within one process. Like a real disk, it outlives its
  * broker, so a killed broker finds its data after a restart. Asynchronous operations complete in a
- * later turn. Syncs do nothing, because data is lost only with the process itself.
+ * later event loop turn. Syncs do nothing, because data is lost only with the process itself.
  */
 export class MemoryDisk implements Disk {
   readonly openFilesMax = Number.MAX_SAFE_INTEGER;
@@ -27,7 +27,7 @@ export class MemoryDisk implements Disk {
     this.waiting = [];
   }
 
-  /** Releases all locks, for the successor of a broker that was killed. */
+  /** Releases all locks, so that a killed broker can restart. */
   releaseLocks(): void {
     this.tree.locks.clear();
   }
@@ -38,7 +38,7 @@ export class MemoryDisk implements Disk {
     this.tree.locks.clear();
   }
 
-  /** Returns a copy of all files, which shares their bytes until one side changes them. */
+  /** Returns a copy of all files, which shares their bytes until either side modifies them. */
   snapshot(): MemoryTree {
     return this.tree.fork();
   }
@@ -53,7 +53,7 @@ export class MemoryDisk implements Disk {
   }
 
   onShortage(_giveUp: () => boolean): void {
-    // Memory needs no reservation.
+    // An in-memory disk does not need to reserve space.
   }
 
   list(directory: string): DirectoryEntry[] {
@@ -118,7 +118,7 @@ export class MemoryDisk implements Disk {
     return this.boot;
   }
 
-  /** Runs functions in a later turn, in order. */
+  /** Schedules `run` for a later event loop turn. Scheduled functions run in order. */
   later(run: () => void): void {
     this.waiting.push(run);
     if (this.waiting.length > 1) return;

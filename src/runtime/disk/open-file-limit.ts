@@ -1,16 +1,13 @@
 import { readFileSync } from "node:fs";
 
-/** Limit assumed on systems that have none, like Windows, or do not report it. */
+/** Open file limit to assume on systems that have none, such as Windows, or do not report it. */
 const ASSUMED_LIMIT = 8192;
 
-/**
- * Minimum limit of open files. With a lower limit, a broker has no descriptors left for clients.
- */
+/** Minimum open file limit. With a lower limit, a broker has no descriptors left for clients. */
 export const OPEN_FILES_MIN = 64;
 /**
- * Limit of open files below which a warning is given. With a lower limit, a broker with a few
- * hundred partitions keeps closing and reopening files, and rejects connections when many clients
- * connect.
+ * Open file limit below which a warning is shown. With a lower limit, a broker with a few hundred
+ * partitions keeps closing and reopening files, and rejects connections when many clients connect.
  */
 const OPEN_FILES_RECOMMENDED = 1024;
 

@@ -9,13 +9,13 @@ import { performance } from "../time/real-time.js";
  */
 const PROMPT_BYTES_MAX = 256 * 1024;
 /**
- * Minimum duration of a slow write, in ms. Such a write probably waited for the disk, because the
- * page cache was full. Rarely, its thread lost the core to another process.
+ * Duration at which a write counts as slow, in ms. Such a write probably waited for the disk,
+ * because the page cache was full. In rare cases, its thread was preempted by another process.
  */
 const SLOW_WRITE_MS = 5;
 /**
- * A slow write adds 3 to the suspicion and any other write subtracts 1, so two slow writes in three
- * trigger the thread pool.
+ * A slow write adds 3 to the suspicion score and any other write subtracts 1, so two slow writes
+ * out of three cause a switch to the thread pool.
  */
 const SLOW_WRITE_SUSPICION = 3;
 const SUSPICION_MAX = 5;
@@ -23,10 +23,10 @@ const SUSPICION_MAX = 5;
 const POOL_ONLY_MS = 250;
 
 /**
- * Writes to the page cache synchronously, within the turn. For 16 KiB, the thread pool's wake-ups
- * cost several times as much as the copy into the cache, and the result comes a turn later. To
- * avoid blocking on the disk itself, writes use the thread pool for a while after several slow
- * writes. Completions are reported at the end of the turn.
+ * Writes to the page cache synchronously, within the current event loop turn. For 16 KiB, the
+ * thread pool's wake-ups cost several times as much as the copy into the cache, and the result
+ * comes a turn later. To avoid blocking on the disk itself, writes use the thread pool for a while
+ * after several slow writes. Completions are reported at the end of the turn.
  */
 export class PromptWrites implements TurnTask {
   private readonly loop: NodeLoop;

@@ -8,9 +8,8 @@ import { retryWhileHeldAsync } from "./held-files.js";
 const queue: TreeRemover[] = [];
 
 /**
- * Removes a directory tree in the thread pool, one file at a time, and one tree after the other.
- * Deleting a large file can occupy a thread for a long time, and writes and syncs need the other
- * threads.
+ * Removes a directory tree in the thread pool, one file and one tree at a time. Deleting a large
+ * file can occupy a thread for a long time, and writes and syncs need the other threads.
  */
 export class TreeRemover {
   private readonly root: string;

@@ -4,7 +4,7 @@ import { retryWhileHeld } from "./held-files.js";
 
 /** On Windows, the name of a deleted file may remain in use while the file is open. */
 const LEAVES_OPEN_FILES = process.platform === "win32";
-/** Open descriptors of deleted files, which are closed one after the other. */
+/** Open descriptors of deleted files, which are closed one at a time. */
 const deletedDescriptors: number[] = [];
 let isFreeing = false;
 
@@ -27,8 +27,8 @@ export function unlinkNow(path: string, descriptors: Descriptors): void {
 }
 
 /**
- * Opens a file so that its blocks are not freed yet when its name is deleted. Returns −1 if the
- * file cannot be opened. It is then deleted entirely within the call.
+ * Opens a file so that unlinking it does not free its blocks yet. Returns −1 if the file cannot be
+ * opened, in which case unlinking frees the blocks synchronously.
  */
 function openIfPossible(path: string): number {
   try {

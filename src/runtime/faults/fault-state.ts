@@ -1,7 +1,7 @@
 import type { RequestFault } from "../../core/server/front/request-faults.js";
 import type { LinkCut } from "./faultable-network.js";
 
-/** All faults that are injected into one broker at one time. */
+/** The faults that are currently injected into one broker. */
 export interface FaultState {
   readonly cuts: readonly LinkCut[];
   /** Delay added to each disk write and sync, in ms. */
@@ -12,7 +12,7 @@ export interface FaultState {
 export const NO_FAULTS: FaultState = { cuts: [], msPerWrite: 0, requests: [] };
 
 /**
- * Environment variable by which a supervisor permits fault injection in a broker's process and
+ * Environment variable through which a supervisor permits fault injection in a broker's process and
  * passes the initial faults.
  */
 export const FAULTS_VARIABLE = "HOLDFAST_FAULTS";

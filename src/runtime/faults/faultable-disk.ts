@@ -21,7 +21,7 @@ export class FaultableDisk extends ForwardingDisk {
     this.inner.removeTree(path, completion);
   }
 
-  /** Returns the completion itself while there is no delay. */
+  /** Returns a delayed completion, or `completion` itself if no delay is set. */
   override wrapCompletion(completion: DiskCompletion): DiskCompletion {
     const { msPerWrite, timers } = this;
     if (msPerWrite === 0) return completion;

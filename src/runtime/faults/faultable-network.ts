@@ -10,12 +10,12 @@ import {
 } from "../../core/ports/index.js";
 import { ForwardingConnection } from "./forwarding-network.js";
 
-/** A cut link to the broker that listens on these ports, in one or both directions. */
+/** A blocked link to the broker that listens on these ports, in one or both directions. */
 export interface LinkCut {
   readonly ports: readonly number[];
-  /** Whether data sent by this broker does not arrive. */
+  /** Whether outgoing data is blocked. */
   readonly out: boolean;
-  /** Whether data sent to this broker does not arrive. */
+  /** Whether incoming data is blocked. */
   readonly in: boolean;
 }
 
@@ -23,10 +23,10 @@ export interface LinkCut {
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * A network whose links to given ports can be cut, at the end that makes the connections. Each
- * broker of a partitioned pair cuts its own links. A cut link is silent: data sent over it arrives
- * when the link is restored, like TCP retransmissions, and new connections are neither accepted nor
- * refused.
+ * A network that can block its links to given ports. Links are blocked on the connecting side, so
+ * each broker of a partitioned pair blocks its own. A blocked link reports no errors: data sent
+ * over it arrives when the link is restored, like TCP retransmissions, and new connections are
+ * neither accepted nor refused.
  */
 export class FaultableNetwork implements Network {
   private readonly inner: Network;
@@ -41,10 +41,10 @@ export class FaultableNetwork implements Network {
     this.cuts = [];
   }
 
-  /** Replaces all current cuts. */
+  /** Replaces the set of blocked links. */
   setCuts(cuts: readonly LinkCut[]): void {
     this.cuts = cuts;
-    // Held data is delivered in a separate turn.
+    // Buffered data is delivered in a separate event loop turn.
     for (const connection of this.connections) this.timers.schedule(0, { onTimer: () => connection.onCutsChanged() });
   }
 
@@ -83,7 +83,7 @@ class FaultableConnection extends ForwardingConnection {
    */
   private inner: Network | null;
   private timer: Timer | null;
-  /** Events that arrived over the link while it was cut. */
+  /** Events that arrived over the link while it was blocked. */
   private heldEvents: (() => void)[];
   private queued: Uint8Array[];
   private endsAfterQueue: boolean;
@@ -183,13 +183,13 @@ class FaultableConnection extends ForwardingConnection {
     while (this.heldEvents.length > 0 && !this.isCut("in")) this.heldEvents.shift()?.();
   }
 
-  /** Avoids creating a closure while the link is not cut. */
+  /** Avoids creating a closure while the link is not blocked. */
   override onData(bytes: Uint8Array): void {
     if (this.heldEvents.length === 0 && !this.isCut("in")) this.handler?.onData(bytes);
     else super.onData(bytes);
   }
 
-  /** This event is delivered even if the link is cut, because it concerns sent data. */
+  /** This event is delivered even if the link is blocked, because it concerns sent data. */
   override onDrain(): void {
     this.handler?.onDrain();
   }

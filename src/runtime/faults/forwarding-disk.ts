@@ -19,7 +19,7 @@ export abstract class ForwardingDisk implements Disk {
     this.inner = inner;
   }
 
-  /** Returns the completion to pass on instead of the caller's own. */
+  /** Returns the completion to pass to the underlying disk in place of the caller's. */
   abstract wrapCompletion(completion: DiskCompletion): DiskCompletion;
 
   abstract open(path: string, create: boolean): DiskFile;

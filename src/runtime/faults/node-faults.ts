@@ -22,7 +22,7 @@ export class NodeFaults {
     this.set(state);
   }
 
-  /** Returns the ports with fault injection. */
+  /** Returns `ports`, wrapped so that faults can be injected into them. */
   wrap<P extends Ports>(ports: P): P {
     return { ...ports, network: this.network, disk: this.disk };
   }

@@ -3,14 +3,14 @@ import { readlinkSync } from "node:fs";
 import { bootId } from "../time/boot-id.js";
 import { monotonicNs } from "../time/real-time.js";
 
-/** Clock for the times of events. */
+/** The clock that timestamps events. */
 export interface EventClock {
   /**
    * Returns an id that is equal for all processes whose event times are comparable, and different
    * for all others, as far as this machine can tell.
    */
   id(clusterId: string): string;
-  /** Returns the monotonic time in ns, since an arbitrary start. */
+  /** Returns the monotonic time in ns, from an arbitrary origin. */
   nowNs(): number;
 }
 
@@ -18,7 +18,8 @@ const ID_LENGTH = 16;
 
 /**
  * The monotonic clock since this machine's boot. Its id is a hash that includes the cluster id, so
- * that it reveals neither the boot nor the host, and two clusters on one machine cannot be linked.
+ * that it reveals neither the boot nor the host, and two clusters on one machine cannot be
+ * correlated.
  */
 export const machineClock: EventClock = {
   id(clusterId: string): string {

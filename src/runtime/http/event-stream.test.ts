@@ -5,7 +5,7 @@ import { TestPorts } from "../../core/storage/testing/ports.js";
 import { machineClock } from "./event-clock.js";
 import { EventStream } from "./event-stream.js";
 
-test("without watchers, a broker keeps the events of its start for a few seconds and then stops recording", () => {
+test("without watchers, a broker keeps its startup events for a few seconds and then stops recording", () => {
   const ports = new TestPorts();
   const feed = new EventFeed();
   const stream = new EventStream(feed, ports.timers, machineClock);

@@ -10,11 +10,14 @@ const CLOCK_HEADER = "Holdfast-Clock";
  */
 const KEPT_EVENTS_MAX = 4096;
 /**
- * Time for which events are kept after the last watcher has left, in ms. Afterwards, the feed costs
- * nothing.
+ * Time for which events are kept after the last watcher has disconnected, in ms. After that, the
+ * feed has no overhead.
  */
 const KEEP_EVENTS_MS = 60_000;
-/** Time for which events are kept after the start, for watchers of the previous run, in ms. */
+/**
+ * Time for which events are kept after startup, in ms, so that watchers of the previous run can
+ * reconnect.
+ */
 const KEEP_AFTER_START_MS = 5_000;
 /**
  * Maximum number of unsent bytes for one watcher. A slower watcher is disconnected and can resume
@@ -30,8 +33,8 @@ interface KeptEvent {
 
 /**
  * Serves the broker's events as server-sent events: `id` is a sequence number, `event` the kind,
- * and `data` the event as JSON. Its `tNs` is the time on the clock named in the response header.
- * Only times of the same clock are comparable.
+ * and `data` the event as JSON. An event's `tNs` is the time on the clock named in the response
+ * header. Only times from the same clock are comparable.
  */
 export class EventStream implements EventSubscriber {
   private readonly feed: EventFeed;
@@ -84,8 +87,8 @@ export class EventStream implements EventSubscriber {
   onEvent(event: BrokerEvent): void {
     const kept = { id: ++this.sequence, tNs: this.clock.nowNs(), event };
     this.kept[this.sequence % KEPT_EVENTS_MAX] = kept;
-    // Most events during a start are never requested, and formatting them would take a tenth of the
-    // CPU time that small records need.
+    // Most events from startup are never requested, and formatting them would add about a tenth to
+    // the CPU cost of small records.
     if (this.watchers.size === 0) return;
     const text = formatEvent(kept);
     for (const watcher of this.watchers) {

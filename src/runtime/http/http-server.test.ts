@@ -43,7 +43,7 @@ function get(path: string, options: { method?: string; headers?: Record<string, 
   });
 }
 
-test("/healthz responds while the process runs, and /readyz reports the state until it is ready", async () => {
+test("/healthz always succeeds, whereas /readyz reports the node's state until it is ready", async () => {
   assert.deepEqual(await get("/healthz"), { status: 200, text: "ok\n" });
   assert.deepEqual(await get("/readyz"), { status: 503, text: "not ready: recovering\n" });
   status.ready = true;
@@ -111,7 +111,7 @@ test("a clock probe determines another clock's offset, accurate to one round tri
   assert.equal(await probeClock({ host: "127.0.0.1", port: other.port }), null);
 });
 
-test("events are streamed as they happen, and missed events are replayed to a returning watcher", async () => {
+test("events are streamed as they happen, and missed events are replayed to a watcher that reconnects", async () => {
   const first = await events(2, null, () => {
     feed.emit({ kind: "isr", topic: "t", partition: 0, isr: [1, 2] });
     feed.emit({ kind: "leader", topic: "t", partition: 0, leader: 2 });

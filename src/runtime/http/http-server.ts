@@ -11,9 +11,9 @@ import { type EventClock, machineClock } from "./event-clock.js";
 import { EventStream } from "./event-stream.js";
 
 /**
- * Serves health, readiness, metrics, events and their clock for one node. On a loopback address,
- * only requests for a loopback host name are accepted, so that a website whose name resolves to
- * 127.0.0.1 has no access.
+ * Serves health, readiness, metrics, events and the event clock for one node. On a loopback
+ * address, only requests for a loopback host name are accepted, so that a website whose name
+ * resolves to 127.0.0.1 has no access.
  */
 export class HttpServer {
   private readonly ports: NodePorts;
@@ -48,8 +48,8 @@ export class HttpServer {
   }
 
   /**
-   * Enables `PUT /faults`, which sets the injected faults and requires `token`. It works only on
-   * loopback, and does not exist without this call.
+   * Enables `PUT /faults`, which sets the injected faults and requires `token`. The route works
+   * only on loopback, and does not exist unless this method is called.
    */
   allowFaults(control: NodeFaults, token: string): void {
     if (isLoopback(this.host)) this.faults = { control, token };
@@ -78,7 +78,7 @@ export class HttpServer {
     }
     switch (request.url?.split("?")[0]) {
       case "/healthz":
-        // Any response shows that the event loop runs.
+        // Any response shows that the event loop is running.
         send(response, 200, "ok\n");
         break;
       case "/readyz":

@@ -66,12 +66,12 @@ function exposeController(node: HoldfastNode, image: MetadataImage | null, into:
   );
   into.gauge(
     `${name}_globalpartitioncount`,
-    "Partitions of the cluster. 0 unless this node is the active controller.",
+    "Partitions in the cluster. 0 unless this node is the active controller.",
     partitions,
   );
   into.gauge(
     `${name}_globaltopiccount`,
-    "Topics of the cluster. 0 unless this node is the active controller.",
+    "Topics in the cluster. 0 unless this node is the active controller.",
     isActive ? (image?.topics.byName.size ?? 0) : 0,
   );
   into.gauge(`${name}_activebrokercount`, "Unfenced brokers. 0 unless this node is the active controller.", active);
@@ -124,7 +124,7 @@ function exposeRequests(metrics: ServerMetrics, into: Exposition): void {
   into.family(
     "kafka_network_requestmetrics_totaltimems_sum",
     "counter",
-    "Total time from the last byte of requests to their responses, in ms.",
+    "Total time from the last byte of each request to its response, in ms.",
   );
   eachApi(metrics.requestMs, (request, value) => into.sample(value, { request }));
   into.family("kafka_network_requestmetrics_totaltimems_count", "counter", "Responses by API.");
@@ -145,17 +145,17 @@ function* exposeReplicas(partitions: readonly Partition[], into: Exposition): It
   into.gauge(`${name}_leadercount`, "Partitions that this broker leads.", led.length);
   into.gauge(
     `${name}_underreplicatedpartitions`,
-    "Led partitions with a replica that is not in sync.",
+    "Partitions led by this broker that have an out-of-sync replica.",
     count(isUnderReplicated),
   );
   into.gauge(
     `${name}_underminisrpartitioncount`,
-    "Led partitions with fewer in-sync replicas than min.insync.replicas.",
+    "Partitions led by this broker with fewer in-sync replicas than min.insync.replicas.",
     count(isUnderMinIsr),
   );
   into.gauge(
     `${name}_atminisrpartitioncount`,
-    "Led partitions with exactly min.insync.replicas in-sync replicas.",
+    "Partitions led by this broker with exactly min.insync.replicas in-sync replicas.",
     count(isAtMinIsr),
   );
   into.gauge(

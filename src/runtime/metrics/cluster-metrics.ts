@@ -11,8 +11,8 @@ import type { Exposition } from "./exposition.js";
 // leads and the groups that it coordinates, so sums over all brokers count nothing twice.
 
 /**
- * Adds this node's metrics of the cluster's topics and groups. `expose` spreads the work over
- * several turns, because it grows with the number of partitions.
+ * Adds this node's metrics about the cluster's topics and groups. `expose` spreads the work over
+ * several event loop turns, because the work grows with the number of partitions.
  */
 export async function exposeCluster(
   node: HoldfastNode,
@@ -22,7 +22,8 @@ export async function exposeCluster(
 ): Promise<void> {
   const { image, replicas, groups } = node;
   if (image === null || replicas === null) return;
-  // Read committed offsets before end offsets, so that they cannot be higher.
+  // Read committed offsets before end offsets, so that a committed offset never exceeds its end
+  // offset.
   const fetched = groups === null ? [] : await fetchCommittedOffsets(groups);
   exposeBrokers(image, into);
   await expose(exposePartitions(image, replicas, into));
@@ -127,8 +128,8 @@ interface TopicSum {
   readonly topic: string;
   offset: number;
   /**
-   * Lag of the group; null if the lag of a partition is unknown, because a partial sum would look
-   * like less lag.
+   * Lag of the group; null if the lag of a partition is unknown, because a partial sum would
+   * understate the lag.
    */
   lag: number | null;
 }

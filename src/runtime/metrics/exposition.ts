@@ -7,7 +7,7 @@ type Labels = Readonly<Record<string, string | number>>;
 export class Exposition {
   private readonly parts: string[];
   private name: string;
-  /** Formatted labels of a topic, up to the partition index, by topic. */
+  /** Cached label prefix for each topic, up to the partition index. */
   private readonly topics: Map<string, string>;
 
   constructor() {
@@ -16,7 +16,7 @@ export class Exposition {
     this.topics = new Map();
   }
 
-  /** Starts a family. Its samples follow. */
+  /** Starts a metric family, to which the following samples belong. */
   family(name: string, type: "gauge" | "counter", help: string): this {
     this.name = name;
     this.parts.push(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`);

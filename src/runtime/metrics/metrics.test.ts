@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SharedRuns } from "./shared-runs.js";
 import { runInSlices } from "./slices.js";
 
-test("a task in slices runs in order and lets the event loop handle other events in between", async () => {
+test("a sliced task runs its steps in order and yields to the event loop between slices", async () => {
   const done: string[] = [];
   function* steps(): Iterable<void> {
     setImmediate(() => done.push("another's turn"));

@@ -31,7 +31,7 @@ export class NodeMetrics {
   }
 
   /**
-   * Collects all metrics one family at a time, so that a broker with many partitions serves its
+   * Collects all metrics one family at a time, so that a broker with many partitions can serve its
    * clients in between.
    */
   async gather(): Promise<Uint8Array> {

@@ -1,6 +1,6 @@
 import { performance, setImmediate } from "../time/real-time.js";
 
-/** Maximum time before the event loop may process other events, in ms. */
+/** Maximum time to run before yielding to the event loop, in ms. */
 const SLICE_MS = 5;
 
 /** Runs all steps, over as many turns of the event loop as needed. */

@@ -2,24 +2,24 @@ import type { TurnWatch } from "../time/turn-watch.js";
 import type { Exposition } from "./exposition.js";
 
 /**
- * Adds metrics of the event loop's turns since the start. A broker whose loop stalls for more than
- * a second may be fenced.
+ * Adds metrics about event loop turns since startup. A broker whose loop stalls for more than a
+ * second may be fenced.
  */
 export function exposeTurns(watch: TurnWatch, into: Exposition): void {
   into.gauge(
     "holdfast_eventloop_turn_max_seconds",
-    "Longest stall of the event loop since the start.",
+    "Longest stall of the event loop since startup.",
     watch.longestMs / 1000,
   );
   into.gauge(
     "holdfast_eventloop_turn_cpu_max_seconds",
-    "Highest CPU time of one event loop turn since the start.",
+    "Highest CPU time of one event loop turn since startup.",
     watch.longestCpuMs / 1000,
   );
   into.family(
     "holdfast_eventloop_long_turns_total",
     "counter",
-    "Turns of more than 200 ms, by cause: work, pause (the process did not run) or unknown.",
+    "Event loop turns longer than 200 ms, by cause: work, pause (the process did not run) or unknown.",
   );
   for (const [cause, turns] of Object.entries(watch.longTurns)) into.sample(turns, { cause });
 }

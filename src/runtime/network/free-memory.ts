@@ -1,7 +1,7 @@
 import { MessageChannel } from "node:worker_threads";
 
 interface Transferable {
-  /** Available from Node 22. */
+  /** Available in Node 22 and later. */
   transfer?(newByteLength: number): ArrayBuffer;
 }
 

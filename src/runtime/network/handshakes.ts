@@ -4,7 +4,10 @@ import type { Handshake, ListenHandler } from "../../core/ports/index.js";
 /** Tracks the TLS handshakes of one listener, and reports their start and end to its handler. */
 export class Handshakes {
   private readonly handler: ListenHandler;
-  /** Handshakes in progress by their addresses, which a TCP socket and its TLS socket share. */
+  /**
+   * Handshakes in progress, keyed by connection address, which a TCP socket and its TLS socket
+   * share.
+   */
   private readonly pending = new Map<string, Handshake>();
 
   constructor(handler: ListenHandler) {

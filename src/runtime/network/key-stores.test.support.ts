@@ -1,7 +1,7 @@
 /**
- * Key stores in PKCS#12 and base64, with the password "canary". Each has a self-signed certificate
- * for CN=broker. That of `expired` was valid for one day in 2020, and the others are valid for
- * 127.0.0.1 until 2119.
+ * Base64-encoded PKCS#12 key stores with the password "canary". Each has a self-signed certificate
+ * for CN=broker. The certificate in `expired` was valid for one day in 2020, and the others are
+ * valid for 127.0.0.1 until 2119.
  */
 export const KEY_STORES = {
   keytool:

@@ -247,7 +247,7 @@ test("listening on a port that is in use fails", async () => {
   testListener.listener.close();
 });
 
-test("end sends pending data and closes without an error on the other side", async () => {
+test("`end` sends pending data and closes the connection cleanly for the peer", async () => {
   const { client, server } = await pair();
   const far = server.connection as Connection;
   far.send([Buffer.alloc(3_000_000, 7)]);
@@ -260,7 +260,7 @@ test("end sends pending data and closes without an error on the other side", asy
   assert.equal(server.error, null);
 });
 
-test("destroy closes immediately, and each end is notified once in a later turn", async () => {
+test("`destroy` closes the connection immediately and later notifies each side once", async () => {
   const { client, server } = await pair();
   const near = client.connection as Connection;
   near.send([Buffer.from("never leaves")]);
@@ -392,7 +392,7 @@ test("network settings come from the configuration, and the backlog is short onl
   assert.deepEqual(settings, { connectTimeoutMs: 2000, backlog: 50 });
 });
 
-test("freed memory is returned immediately", () => {
+test("freed memory is returned to the system immediately", () => {
   const bytes = new Uint8Array(1_000_000);
   freeMemory(bytes.buffer);
   assert.equal(bytes.length, 0);

@@ -19,8 +19,8 @@ export interface NetworkSettings {
   /** `socket.connection.setup.timeout.ms`: timeout for establishing a connection. */
   readonly connectTimeoutMs: number;
   /**
-   * `socket.listen.backlog.size`: connections that the kernel completes before the broker accepts
-   * them. The kernel caps the value.
+   * `socket.listen.backlog.size`: number of established connections that the kernel queues until
+   * the broker accepts them. The kernel caps the value.
    */
   readonly backlog: number;
   /** TLS settings of the listeners; undefined if none uses TLS. */

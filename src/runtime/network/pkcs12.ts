@@ -22,8 +22,9 @@ const SEQUENCE = 0x30;
 export class WrongPassword extends Error {}
 
 /**
- * Returns the certificates of a PKCS#12 file in DER, for trust stores, which Node cannot read.
- * Throws WrongPassword, or ProtocolError if the file is damaged or its encryption is outdated.
+ * Returns the DER-encoded certificates in a PKCS#12 file. This is needed because Node cannot read
+ * trust stores. Throws WrongPassword, or ProtocolError if the file is damaged or its encryption is
+ * outdated.
  */
 export function certificatesOf(file: Uint8Array, password: string): Uint8Array[] {
   const [, safe] = derValues(onlyContent(file));
@@ -36,7 +37,7 @@ export function certificatesOf(file: Uint8Array, password: string): Uint8Array[]
   });
 }
 
-/** Returns the content of the first DER value, which is the only one. */
+/** Returns the content of the only DER value in `bytes`. */
 function onlyContent(bytes: Uint8Array): Uint8Array {
   return derValues(bytes)[0].content;
 }

@@ -1,6 +1,6 @@
-/** Maximum size of one read of a socket with little traffic. */
+/** Maximum size of one read from a low-traffic socket, in bytes. */
 const READ_BYTES = 64 * 1024;
-/** Minimum size of one read after which a socket gets its own buffer, in bytes. */
+/** Read size at which a socket gets its own buffer, in bytes. */
 const BUSY_READ_BYTES = 16 * 1024;
 const OWN_BUFFER_BYTES = 256 * 1024;
 /**
@@ -8,7 +8,7 @@ const OWN_BUFFER_BYTES = 256 * 1024;
  * reads cost as much as large ones.
  */
 const LEFT_BYTES_MIN = 64 * 1024;
-/** If a socket needs more reads than this to fill its own buffer, it has little traffic. */
+/** If a socket needs more reads than this to fill its own buffer, it counts as low-traffic. */
 const OWN_READS_MAX = 64;
 const SLAB_BYTES = 64 * 1024;
 /**
@@ -80,11 +80,11 @@ export class SocketReader {
   private buffer: Uint8Array;
   private hasOwn: boolean;
   private ownReads: number;
-  /** The socket's whole own buffer, which is being filled and holds the latest message. */
+  /** The socket's own buffer in full. It is being filled and holds the latest message. */
   private own: Uint8Array;
   /**
-   * Whether the receiver keeps some of the bytes in the socket's own buffer, so that it cannot be
-   * reused.
+   * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
+   * buffer cannot be reused.
    */
   private isOwnKept: boolean;
   /**
@@ -155,7 +155,7 @@ export class SocketReader {
     this.readInto(allocate(OWN_BUFFER_BYTES));
   }
 
-  /** Continues with the given buffer, from its start. */
+  /** Makes the next reads fill `own` from its start. */
   private readInto(own: Uint8Array): void {
     this.own = this.buffer = this.next = own;
     this.isOwnKept = false;
@@ -171,7 +171,7 @@ export class SocketReader {
     return next;
   }
 
-  /** Returns to the shared buffer. */
+  /** Switches back to the shared buffer. */
   private release(): void {
     this.hasOwn = false;
     this.buffers.releaseOwn();

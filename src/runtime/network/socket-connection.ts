@@ -16,11 +16,11 @@ import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buff
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;
-/** Number of waiting bytes above which `onDrain` is called when they have been sent. */
+/** Number of queued bytes above which `onDrain` is called once they have been sent. */
 const DRAIN_MARK_BYTES = 256 * 1024;
 /**
- * Chunks of a turn up to this total size are joined, which is cheaper than passing each to the
- * kernel.
+ * Maximum total size of the chunks from one event loop turn that are joined, in bytes. Joining is
+ * cheaper than passing each chunk to the kernel.
  */
 const JOIN_BYTES_MAX = 8 * 1024;
 const JOIN_SLAB_BYTES = 64 * 1024;
@@ -32,8 +32,8 @@ let joinAt = 0;
 type State = "connecting" | "open" | "closed";
 
 /**
- * A TCP connection. Data sent in one turn is passed to the kernel in one system call at its end.
- * Socket events after `onClose` or `end` are dropped.
+ * A TCP connection. Data sent during an event loop turn is passed to the kernel in one system call
+ * at the end of that turn. Socket events after `onClose` or `end` are dropped.
  */
 export class SocketConnection implements Connection, TurnTask, TimerTask {
   remoteAddress: string;
@@ -104,7 +104,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   recycle(isUnused: boolean): void {
-    // If a wrapper has delivered the data later, do not recycle the memory, because it may already
+    // If a wrapper delayed delivery of the data, do not recycle the memory, because it may already
     // be in use for the next read.
     this.reader.recycle(isUnused && this.isReceiving);
   }
@@ -127,7 +127,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.socket?.destroy();
   }
 
-  /** Called when connecting timed out. */
+  /** Called when the connection attempt times out. */
   onTimer(): void {
     this.deadline = null;
     if (this.state !== "connecting") return;
@@ -272,8 +272,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
       socket.write(chunks[last], this.onWritten);
       socket.uncork();
     }
-    // Set even if the kernel accepted everything immediately, because a caller that saw the data
-    // waiting expects `onDrain`.
+    // Set the flag even if the kernel accepted everything immediately, because a caller that saw
+    // the data queued expects `onDrain`.
     if (bytes > DRAIN_MARK_BYTES || socket.writableLength > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
   }
 
@@ -337,8 +337,8 @@ function plainAddress(address: string): string {
 }
 
 /**
- * Returns a NetworkError with the system's error code. If several addresses were tried, the first
- * error counts.
+ * Returns a NetworkError with the system's error code. If several addresses were tried, uses the
+ * first error.
  */
 export function networkError(error: NodeJS.ErrnoException): NetworkError {
   const inner = (error as unknown as { errors?: NodeJS.ErrnoException[] }).errors?.[0];

@@ -8,7 +8,7 @@ import { isTlsStoreOfListener } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
 import { ownCertificate, secureContextOptions, TlsSettingError } from "./tls-settings.js";
 
-/** Time limit of a TLS handshake, in ms. */
+/** Timeout for a TLS handshake, in ms. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 /** Options of TLS connections, by the name of the listener whose settings they come from. */
@@ -34,8 +34,8 @@ export class TlsContexts implements TlsStores {
   }
 
   /**
-   * Returns the contexts of a node's listeners, and of those that it connects to. Throws a
-   * TlsSettingError.
+   * Returns the contexts for a node's own listeners and for the listeners that it connects to.
+   * Throws a TlsSettingError if a setting is invalid.
    */
   static of(config: NodeConfig): TlsContexts {
     return new TlsContexts(config, contextsOf(config, NO_OVERRIDES));
@@ -122,7 +122,7 @@ function contextsOf(config: NodeConfig, overrides: ReadonlyMap<string, string>):
 
 /**
  * Throws a TlsSettingError if clients that know a listener by its certificate would not recognize
- * the next one.
+ * its new certificate.
  */
 function requireCompatible(before: TlsOptions, after: TlsOptions, config: NodeConfig, listener: string): void {
   const [old, next] = [ownCertificate(before), ownCertificate(after)];

@@ -29,15 +29,13 @@ const VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
 const CERTIFICATE =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[\s\S]+?-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g;
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END (?:[A-Z]+ )*PRIVATE KEY-----/;
-/**
- * First bytes of Java's own format, and of a DER sequence, which is the format of PKCS#12 files.
- */
+/** First byte of a JKS file, and of a PKCS#12 file, which is a DER sequence. */
 const JKS_START = 0xfe;
 const DER_START = 0x30;
 
 /**
- * Returns the options of Node's TLS functions for Kafka's `ssl.…` configs. Throws a
- * TlsSettingError.
+ * Converts Kafka's `ssl.…` configs to options for Node's TLS functions. Throws a TlsSettingError if
+ * a setting is invalid.
  */
 export function secureContextOptions(values: NamedValues): SecureContextOptions {
   const options: SecureContextOptions = {
@@ -130,7 +128,7 @@ function pemKey(
     throw new TlsSettingError(name, location, "none of its certificates belongs to its private key");
   }
   requireValidNow(ownOfKey, name, location);
-  // The certificate of the key must come first.
+  // The certificate that matches the key must come first.
   const chain = [ownOfKey, ...certificates.filter((certificate) => certificate !== ownOfKey)];
   return { key: key.export({ type: "pkcs8", format: "pem" }), cert: chain.map(String).join("") };
 }
@@ -153,7 +151,7 @@ function trustOptions(values: NamedValues): SecureContextOptions {
   return { ca: certificatesIn(bytes.toString(), name, location).map(String) };
 }
 
-/** Returns the certificates of a trust store in PKCS#12, in PEM. */
+/** Returns the certificates in a PKCS#12 trust store, as PEM. */
 function trustedIn(bytes: Buffer, values: NamedValues, name: string, location: string): string[] {
   let certificates: X509Certificate[];
   try {

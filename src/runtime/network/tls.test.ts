@@ -207,7 +207,7 @@ for (const tool of ["keytool", "openssl"] as const) {
   });
 }
 
-test("a listener reports each handshake from the connection on, and can abort it", async () => {
+test("a listener reports each handshake as soon as the client connects, so that it can be aborted", async () => {
   const reports = new EventEmitter();
   const reported = on(reports, "report");
   const report = (name: string) => (detail: unknown) => void reports.emit("report", name, detail);
@@ -266,7 +266,7 @@ test("a certificate from another authority is rejected, on both sides", async ()
   await assert.rejects(exchange(contexts(plain), untrusting), /certificate|alert/);
 });
 
-test("the server's certificate must name its host, unless that check is switched off", async () => {
+test("the server's certificate must name its host, unless that check is disabled", async () => {
   const elsewhere = authority.issue("broker", ["elsewhere.example"]);
   const remote = contexts({ "ssl.keystore.location": file("remote.pem", elsewhere.key + elsewhere.certificate) });
   await assert.rejects(exchange(remote, contexts(withAlice)), /127\.0\.0\.1/);

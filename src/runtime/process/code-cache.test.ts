@@ -26,7 +26,7 @@ test("a program runs from saved code until the program or the saved code changes
   assert.deepEqual(run(), { value: 1, isCached: false });
   assert.deepEqual(run(), { value: 1, isCached: true });
 
-  // V8 itself would run the old code, because the length is the same.
+  // V8 itself would run the old code, because the source has the same length.
   writeFileSync(path, "exports.value = () => 2;");
   assert.deepEqual(run(), { value: 2, isCached: false });
   assert.deepEqual(run(), { value: 2, isCached: true });
@@ -39,7 +39,7 @@ test("a program runs from saved code until the program or the saved code changes
   assert.deepEqual(run(), { value: 2, isCached: true });
 });
 
-test("positions in stack traces are those of the program's file", () => {
+test("positions in stack traces match the program's file", () => {
   writeFileSync(path, "exports.value = () => { throw new Error('no') };");
   assert.throws(run, (error: Error) => error.stack?.includes(`${path}:1:31`) === true);
 });

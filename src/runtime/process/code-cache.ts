@@ -8,13 +8,13 @@ import { Script } from "node:vm";
 const DIGEST = "sha256";
 const DIGEST_BYTES = 32;
 
-/** A CommonJS file that runs with the compiled code of an earlier process. */
+/** A CommonJS file that runs from code compiled by an earlier process. */
 export interface CachedProgram<Exports> {
   readonly exports: Exports;
   /** Whether the program runs from saved code. */
   readonly isCached: boolean;
   /**
-   * Saves the functions compiled so far, unless `isCached`. Takes some 30 ms. V8's flags must not
+   * Saves the functions compiled so far, unless `isCached`. Takes about 30 ms. V8's flags must not
    * have changed since the start, because V8 rejects code that was saved with other flags.
    */
   save(): void;
@@ -49,9 +49,9 @@ export function runCached<Exports>(path: string): CachedProgram<Exports> {
 }
 
 /**
- * Identifies the executable file of Node and V8's flags. Compiled code refers to objects inside
- * that file. V8 compares only its own version, and crashes if the code comes from another release
- * of Node 20.
+ * Returns a string that identifies the Node executable and V8's flags. Compiled code refers to
+ * objects inside that file. V8 compares only its own version, and crashes if the code comes from
+ * another release of Node 20.
  */
 function engineIdentity(): string {
   const file = statSync(process.execPath, { throwIfNoEntry: false });
@@ -62,8 +62,9 @@ function engineIdentity(): string {
 }
 
 /**
- * Returns null if there is no code for exactly this origin, which is the engine and the source. V8
- * itself only compares the length of the source, and would run damaged code.
+ * Returns the saved code, or null unless it was saved for exactly this `origin`, which identifies
+ * the engine and the source. V8 itself compares only the length of the source, and would run
+ * corrupt code.
  */
 function readCode(path: string, origin: Uint8Array): Buffer | null {
   let bytes: Buffer;
@@ -104,7 +105,7 @@ function remove(path: string): void {
   try {
     rmSync(path, { force: true });
   } catch {
-    // A virus scanner may have the file open on Windows. A remaining file is never read.
+    // A virus scanner may have the file open on Windows. A leftover file is never read.
   }
 }
 

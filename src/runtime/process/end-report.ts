@@ -9,7 +9,7 @@ export const END_REPORT_VARIABLE = "HOLDFAST_END_REPORT";
 
 /** The reason why a broker's process exits, sent as one line of JSON. */
 export interface EndReport {
-  /** Cause and remedy, in words for the user. */
+  /** Cause and remedy, as a message for the user. */
   readonly reason: string;
   /** Whether the cause persists until a user fixes it, so that a restart would not help. */
   readonly isPermanent: boolean;
@@ -30,7 +30,7 @@ const OUT_OF_MEMORY =
   "The broker's process ran out of memory. Give the machine or container more memory, or run fewer brokers.";
 
 /**
- * Returns the message for an uncaught error that this machine caused, with the remedy, or null if
+ * Returns the message for an uncaught error caused by the environment, with the remedy, or null if
  * the error is a bug in Holdfast.
  */
 export function machineProblem(error: unknown): string | null {

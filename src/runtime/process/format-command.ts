@@ -37,7 +37,10 @@ export async function format(options: FormatOptions): Promise<void> {
   });
 }
 
-/** Formats the directories. Returns the lines to print. Throws a StartFailure. */
+/**
+ * Formats the directories and returns the lines to print. Throws a StartFailure if formatting
+ * fails.
+ */
 function formatDirectories(options: FormatOptions): string[] {
   checkClusterId(options.clusterId);
   const { config } = loadConfig(options);

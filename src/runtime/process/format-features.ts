@@ -8,7 +8,9 @@ import {
 import { metadataVersionOf } from "../../core/metadata/release-versions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
-/** Initial feature levels of a cluster, in the options of Apache Kafka's storage tool. */
+/**
+ * Initial feature levels of a cluster, specified with the options of Apache Kafka's storage tool.
+ */
 export interface FeatureChoice {
   /** Release whose features are used, such as `4.2` or `4.2-IV0`; by default the latest. */
   readonly releaseVersion?: string;

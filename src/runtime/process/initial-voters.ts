@@ -7,8 +7,8 @@ import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /**
- * Initial voters of a dynamic quorum, in the options of Apache Kafka's storage tool (KIP-853). At
- * most one of the two may be set.
+ * Initial voters of a dynamic quorum, specified with the options of Apache Kafka's storage tool
+ * (KIP-853). At most one of the two may be set.
  */
 export interface InitialControllers {
   /** Whether this node is the only voter. */
@@ -22,7 +22,7 @@ const NODE_ID_MAX = 2147483647;
 
 /**
  * Returns the voters to record when formatting, or null for a static quorum and for nodes that join
- * one. Throws a StartFailure.
+ * one. Throws a StartFailure if the options are invalid.
  */
 export function initialVotersOf(config: NodeConfig, options: InitialControllers): InitialVoters | null {
   const { standalone, initialControllers } = options;
@@ -64,7 +64,10 @@ export function checkFormatOnServe(config: NodeConfig, isFormatted: (directory: 
   );
 }
 
-/** Parses `ID@HOST:PORT:DIRECTORY,…` and sorts the voters by id. Throws a StartFailure. */
+/**
+ * Parses `ID@HOST:PORT:DIRECTORY,…` and sorts the voters by id. Throws a StartFailure if `text` is
+ * invalid.
+ */
 function parseInitialVoters(text: string): InitialVoter[] {
   const byId = new Map<number, InitialVoter>();
   for (const entry of text.split(",").map((each) => each.trim())) {

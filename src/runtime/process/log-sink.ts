@@ -3,7 +3,7 @@ import { block } from "../time/block.js";
 import { clearTimeout, setTimeout } from "../time/real-time.js";
 
 /**
- * Maximum length of the waiting lines, in characters. Further lines are dropped, and their number
+ * Maximum length of the buffered lines, in characters. Further lines are dropped, and their number
  * is logged.
  */
 const WAITING_CHARS_MAX = 1024 * 1024;
@@ -67,8 +67,8 @@ export class LogSink {
   }
 
   /**
-   * Writes all waiting lines before it returns, unless nobody reads them. Used when the process must
-   * stop immediately.
+   * Writes all buffered lines synchronously, unless nothing is reading the log. Used when the
+   * process must stop immediately.
    */
   flushSync(): void {
     const rest = this.writing === null ? "" : this.writing.subarray(this.writtenBytes);
@@ -84,7 +84,7 @@ export class LogSink {
         at += fs.writeSync(this.fd, bytes, at);
         waitedMs = 0;
       } catch (error) {
-        // Retry while the pipe is full. Stop after any other error, because the process must end.
+        // Retry while the pipe is full. Stop after any other error, because the process must exit.
         if ((error as NodeJS.ErrnoException).code !== "EAGAIN" || waitedMs >= BLOCK_MS_MAX) return;
         block(RETRY_MS);
         waitedMs += RETRY_MS;

@@ -78,7 +78,7 @@ test("logging to a closed pipe does not fail", async () => {
   sink.flushSync();
 });
 
-test("no line is lost when the process ends", () => {
+test("no line is lost when the process exits", () => {
   const path = join(root, `log-${++count}`);
   const fd = openSync(path, "a");
   const sink = new LogSink(fd);
@@ -89,12 +89,12 @@ test("no line is lost when the process ends", () => {
   closeSync(fd);
 });
 
-test("a process ends even if nobody reads its log", { skip: process.platform === "win32" && "needs a FIFO" }, () => {
+test("a process exits even if nothing reads its log", { skip: process.platform === "win32" && "needs a FIFO" }, () => {
   const path = join(root, `fifo-${++count}`);
   assert.equal(spawnSync("mkfifo", [path]).status, 0);
   const fd = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   const sink = new LogSink(fd);
-  // A pipe holds less than this.
+  // This line is larger than a pipe's buffer.
   sink.write(`${"x".repeat(2 ** 21)}\n`, true);
   sink.flushSync();
   closeSync(fd);

@@ -11,7 +11,7 @@ import { ExitCode, StartFailure } from "./start-failure.js";
 
 type Program = typeof import("./serve-node.js");
 
-/** The program as one file, next to the bundled version of this module. */
+/** The bundled program, which is next to the bundled version of this module. */
 const BUNDLE = new URL("serve-node.cjs", import.meta.url);
 
 /** Runs one node until it is stopped. Reports failures on standard error and by exit code. */
@@ -37,8 +37,8 @@ async function load(): Promise<CachedProgram<Program>> {
 const USAGE = "usage: node main.js [--config FILE] [--cluster-id ID] [--set NAME=VALUE]…";
 
 /**
- * Parses the arguments that a supervisor passes. Loading the command line's own parser would take
- * longer than this whole start.
+ * Parses the arguments that a supervisor passes. Loading the full command-line parser would take
+ * longer than the rest of startup.
  */
 function serveOptionsFrom(words: readonly string[]): ServeOptions {
   let config: string | undefined;
@@ -60,7 +60,7 @@ function isProgram(): boolean {
   try {
     return script !== undefined && realpathSync(script) === realpathSync(fileURLToPath(import.meta.url));
   } catch {
-    // The module is imported, for example by `node -`.
+    // The module was imported rather than run, for example by `node -`.
     return false;
   }
 }

@@ -28,20 +28,20 @@ import { ExitCode, StartFailure } from "./start-failure.js";
 import { followSupervisor } from "./supervisor-messages.js";
 
 export interface ServeOptions extends ConfigOptions {
-  /** Cluster id for empty directories, which are then formatted. */
+  /** Cluster id with which to format empty directories. */
   readonly clusterId?: string;
 }
 
-/** Time limit of a controlled shutdown, in ms. */
+/** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
 /** Maximum time by which a slow reader of the log may delay the exit of the process, in ms. */
 const LOG_DRAIN_TIMEOUT_MS = 500;
 const LOG_DESCRIPTOR = 2;
 
 /**
- * Runs one node as a process: handles signals, shutdown and the exit code. Any uncaught error ends
- * the process, because the state of the core can no longer be trusted and the other replicas have
- * the data.
+ * Runs one node as a process: handles signals, shutdown and the exit code. Any uncaught error
+ * terminates the process, because the state of the core can no longer be trusted and the other
+ * replicas have the data.
  */
 export class NodeProcess {
   private readonly ports: NodePorts;
@@ -219,7 +219,7 @@ export class NodeProcess {
   }
 }
 
-/** Returns HOLDFAST_LOG_LEVEL, or else holdfast.log.level. */
+/** Returns the log level from HOLDFAST_LOG_LEVEL, falling back to holdfast.log.level. */
 function logLevelOf(config: NodeConfig): LogLevelName {
   const configured = process.env.HOLDFAST_LOG_LEVEL ?? config.text("holdfast.log.level");
   const level = LOG_LEVELS.find((each) => each === configured.toLowerCase());

@@ -27,7 +27,7 @@ export interface NodePortsOptions {
   /** File descriptor for log lines. */
   readonly logDescriptor: number;
   readonly network?: NetworkSettings;
-  /** Clock of the ports; by default the machine's clock. */
+  /** Clock for the ports. Default: the machine's clock. */
   readonly clock?: NodeClock;
   /** See `NodeDisk`. */
   readonly needsSync?: () => boolean;

@@ -38,7 +38,7 @@ export class NodeRandom implements Random {
     }
   }
 
-  /** Takes unused bytes from the pool. Returns their start. */
+  /** Takes `count` unused bytes from the pool and returns their offset in it. */
   private take(count: number): number {
     if (this.at + count > POOL_BYTES) {
       randomFillSync(this.pool);

@@ -1,7 +1,10 @@
 import { reportEnd } from "./end-report.js";
 import { StartFailure } from "./start-failure.js";
 
-/** Reports a StartFailure on standard error, to the supervisor and by exit code. */
+/**
+ * Runs `run`. If it throws a StartFailure, reports the failure on standard error, to the supervisor
+ * and through the exit code.
+ */
 export async function reportFailures(run: () => Promise<void>): Promise<void> {
   try {
     await run();

@@ -20,7 +20,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
 /**
  * Returns the metadata records for the users in the arguments of `--add-scram`, which have the same
  * format as in Apache Kafka's storage tool. If an argument is invalid, throws a StartFailure that
- * does not repeat it, because it may contain a password.
+ * does not quote the argument, because it may contain a password.
  */
 export function scramRecordsOf(texts: readonly string[]): MetadataRecord[] {
   const seen = new Set<string>();

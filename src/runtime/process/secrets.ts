@@ -3,7 +3,7 @@ import type { HashName, KeyDerivation, Secrets } from "../../core/ports/index.js
 
 const KEY_BYTES: Readonly<Record<HashName, number>> = { sha256: 32, sha512: 64 };
 
-/** Cryptography of OpenSSL. Keys are derived in Node's thread pool. */
+/** Cryptographic functions backed by OpenSSL. Keys are derived in Node's thread pool. */
 export class NodeSecrets implements Secrets {
   hash(name: HashName, bytes: Uint8Array): Uint8Array {
     return toPlainBytes(createHash(name).update(bytes).digest());

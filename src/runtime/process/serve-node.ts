@@ -5,15 +5,15 @@ import { NodeProcess, type ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 
 /**
- * Delay between the node's readiness and work that would slow down the start of other brokers, in
- * ms.
+ * Time to wait after the node is ready before doing work that would slow down the startup of other
+ * brokers, in ms.
  */
 const FINISH_START_DELAY_MS = 1000;
 
 /**
- * V8 counts record buffers as part of its old space. This space is small here, so by default V8
- * would collect all of it for every 6 MB of received records. With this setting, the old space
- * grows by this percentage before it is collected.
+ * Percentage by which V8's old space may grow before it is collected. V8 counts record buffers
+ * towards that space, which is small in a broker, so by default it would run a full collection for
+ * every 6 MB of received records.
  */
 const HEAP_GROWTH_PERCENT = 300;
 

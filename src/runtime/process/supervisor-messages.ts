@@ -2,7 +2,7 @@ import { readSync } from "node:fs";
 
 /**
  * Messages from a broker's supervisor on Windows, in place of SIGTERM and SIGSTOP. They arrive on
- * the channel that Node provides between a process and its child.
+ * Node's IPC channel.
  */
 export type SupervisorMessage = "stop" | "pause";
 
@@ -12,7 +12,7 @@ export type SupervisorMessage = "stop" | "pause";
  */
 export const RESUME_VARIABLE = "HOLDFAST_RESUME";
 
-/** Obeys the supervisor's messages. Returns false if this process has no such supervisor. */
+/** Handles the supervisor's messages. Returns false if this process has no such supervisor. */
 export function followSupervisor(stop: () => void): boolean {
   const descriptor = Number(process.env[RESUME_VARIABLE] ?? -1);
   if (!(descriptor > 2)) return false;
@@ -21,14 +21,14 @@ export function followSupervisor(stop: () => void): boolean {
     else if (message === "pause") blockUntilResumed(descriptor);
   });
   // Unref the channel, because a node that cannot start would otherwise wait for messages instead
-  // of ending.
+  // of exiting.
   process.channel?.unref();
   return true;
 }
 
 /**
- * Blocks the process, so that it keeps its connections but does nothing, as after SIGSTOP. It
- * continues when the supervisor writes a byte, or ends.
+ * Blocks the process, so that it keeps its connections but does nothing, as after SIGSTOP. The
+ * process resumes when the supervisor writes a byte or exits.
  */
 function blockUntilResumed(descriptor: number): void {
   readSync(descriptor, new Uint8Array(1));

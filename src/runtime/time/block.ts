@@ -1,6 +1,6 @@
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
-/** Blocks the whole thread for some time, for synchronous operations that must be repeated. */
+/** Blocks the thread for `ms` milliseconds, between retries of a synchronous operation. */
 export function block(ms: number): void {
   Atomics.wait(sleeper, 0, 0, ms);
 }

@@ -11,8 +11,8 @@ const BOOT_TIME_PRECISION_S = 60;
 let known: string | null = null;
 
 /**
- * Returns an id of the machine's current boot: Linux's random boot id, or elsewhere host name and
- * boot time.
+ * Returns an id of the machine's current boot: Linux's random boot id, or the host name and boot
+ * time on other systems.
  */
 export function bootId(): string {
   known ??= readBootId();

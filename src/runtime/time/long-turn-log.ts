@@ -7,7 +7,7 @@ const MESSAGES: Readonly<Record<TurnCause, string>> = {
   unknown: "An event loop turn took a long time, because of its own work or because the process was paused.",
 };
 
-/** Logs long turns, with the work that caused them. */
+/** Logs long event loop turns, with the work that caused them. */
 export class LongTurnLog implements LongTurnObserver {
   private readonly logger: Logger;
 

@@ -4,19 +4,20 @@ import { ThreadUsage } from "./thread-usage.js";
 import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.js";
 
 /**
- * Maximum number of rounds at the end of one turn in which tasks can add further tasks. After these
- * rounds, the remaining tasks wait for the next turn, so that sockets are processed.
+ * Maximum number of rounds of tasks at the end of an event loop turn. Tasks in one round may add
+ * tasks to the next. After these rounds, the remaining tasks wait for the next turn, so that
+ * sockets are processed.
  */
 const ROUNDS_MAX = 4;
 /**
- * Interval between probes after a late one. Each probe that is on time doubles the interval, up to
- * the maximum, so that an idle process can sleep.
+ * Interval between probes after a late probe, in ms. Each probe that is on time doubles the
+ * interval, up to the maximum, so that an idle process can sleep.
  */
 const PROBE_MS = 50;
 const PROBE_MAX_MS = 200;
 /**
- * Maximum lateness of a probe that does not count as a stall, because a normal turn can take this
- * long.
+ * Maximum lateness of a probe that does not count as a stall, in ms. A normal event loop turn can
+ * take this long.
  */
 const TOLERANCE_MS = 10;
 
@@ -87,7 +88,8 @@ export class NodeLoop implements Loop {
   }
 
   stalledMs(): number {
-    // Includes a stall that the probe has not measured yet, because the caller may run before it.
+    // Include a stall that the probe has not measured yet, because the caller may run before the
+    // probe.
     return this.stalledTotalMs + (this.probe === null ? 0 : this.latenessMs());
   }
 
@@ -95,7 +97,7 @@ export class NodeLoop implements Loop {
     return this.longStallsTotalMs + (this.probe === null ? 0 : countLongStall(this.latenessMs()));
   }
 
-  /** Starts measuring stalls, and turns if there is an observer. */
+  /** Starts measuring stalls. With an `observer`, also measures the duration of each turn. */
   startProbe(observer: LongTurnObserver | null = null): void {
     if (observer !== null) {
       this.usage.open();

@@ -3,7 +3,7 @@ import { NodeClock } from "./clock.js";
 
 export type { TimeSkip };
 
-/** A clock whose wall clock tests can move. */
+/** A clock that lets tests shift its wall-clock time. */
 export class SkippingClock extends NodeClock {
   private readonly skipped: SkippedTime;
 

@@ -2,7 +2,9 @@ import { closeSync, openSync, readSync } from "node:fs";
 import { performance } from "./real-time.js";
 import type { LoopUsage } from "./turn-watch.js";
 
-/** Linux's file with the time that this thread ran, then the time it waited for a core, in ns. */
+/**
+ * Linux file that reports this thread's run time, followed by its time waiting for a core, in ns.
+ */
 const SCHEDSTAT = "/proc/thread-self/schedstat";
 const SCHEDSTAT_BYTES_MAX = 128;
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { NodeClock } from "./clock.js";
 import { NodeTimers } from "./timers.js";
 
-test("tasks run in the order of their deadlines, and tasks with equal deadlines in the order of scheduling", async () => {
+test("tasks run in deadline order, with ties in scheduling order", async () => {
   const timers = new NodeTimers({ monotonicMs: () => now });
   let now = 0;
   const ran: number[] = [];
@@ -68,7 +68,7 @@ test("a cancelled task does not run and is removed immediately", async () => {
   entries[1].cancel();
 });
 
-test("a task can cancel another task that is due in the same turn", async () => {
+test("a task can cancel another task that is due in the same event loop turn", async () => {
   const timers = new NodeTimers(new NodeClock());
   let ran = false;
   await new Promise<void>((resolve) => {
@@ -83,7 +83,7 @@ test("a task can cancel another task that is due in the same turn", async () => 
   assert.equal(ran, false);
 });
 
-test("a task scheduled by a task runs in a later turn, even with no delay", async () => {
+test("a task scheduled by another task runs in a later event loop turn, even with no delay", async () => {
   const timers = new NodeTimers(new NodeClock());
   let rounds = 0;
   const again = {

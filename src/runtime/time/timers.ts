@@ -3,16 +3,16 @@ import type { NodeLoop } from "./loop.js";
 import { clearTimeout, setImmediate, setTimeout } from "./real-time.js";
 
 /**
- * Maximum time between wake-ups. Node's timers are limited to 2^31 − 1 ms, so longer delays wake up
- * in between.
+ * Maximum time between wake-ups, in ms. Node's timers are limited to 2^31 − 1 ms, so longer delays
+ * are split into several sleeps.
  */
 const SLEEP_MS_MAX = 1_000_000_000;
 
 /**
- * Runs all timers with a single timer of Node, using an indexed binary heap. Cancelling a timer,
- * which happens to most timeouts, leaves nothing behind. Due tasks run in a separate turn after the
- * sockets are polled, so that data that a peer sent in time is seen before its timeout, however
- * late this process is.
+ * Runs all timers with a single Node timer, using an indexed binary heap. Cancelling a timer, which
+ * happens to most timeouts, leaves nothing behind. Due tasks run in a separate event loop turn
+ * after the sockets are polled, so that data that a peer sent in time is seen before its timeout,
+ * however late this process is.
  */
 export class NodeTimers implements Timers {
   private readonly clock: MonotonicClock;
@@ -39,7 +39,7 @@ export class NodeTimers implements Timers {
     this.onRun = () => this.runDue();
   }
 
-  /** Number of waiting timers. */
+  /** Number of pending timers. */
   get size(): number {
     return this.heap.length;
   }
@@ -70,7 +70,8 @@ export class NodeTimers implements Timers {
   private arm(): void {
     if (this.isRunPlanned || this.heap.length === 0) return;
     const { deadlineMs } = this.heap[0];
-    // The current wake-up is earlier, so it need not change. It will find that nothing is due yet.
+    // The scheduled wake-up is earlier, so leave it unchanged. It will simply find that nothing is
+    // due yet.
     if (deadlineMs >= this.wakeMs) return;
     if (this.timeout !== null) clearTimeout(this.timeout);
     this.wakeMs = deadlineMs;

@@ -8,7 +8,7 @@ import { NodeLoop } from "./loop.js";
 import { NodeTimers } from "./timers.js";
 import { type LoopUsage, TurnWatch } from "./turn-watch.js";
 
-/** Time that advances only when the test says so. */
+/** A clock that only the test advances. */
 class ManualTime implements LoopUsage {
   nowMs = 1000;
   private busy = 0;
@@ -78,7 +78,7 @@ function startWatch(): { time: ManualTime; watch: TurnWatch; lines: RecordingLog
   return { time, watch, lines, metrics };
 }
 
-test("a long turn is logged with its longest piece of work and the client, and counted in the metrics", () => {
+test("a long event loop turn is logged with its longest piece of work and the client, and counted in the metrics", () => {
   const { time, watch, lines, metrics } = startWatch();
   watch.beginWork("request", "Fetch", "reader");
   time.spend(40);
@@ -104,7 +104,7 @@ test("a long turn is logged with its longest piece of work and the client, and c
   assert.match(metrics(), /^holdfast_eventloop_long_turns_total\{cause="work"\} 1$/m);
 });
 
-test("a long turn with little CPU time is reported as a pause", () => {
+test("a long event loop turn with little CPU time is reported as a pause", () => {
   const { time, watch, lines, metrics } = startWatch();
   watch.beginWork("timer of", new ManualTime(), null);
   time.spend(3000, 30);
@@ -145,7 +145,7 @@ test("short turns are not logged, and the cause is unknown without CPU time", ()
   assert.match(metrics(), /\{cause="unknown"\} 1$/m);
 });
 
-test("the event loop measures requests, tasks and timers from its second turn on", async () => {
+test("the event loop measures requests, tasks and timers starting with its second turn", async () => {
   const time = new ManualTime();
   const loop = new NodeLoop(time, time);
   const timers = new NodeTimers(time, loop);

@@ -1,18 +1,21 @@
 import type { MonotonicClock } from "../../core/ports/index.js";
 
 /**
- * Duration above which a turn is reported, in ms. A broker whose loop stalls for little more than a
- * second is fenced.
+ * Duration above which an event loop turn is reported, in ms. A broker whose loop stalls for little
+ * more than a second is fenced.
  */
 export const LONG_TURN_MS = 200;
 /**
- * Minimum duration of a turn whose CPU time is read, in ms, because reading it takes a system call.
+ * Turn duration from which CPU time is measured, in ms. Shorter turns are skipped, because
+ * measuring takes a system call.
  */
 const NOTABLE_TURN_MS = 20;
 
 /** Time spent so far by the event loop and its thread. */
 export interface LoopUsage {
-  /** Time in which the event loop did not wait for events, in ms. */
+  /**
+   * Returns the time that the event loop has spent working rather than waiting for events, in ms.
+   */
   busyMs(): number;
   /**
    * Returns the CPU time of the event loop's thread in ms, or null if the system does not report
@@ -103,9 +106,7 @@ export class TurnWatch {
     this.longestWorkMs = -1;
   }
 
-  /**
-   * Starts measuring with the next turn, because no client waits yet during the program's start.
-   */
+  /** Starts measuring with the next turn, because no client is waiting during startup. */
   start(observer: LongTurnObserver): void {
     this.observer = observer;
     this.state = "starting";
@@ -204,7 +205,7 @@ export class TurnWatch {
   }
 }
 
-/** Matches the number that bundlers append to classes with equal names. */
+/** Matches the number that bundlers append to classes with the same name. */
 const BUNDLERS_NUMBER = /\$\d+$/;
 
 function describe(kind: string, subject: string | object): string {
