@@ -7,7 +7,7 @@ import { parseBootstrapServers } from "./addresses.js";
 import { type Address, BrokerLink, type ResponseOf } from "./broker-link.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
 import { Failure, NoResponseFailure } from "./failure.js";
-import { mostCurrent } from "./metadata-views.js";
+import { newestMetadata } from "./metadata-views.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 /**
@@ -22,7 +22,7 @@ const ALL_TOPICS_TIMEOUT_MS = 10_000;
  */
 const OTHER_BROKERS_TIMEOUT_MS = 500;
 /** Maximum number of brokers to which a request is sent in parallel. */
-const PARALLEL_REQUESTS_MAX = 5;
+const MAX_PARALLEL_REQUESTS = 5;
 const RETRY_LIMIT_MS = 30_000;
 /** Time within which a quorum normally elects a new controller, in ms. */
 const CONTROLLER_ELECTION_MS = 3_000;
@@ -193,7 +193,7 @@ export class Admin {
 
   private async refreshMetadata(topics: readonly string[]): Promise<BrokerResponse<MetadataResponse>> {
     const request = { topics: topics.map((name) => ({ name })), allowAutoTopicCreation: false };
-    const found = mostCurrent(await this.queryBrokers(Apis.Metadata, request));
+    const found = newestMetadata(await this.queryBrokers(Apis.Metadata, request));
     this.preferred = keyOf(found.link.address);
     this.brokers = new Map(found.response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
     return found;
@@ -207,7 +207,7 @@ export class Admin {
     const all = new Map([...this.bootstrap, ...this.brokers.values()].map((each) => [keyOf(each), each]));
     const first = all.get(this.preferred);
     const others = [...all.values()].filter((each) => each !== first);
-    return (first === undefined ? others : [first, ...others]).slice(0, PARALLEL_REQUESTS_MAX);
+    return (first === undefined ? others : [first, ...others]).slice(0, MAX_PARALLEL_REQUESTS);
   }
 
   private linkTo(address: Address): BrokerLink {

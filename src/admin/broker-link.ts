@@ -25,7 +25,7 @@ interface PendingRequest extends SentRequest {
   reject(error: Failure): void;
 }
 
-const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = 128 * 1024 * 1024;
 const CLIENT_ID = "holdfast-cli";
 /** Time without a response after which a broker may be down, in ms. */
 const MAX_SILENCE_MS = 6_000;
@@ -56,7 +56,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   constructor(address: Address, timeoutMs: number, clientId = CLIENT_ID, runtime = THIS_PROCESS) {
     this.runtime = runtime;
     this.address = address;
-    const peer = { ...address, clientId, responseBytesMax: RESPONSE_BYTES_MAX };
+    const peer = { ...address, clientId, responseBytesMax: MAX_RESPONSE_BYTES };
     this.session = new Session<PendingRequest>(runtime.network, peer, this);
     this.opened = this.open(timeoutMs);
     // Callers that await `opened` receive the error, so it must not count as unhandled.
@@ -91,21 +91,21 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   /**
-   * Sends a request using the highest version that both sides support, but at most `versionMax`.
+   * Sends a request using the highest version that both sides support, but at most `maxVersion`.
    * Rejects if no response data arrives for `timeoutMs`.
    */
   call<A extends Api>(
     api: A,
     request: Input<A["request"]>,
     timeoutMs = 30_000,
-    versionMax = 99,
+    maxVersion = 99,
   ): Promise<ResponseOf<A>> {
-    return this.send(api, Math.min(this.requireVersionOf(api), versionMax), request, timeoutMs);
+    return this.send(api, Math.min(this.requireVersionOf(api), maxVersion), request, timeoutMs);
   }
 
   /** Sends a request that gets no response, such as a Produce with acks=0. */
-  sendOneWay<A extends Api>(api: A, request: Input<A["request"]>, versionMax = 99): void {
-    const version = Math.min(this.requireVersionOf(api), versionMax);
+  sendOneWay<A extends Api>(api: A, request: Input<A["request"]>, maxVersion = 99): void {
+    const version = Math.min(this.requireVersionOf(api), maxVersion);
     if (this.closeReason !== null) throw this.closeReason;
     this.session.write(api, version, request);
   }

@@ -59,7 +59,7 @@ export function securedRuntime(properties: ReadonlyMap<string, string>, source: 
     if (error instanceof TlsSettingError) throw invalidSetting(error.message);
     throw error;
   }
-  const login = protocol.startsWith("SASL") ? loginOf(properties, invalidSetting) : null;
+  const login = protocol.startsWith("SASL") ? parseLogin(properties, invalidSetting) : null;
   const clock = new NodeClock();
   const settings = { connectTimeoutMs: CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
   const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
@@ -69,7 +69,7 @@ export function securedRuntime(properties: ReadonlyMap<string, string>, source: 
   return { ...THIS_PROCESS, network };
 }
 
-function loginOf(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): PeerLogin {
+function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): PeerLogin {
   const mechanism = properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
   if (!MECHANISMS.includes(mechanism)) {
     throw invalidSetting(`sasl.mechanism=${mechanism}: it must be one of ${MECHANISMS.join(", ")}.`);

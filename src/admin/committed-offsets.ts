@@ -32,7 +32,7 @@ export async function fetchCommitted(
   if ((link.versionOf(Apis.OffsetFetch) ?? 0) >= FIRST_BATCHED_VERSION) {
     const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
     const response = await link.call(Apis.OffsetFetch, request, RESPONSE_TIMEOUT_MS, LAST_VERSION_WITH_NAMES);
-    for (const each of response.groups) found.set(each.groupId, committedIn(each));
+    for (const each of response.groups) found.set(each.groupId, parseCommittedOffsets(each));
   } else {
     for (const groupId of groups) {
       const response = await link.call(
@@ -41,7 +41,7 @@ export async function fetchCommitted(
         RESPONSE_TIMEOUT_MS,
         LAST_VERSION_WITH_NAMES,
       );
-      found.set(groupId, committedIn(response));
+      found.set(groupId, parseCommittedOffsets(response));
     }
   }
   // The response contains no offsets for share groups, so their start offsets are requested
@@ -68,7 +68,10 @@ async function shareStartOffsets(link: BrokerLink, groups: readonly string[]): P
   );
 }
 
-function committedIn({ errorCode, topics }: Pick<OffsetFetchResponse, "errorCode" | "topics">): CommittedOffsets {
+function parseCommittedOffsets({
+  errorCode,
+  topics,
+}: Pick<OffsetFetchResponse, "errorCode" | "topics">): CommittedOffsets {
   const offsets = topics.flatMap(({ name, partitions }) =>
     partitions
       .filter(({ committedOffset }) => committedOffset >= 0)

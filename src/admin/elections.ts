@@ -71,7 +71,7 @@ async function uncleanPlan(
     const says = `No broker with a replica is running (${replicas.join(", ")}). Start one first.`;
     return { ...plan, elects, logEnd: null, givenUp: [], says };
   }
-  const logEnd = await logEndOn(admin, elects, plan);
+  const logEnd = await fetchLogEndOffset(admin, elects, plan);
   if (completeBrokers.includes(elects))
     return {
       ...plan,
@@ -91,7 +91,11 @@ async function uncleanPlan(
 }
 
 /** Returns the log end offset of a broker's replica, or null if the broker does not report it. */
-async function logEndOn(admin: Admin, broker: number, { topic, partition }: TopicPartition): Promise<number | null> {
+async function fetchLogEndOffset(
+  admin: Admin,
+  broker: number,
+  { topic, partition }: TopicPartition,
+): Promise<number | null> {
   try {
     return await logEndOf(await admin.broker(broker), topic, partition);
   } catch (error) {

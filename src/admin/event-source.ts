@@ -117,11 +117,11 @@ export class EventSource {
     response.on("data", (chunk: string) => {
       const blocks = (rest + chunk).split("\n\n");
       rest = blocks.pop() ?? "";
-      for (const block of blocks) if (!this.isClosed) this.onBlock(block);
+      for (const block of blocks) if (!this.isClosed) this.onEventBlock(block);
     });
   }
 
-  private onBlock(block: string): void {
+  private onEventBlock(block: string): void {
     let data = "";
     let kind = "";
     for (const line of block.split("\n")) {

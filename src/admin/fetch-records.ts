@@ -23,7 +23,7 @@ const NEWEST_FETCH = 99;
  */
 const RESPONSE_TIMEOUT_MS = 5_000;
 
-export interface FetchFrom {
+export interface FetchPosition {
   readonly partition: number;
   readonly offset: number;
   /**
@@ -67,7 +67,7 @@ export interface FetchedPartition {
 export async function fetchFrom(
   link: BrokerLink,
   topic: string,
-  places: readonly FetchFrom[],
+  places: readonly FetchPosition[],
   { bytes, waitMs, timeoutMs = waitMs + RESPONSE_TIMEOUT_MS, isolation, topicId = ZERO_UUID }: FetchLimits,
 ): Promise<FetchedPartition[]> {
   const isById = topicId !== ZERO_UUID && (link.versionOf(Apis.Fetch) ?? 0) > LAST_FETCH_WITH_NAMES;

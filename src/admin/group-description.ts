@@ -125,7 +125,7 @@ export async function membersOf(
   return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
 }
 
-interface GroupKind {
+interface GroupTypeHandler {
   readonly api: (typeof Apis)[keyof typeof Apis];
   /**
    * Describes a group of this type. The error code is `GROUP_ID_NOT_FOUND` if there is no group of
@@ -135,7 +135,7 @@ interface GroupKind {
 }
 
 /** Group types. Each type has its own describe request, which fails for groups of other types. */
-const GROUP_KINDS: readonly GroupKind[] = [
+const GROUP_KINDS: readonly GroupTypeHandler[] = [
   { api: Apis.DescribeGroups, describe: describeClassic },
   { api: Apis.ConsumerGroupDescribe, describe: describeConsumer },
   { api: Apis.ShareGroupDescribe, describe: describeShare },

@@ -7,7 +7,7 @@ import { ErrorCode } from "../core/protocol/errors.js";
 import { lagsOf } from "./group-lags.js";
 import { THIS_PROCESS } from "./this-process.js";
 
-const GROUPS_MAX = 40;
+const MAX_GROUPS = 40;
 
 interface FakeCluster {
   /** Committed offsets of each group, by partition name. */
@@ -105,7 +105,7 @@ test("requesting the lags of many groups takes one request per coordinator and o
       { group: "b", coordinator: 2 },
       { group: "c", coordinator: 1 },
     ],
-    GROUPS_MAX,
+    MAX_GROUPS,
   );
   assert.deepEqual(lags, [
     { group: "a", lag: 135, partitions: 2, unknown: 0, problem: null },
@@ -118,7 +118,7 @@ test("requesting the lags of many groups takes one request per coordinator and o
 test("the lag of a share group is counted from its start offset", async () => {
   const { admin: fake } = fakeAdmin({ committed: { a: { "t-0": 1 }, b: {} }, ends: { t: [9] }, shared: { s: 4 } });
   const wanted = ["a", "b", "s"].map((group) => ({ group, coordinator: 1 }));
-  const lags = await lagsOf(fake, wanted, GROUPS_MAX);
+  const lags = await lagsOf(fake, wanted, MAX_GROUPS);
   assert.deepEqual(
     lags.map(({ group, lag, partitions }) => [group, lag, partitions]),
     [
@@ -137,7 +137,7 @@ test("brokers that support only one group per request get several requests", asy
     offsetFetch: 7,
   });
   assert.deepEqual(
-    (await lagsOf(fake, wanted, GROUPS_MAX)).map(({ lag }) => lag),
+    (await lagsOf(fake, wanted, MAX_GROUPS)).map(({ lag }) => lag),
     [2, 1],
   );
   assert.deepEqual(requests, ["OffsetFetch 1", "OffsetFetch 1", "ListOffsets 1"]);
@@ -158,7 +158,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
         { group: "lost", coordinator: 2 },
         { group: "moved", coordinator: 1 },
       ],
-      GROUPS_MAX,
+      MAX_GROUPS,
     ),
     [
       { group: "a", lag: 2, partitions: 3, unknown: 2, problem: null },
@@ -169,9 +169,9 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
 });
 
 test("groups beyond a round's group or partition limit are left for the next round", async () => {
-  const many = Array.from({ length: GROUPS_MAX + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
+  const many = Array.from({ length: MAX_GROUPS + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
   const few = fakeAdmin({ committed: {}, ends: {} });
-  assert.equal((await lagsOf(few.admin, many, GROUPS_MAX)).length, GROUPS_MAX);
+  assert.equal((await lagsOf(few.admin, many, MAX_GROUPS)).length, MAX_GROUPS);
   const partitions = 15_000;
   const wide = (topic: string) =>
     Object.fromEntries(Array.from({ length: partitions }, (_, index) => [`${topic}-${index}`, 0]));
@@ -179,7 +179,7 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const { admin: fake } = fakeAdmin({ committed: { a: wide("t"), b: wide("u"), c: { "t-0": 0 } }, ends });
   const wanted = ["a", "b", "c"].map((group) => ({ group, coordinator: 1 }));
   assert.deepEqual(
-    (await lagsOf(fake, wanted, GROUPS_MAX)).map(({ group }) => group),
+    (await lagsOf(fake, wanted, MAX_GROUPS)).map(({ group }) => group),
     ["a", "c"],
   );
   // The first group is never postponed. Otherwise, a group that exceeds the limit on its own would
@@ -187,5 +187,5 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const endless = { t: new Array<number>(25_000).fill(1) };
   const wider = Object.fromEntries(endless.t.map((_, index) => [`t-${index}`, 0]));
   const alone = fakeAdmin({ committed: { a: wider }, ends: endless });
-  assert.equal((await lagsOf(alone.admin, [{ group: "a", coordinator: 1 }], GROUPS_MAX))[0]?.lag, 25_000);
+  assert.equal((await lagsOf(alone.admin, [{ group: "a", coordinator: 1 }], MAX_GROUPS))[0]?.lag, 25_000);
 });

@@ -10,7 +10,7 @@ import type { GroupLag } from "./reports.js";
  * Maximum number of end offsets to request per round. Groups beyond this limit must wait for the
  * next round.
  */
-const END_OFFSETS_PER_ROUND_MAX = 20_000;
+const MAX_END_OFFSETS_PER_ROUND = 20_000;
 
 export interface WantedGroup {
   readonly group: string;
@@ -22,22 +22,22 @@ type Offsets = readonly CommittedOffset[];
 
 /**
  * Returns the lag of each of the first groups in `wanted`. Sends one request per coordinator and
- * then one per leader, and requests each partition only once. Omits groups beyond `groupsMax` or
+ * then one per leader, and requests each partition only once. Omits groups beyond `maxGroups` or
  * beyond the partition limit, but always includes the first group.
  */
-export async function lagsOf(admin: Admin, wanted: readonly WantedGroup[], groupsMax: number): Promise<GroupLag[]> {
+export async function lagsOf(admin: Admin, wanted: readonly WantedGroup[], maxGroups: number): Promise<GroupLag[]> {
   await admin.metadata([]);
-  const found = await committedOffsetsByGroup(admin, wanted.slice(0, groupsMax));
+  const found = await committedOffsetsByGroup(admin, wanted.slice(0, maxGroups));
   const topicPartitions = new Map<string, TopicPartition>();
   const included: [string, Offsets | Failure][] = [];
   for (const [group, offsets] of found) {
     if (!(offsets instanceof Failure)) {
-      if (topicPartitions.size > 0 && topicPartitions.size + offsets.length > END_OFFSETS_PER_ROUND_MAX) continue;
+      if (topicPartitions.size > 0 && topicPartitions.size + offsets.length > MAX_END_OFFSETS_PER_ROUND) continue;
       for (const each of offsets) topicPartitions.set(nameOf(each), each);
     }
     included.push([group, offsets]);
   }
-  const ends = await endOffsetsOf(admin, [...topicPartitions.values()]);
+  const ends = await fetchEndOffsets(admin, [...topicPartitions.values()]);
   return included.map(([group, offsets]) => {
     if (offsets instanceof Failure) return { group, lag: 0, partitions: 0, unknown: 0, problem: offsets.message };
     let lag = 0;
@@ -87,7 +87,7 @@ function offsetsIn({ errorCode, offsets }: CommittedOffsets): Offsets | Failure 
   return errorCode === ErrorCode.NONE ? offsets : new Failure(`The coordinator returned ${errorName(errorCode)}.`);
 }
 
-async function endOffsetsOf(
+async function fetchEndOffsets(
   admin: Admin,
   topicPartitions: readonly TopicPartition[],
 ): Promise<Map<string, LogOffsets>> {

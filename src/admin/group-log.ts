@@ -25,7 +25,7 @@ export interface GroupBatch {
 }
 
 /** Maximum number of members listed by name in the cause of a rebalance. */
-const NAMES_MAX = 3;
+const MAX_NAMES = 3;
 
 const EPOCH_RECORDS = [
   GroupRecords.ConsumerGroupMetadata,
@@ -37,7 +37,7 @@ const EPOCH_RECORDS = [
  * Returns the change that a record makes to a group, or null if it makes none. Throws a
  * `ProtocolError` if the record is malformed.
  */
-export function changeOf(group: string, { key, value, offset, timestamp: at }: FetchedRecord): Change | null {
+export function parseGroupChange(group: string, { key, value, offset, timestamp: at }: FetchedRecord): Change | null {
   if (key === null) return null;
   const type = recordTypeOf(key);
   const exists = value !== null;
@@ -82,7 +82,7 @@ export function changeOf(group: string, { key, value, offset, timestamp: at }: F
  * Returns the last rebalance in `batches`, which are the tail of a group's log, or null if they
  * contain no rebalance. `isFinal` is true if older batches cannot change the result.
  */
-export function lastRebalanceIn(batches: readonly GroupBatch[]): { last: Rebalance | null; isFinal: boolean } {
+export function findLastRebalance(batches: readonly GroupBatch[]): { last: Rebalance | null; isFinal: boolean } {
   const marks = batches.flatMap((batch) =>
     batch.changes.flatMap((change) =>
       change.what === "epoch" || change.what === "generation" ? [{ batch, change }] : [],
@@ -161,6 +161,6 @@ function departureText(memberIds: readonly string[]): string {
 }
 
 function namesText(memberIds: readonly string[]): string {
-  const more = memberIds.length - NAMES_MAX;
-  return memberIds.slice(0, NAMES_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const more = memberIds.length - MAX_NAMES;
+  return memberIds.slice(0, MAX_NAMES).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

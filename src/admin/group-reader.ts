@@ -83,7 +83,7 @@ export class GroupReader {
    * member leads the group.
    */
   private assignedCounts: ReadonlyMap<string, number> | null = null;
-  private refreshedNs = 0;
+  private lastRefreshNs = 0;
 
   constructor(admin: Admin, group: string, topic: string, ports: RecordPorts, options: GroupReadOptions) {
     this.admin = admin;
@@ -328,14 +328,14 @@ export class GroupReader {
     const { assignedCounts } = this;
     const now = this.admin.runtime.monotonicNs();
     const { metadataRefreshMs = METADATA_REFRESH_MS } = this.options;
-    if (assignedCounts === null || now - this.refreshedNs < metadataRefreshMs * 1e6) return false;
+    if (assignedCounts === null || now - this.lastRefreshNs < metadataRefreshMs * 1e6) return false;
     const counts = await this.countPartitions([...assignedCounts.keys()]);
     return [...counts].some(([topic, count]) => count !== assignedCounts.get(topic));
   }
 
   /** Returns the number of partitions by topic; 0 if a topic does not exist. */
   private async countPartitions(wanted: readonly string[]): Promise<Map<string, number>> {
-    this.refreshedNs = this.admin.runtime.monotonicNs();
+    this.lastRefreshNs = this.admin.runtime.monotonicNs();
     const { topics } = await this.admin.metadata(wanted);
     return new Map(topics.map(({ name, partitions }) => [name ?? "", partitions.length]));
   }

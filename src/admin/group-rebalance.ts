@@ -5,7 +5,7 @@ import { baseOffset, batchBytes, lastOffset, maxTimestamp, recordCount } from ".
 import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import { fetchPartition, recordsIn } from "./fetch-records.js";
-import { changeOf, type GroupBatch, lastRebalanceIn } from "./group-log.js";
+import { findLastRebalance, type GroupBatch, parseGroupChange } from "./group-log.js";
 import type { RebalanceReport } from "./group-rebalance-report.js";
 import { logOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
@@ -14,7 +14,7 @@ import type { RecordPorts } from "./record-sender.js";
  * Maximum total size of the batches to search, in bytes. Most batches contain only committed
  * offsets.
  */
-const SEARCH_BYTES_MAX = 4 * 1024 * 1024;
+const MAX_SEARCH_BYTES = 4 * 1024 * 1024;
 const FETCH_BYTES = 256 * 1024;
 /** Number of offsets in the newest range of the log. Each earlier range is twice as long. */
 const FIRST_RANGE = 512;
@@ -30,8 +30,8 @@ export async function findRebalance(admin: Admin, group: string, ports: RecordPo
   try {
     const log = await logOf(admin, group);
     let batches: GroupBatch[] = [];
-    let found = lastRebalanceIn(batches);
-    let bytesLeft = SEARCH_BYTES_MAX;
+    let found = findLastRebalance(batches);
+    let bytesLeft = MAX_SEARCH_BYTES;
     for (let to = log.end, length = FIRST_RANGE; to > log.start && !found.isFinal; length *= 2) {
       const from = Math.max(log.start, to - length);
       const range = await readRange(admin, log, from, to, bytesLeft);
@@ -40,8 +40,8 @@ export async function findRebalance(admin: Admin, group: string, ports: RecordPo
         bytesLeft -= batch.length;
         since = Math.min(since, maxTimestamp(batch, 0));
       }
-      batches = [...range.map((batch) => groupBatchOf(group, batch, ports)), ...batches];
-      found = lastRebalanceIn(batches);
+      batches = [...range.map((batch) => toGroupBatch(group, batch, ports)), ...batches];
+      found = findLastRebalance(batches);
       to = range.length === 0 ? from : Math.min(from, baseOffset(range[0], 0));
     }
     return { last: found.last, since, problem: null };
@@ -70,14 +70,14 @@ async function logOf(admin: Admin, group: string): Promise<GroupLog> {
 
 /**
  * Returns the batches that contain the offsets in the range [`from`, `to`). Returns null if their
- * total size exceeds `bytesMax`.
+ * total size exceeds `maxBytes`.
  */
 async function readRange(
   admin: Admin,
   log: GroupLog,
   from: number,
   to: number,
-  bytesMax: number,
+  maxBytes: number,
 ): Promise<Uint8Array[] | null> {
   const batches: Uint8Array[] = [];
   let size = 0;
@@ -88,7 +88,7 @@ async function readRange(
     for (const batch of fetched) {
       if (baseOffset(batch, 0) >= to) return batches;
       size += batch.length;
-      if (size > bytesMax) return null;
+      if (size > maxBytes) return null;
       batches.push(batch);
       offset = lastOffset(batch, 0) + 1;
     }
@@ -108,10 +108,10 @@ function completeBatches(bytes: Uint8Array): Uint8Array[] {
   return batches;
 }
 
-function groupBatchOf(group: string, batch: Uint8Array, ports: RecordPorts): GroupBatch {
+function toGroupBatch(group: string, batch: Uint8Array, ports: RecordPorts): GroupBatch {
   const { records } = recordsIn(batch, 0, Number.POSITIVE_INFINITY, ports);
   return {
     isCompacted: recordCount(batch, 0) <= lastOffset(batch, 0) - baseOffset(batch, 0),
-    changes: records.flatMap((record) => changeOf(group, record) ?? []),
+    changes: records.flatMap((record) => parseGroupChange(group, record) ?? []),
   };
 }

@@ -151,13 +151,13 @@ export async function commitOffsets(admin: Admin, group: string, resets: readonl
   for (const topic of response.topics) {
     for (const { partitionIndex, errorCode } of topic.partitions) {
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP)
-        throw groupHasMembers(group);
+        throw groupNotEmptyFailure(group);
       throwIfError(errorCode, null, `Group ${group}, ${topic.name}-${partitionIndex}`);
     }
   }
 }
 
-export function groupHasMembers(group: string): Failure {
+export function groupNotEmptyFailure(group: string): Failure {
   return new Failure(`Group ${group} has members, so its offsets cannot be reset.`, STOP_ADVICE);
 }
 

@@ -15,12 +15,12 @@ type Partition = MetadataResponse["topics"][number]["partitions"][number];
  * uses the response of the broker that most responses list, or of the first such broker if there is
  * a tie. For each partition, the result contains the leader with the highest leader epoch.
  */
-export function mostCurrent<V extends MetadataView>(views: readonly V[]): V {
+export function newestMetadata<V extends MetadataView>(views: readonly V[]): V {
   const brokers = views.flatMap(({ response }) => response.brokers);
   let best = views[0];
-  let bestCount = listedBy(best, brokers);
+  let bestCount = countListings(best, brokers);
   for (const view of views) {
-    const count = listedBy(view, brokers);
+    const count = countListings(view, brokers);
     if (count > bestCount) {
       best = view;
       bestCount = count;
@@ -49,7 +49,7 @@ export function mostCurrent<V extends MetadataView>(views: readonly V[]): V {
  * Returns how many metadata responses list the broker that sent this response; 0 if none does, or
  * if the broker is behind a proxy.
  */
-function listedBy({ link: { address } }: MetadataView, brokers: MetadataResponse["brokers"]): number {
+function countListings({ link: { address } }: MetadataView, brokers: MetadataResponse["brokers"]): number {
   const brokersAtPort = brokers.filter(({ port }) => port === address.port);
   const ids = new Set(brokersAtPort.filter(({ host }) => host === address.host).map(({ nodeId }) => nodeId));
   // The broker may be listed under a different host name. A unique port still identifies it.

@@ -90,7 +90,7 @@ export async function newestRecords(
       await read(incomplete);
       continue;
     }
-    const record = withNewestRecord(cursors)?.records.pop();
+    const record = cursorWithNewestRecord(cursors)?.records.pop();
     if (record === undefined) break;
     newest.push(record);
   }
@@ -101,7 +101,7 @@ export async function newestRecords(
  * Returns the partition whose last record has the highest timestamp; null if no partition has a
  * record.
  */
-function withNewestRecord(cursors: readonly BackwardCursor[]): BackwardCursor | null {
+function cursorWithNewestRecord(cursors: readonly BackwardCursor[]): BackwardCursor | null {
   let found: BackwardCursor | null = null;
   let timestamp = Number.NEGATIVE_INFINITY;
   for (const cursor of cursors) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyPartition } from "./partitioner.js";
+import { partitionForKey } from "./partitioner.js";
 
 // Results of BuiltInPartitioner.partitionForKey in Apache Kafka 4.3.1 with one million partitions.
 const VECTORS: [string, number][] = [
@@ -15,6 +15,6 @@ const VECTORS: [string, number][] = [
 
 test("a key maps to the same partition as in Kafka's own producer", () => {
   for (const [key, partition] of VECTORS) {
-    assert.equal(keyPartition(new TextEncoder().encode(key), 1_000_000), partition, key);
+    assert.equal(partitionForKey(new TextEncoder().encode(key), 1_000_000), partition, key);
   }
 });

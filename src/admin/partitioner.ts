@@ -2,7 +2,7 @@
  * Returns the partition for a key, like Kafka's own clients: the murmur2 hash of the key's bytes,
  * made positive, modulo the number of partitions.
  */
-export function keyPartition(key: Uint8Array, partitions: number): number {
+export function partitionForKey(key: Uint8Array, partitions: number): number {
   return (murmur2(key) & 0x7fff_ffff) % partitions;
 }
 

@@ -67,8 +67,8 @@ export async function produceBatch(
   transactionalId: string | null = null,
 ): Promise<ProduceResult> {
   const request = { ...produceRequest(topic, partition, batch, acks), transactionalId };
-  const versionMax = transactionalId === null ? LAST_PRODUCE_WITH_NAMES : LAST_PRODUCE_WITHOUT_ADDING;
-  const response = await link.call(Apis.Produce, request, RESPONSE_TIMEOUT_MS, versionMax);
+  const maxVersion = transactionalId === null ? LAST_PRODUCE_WITH_NAMES : LAST_PRODUCE_WITHOUT_ADDING;
+  const response = await link.call(Apis.Produce, request, RESPONSE_TIMEOUT_MS, maxVersion);
   const { errorCode, errorMessage: text, baseOffset } = response.responses[0].partitionResponses[0];
   const isDuplicate = errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER;
   return { errorCode: isDuplicate ? ErrorCode.NONE : errorCode, errorMessage: text, baseOffset };

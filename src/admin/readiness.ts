@@ -6,7 +6,7 @@ import type { ClientRuntime } from "./client-runtime.js";
 import { Failure, messageOf } from "./failure.js";
 import type { TopicSpec } from "./topic-spec.js";
 
-export interface ReadinessWatch {
+export interface ReadinessOptions {
   /** Client runtime with credentials, if the brokers require authentication. */
   readonly runtime?: ClientRuntime | undefined;
   /** Time at which to stop waiting, in ms since 1970. */
@@ -21,12 +21,12 @@ const POLL_MS = 10;
  * Waits until every broker lists all brokers as unfenced. Returns null, or a description of what
  * was missing at the deadline.
  */
-export async function waitForBrokers(addresses: readonly Address[], watch: ReadinessWatch): Promise<string | null> {
+export async function waitForBrokers(addresses: readonly Address[], watch: ReadinessOptions): Promise<string | null> {
   const problems = await Promise.all(addresses.map((address) => waitForBroker(address, addresses.length, watch)));
   return problems.find((problem) => problem !== null) ?? null;
 }
 
-async function waitForBroker(address: Address, count: number, watch: ReadinessWatch): Promise<string | null> {
+async function waitForBroker(address: Address, count: number, watch: ReadinessOptions): Promise<string | null> {
   let link: BrokerLink | null = null;
   let missing = "";
   try {
@@ -60,7 +60,7 @@ async function waitForBroker(address: Address, count: number, watch: ReadinessWa
 export async function waitForTopics(
   addresses: readonly Address[],
   topics: readonly TopicSpec[],
-  watch: ReadinessWatch,
+  watch: ReadinessOptions,
   report: (text: string) => void = () => undefined,
 ): Promise<string | null> {
   const links = await Promise.all(

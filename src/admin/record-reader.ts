@@ -101,8 +101,8 @@ export class RecordReader {
    * Ids of deleted topics that had this name. A broker with outdated metadata may still return
    * them.
    */
-  private readonly formerIds = new Set<string>();
-  private refreshedNs = 0;
+  private readonly deletedTopicIds = new Set<string>();
+  private lastRefreshNs = 0;
   private failingSinceMs = 0;
 
   constructor(admin: Admin, topic: string, ports: RecordPorts, options: ReadOptions) {
@@ -129,7 +129,7 @@ export class RecordReader {
     await this.open();
     while (follow || this.positions.some((each) => each.offset < each.end)) {
       if (stop?.() === true) return;
-      if (this.admin.runtime.monotonicNs() - this.refreshedNs >= metadataRefreshMs * 1e6) await this.refresh();
+      if (this.admin.runtime.monotonicNs() - this.lastRefreshNs >= metadataRefreshMs * 1e6) await this.refresh();
       const wanted = follow ? this.positions : this.positions.filter((each) => each.offset < each.end);
       const leaders = [...new Set(wanted.map((each) => each.leader))];
       const results = await Promise.all(
@@ -144,7 +144,7 @@ export class RecordReader {
       for (const result of results) {
         if (result === null) hasFailed = true;
         else if (!this.deliver(result, onRecord)) return;
-        else if (!follow && result.every(({ records }) => records.length === 0)) await this.lowerEnds(result);
+        else if (!follow && result.every(({ records }) => records.length === 0)) await this.clampEndOffsets(result);
       }
       if (hasFailed) await this.recover();
       else this.failingSinceMs = 0;
@@ -155,7 +155,7 @@ export class RecordReader {
    * Lowers the end offsets of partitions whose log became shorter in an unclean leader election.
    * Otherwise the reader would wait for lost records.
    */
-  private async lowerEnds(result: readonly FetchedBatches[]): Promise<void> {
+  private async clampEndOffsets(result: readonly FetchedBatches[]): Promise<void> {
     for (const { position } of result) {
       if (position.offset < position.end)
         position.end = Math.min(position.end, await this.logBoundary(position, LATEST));
@@ -171,7 +171,7 @@ export class RecordReader {
         `Topic ${this.topic} has no partition ${partitions?.join(" or ")}; its last partition is ${topic.partitions.length - 1}.`,
       );
     this.topicId = topic.topicId;
-    this.refreshedNs = this.admin.runtime.monotonicNs();
+    this.lastRefreshNs = this.admin.runtime.monotonicNs();
     const found = chosen.map(({ partitionIndex, leaderId }) => {
       return { partition: partitionIndex, offset: 0, end: 0, leader: leaderId };
     });
@@ -302,9 +302,9 @@ export class RecordReader {
    * if no broker responds.
    */
   private async refresh(): Promise<void> {
-    this.refreshedNs = this.admin.runtime.monotonicNs();
+    this.lastRefreshNs = this.admin.runtime.monotonicNs();
     const topic = await this.currentTopic();
-    if (topic === null || topic.errorCode !== ErrorCode.NONE || this.formerIds.has(topic.topicId)) return;
+    if (topic === null || topic.errorCode !== ErrorCode.NONE || this.deletedTopicIds.has(topic.topicId)) return;
     if (topic.topicId !== this.topicId) this.restart(topic.topicId);
     const { follow, partitions } = this.options;
     for (const { partitionIndex: partition, leaderId: leader } of topic.partitions) {
@@ -333,7 +333,7 @@ export class RecordReader {
   private restart(topicId: string): void {
     if (!this.options.follow)
       throw new Failure(`Topic ${this.topic} was deleted and recreated while it was being read.`);
-    this.formerIds.add(this.topicId);
+    this.deletedTopicIds.add(this.topicId);
     this.topicId = topicId;
     for (const position of this.positions) position.offset = 0;
   }

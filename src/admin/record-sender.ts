@@ -5,7 +5,7 @@ import { buildBatch, type RecordInput } from "../core/protocol/records/builder.j
 import type { Admin } from "./admin.js";
 import { Failure, messageOf } from "./failure.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
-import { keyPartition } from "./partitioner.js";
+import { partitionForKey } from "./partitioner.js";
 import {
   type ProduceResult,
   produceBatch,
@@ -31,8 +31,8 @@ export interface SentBatch {
 const DELIVERY_TIMEOUT_MS = 60_000;
 /** Delay before the first retry, in ms. It doubles with each retry, up to the maximum. */
 const RETRY_PAUSE_MS = 2;
-const RETRY_PAUSE_MS_MAX = 20;
-const BATCH_BYTES_MAX = 512 * 1024;
+const MAX_RETRY_PAUSE_MS = 20;
+const MAX_BATCH_BYTES = 512 * 1024;
 /** Time for which a batch must keep failing before the problem is reported, in ms. */
 const REPORT_PROBLEM_AFTER_MS = 500;
 
@@ -77,12 +77,12 @@ export class RecordSender {
   private readonly codec: CodecId | 0;
   private leaders: readonly number[] = [];
   private replicas = 0;
-  private refreshedNs = 0;
+  private lastRefreshNs = 0;
   private readonly sequences: number[] = [];
   private producerId = -1;
   private producerEpoch = -1;
   private sticky = 0;
-  private batchBytesMax = BATCH_BYTES_MAX;
+  private maxBatchBytes = MAX_BATCH_BYTES;
   private readonly options: SenderOptions;
 
   constructor(admin: Admin, topic: string, ports: RecordPorts, codec: CodecId | 0, options: SenderOptions = {}) {
@@ -133,7 +133,7 @@ export class RecordSender {
     const byPartition = new Map<number, RecordInput[]>();
     const sticky = this.sticky++ % this.leaders.length;
     for (const record of records) {
-      const partition = record.key === null ? sticky : keyPartition(record.key, this.leaders.length);
+      const partition = record.key === null ? sticky : partitionForKey(record.key, this.leaders.length);
       const found = byPartition.get(partition);
       if (found === undefined) byPartition.set(partition, [record]);
       else found.push(record);
@@ -158,7 +158,7 @@ export class RecordSender {
     for (let first = 0; first < records.length; ) {
       let last = first;
       let bytes = 0;
-      while (last < records.length && (last === first || bytes < this.batchBytesMax)) {
+      while (last < records.length && (last === first || bytes < this.maxBatchBytes)) {
         bytes += (records[last].key?.length ?? 0) + (records[last].value?.length ?? 0) + 16;
         last++;
       }
@@ -169,7 +169,7 @@ export class RecordSender {
         // The batch may be too large because of the overhead of many short records, so split it and
         // retry.
         if (!(error instanceof TooLargeFailure) || last - first === 1) throw error;
-        this.batchBytesMax = Math.floor(Math.min(bytes, this.batchBytesMax) / 2);
+        this.maxBatchBytes = Math.floor(Math.min(bytes, this.maxBatchBytes) / 2);
       }
     }
     return sent;
@@ -239,8 +239,8 @@ export class RecordSender {
   private async refresh(): Promise<void> {
     const { metadataRefreshMs = METADATA_REFRESH_MS } = this.options;
     const now = this.admin.runtime.monotonicNs();
-    if (now - this.refreshedNs < metadataRefreshMs * 1e6) return;
-    this.refreshedNs = now;
+    if (now - this.lastRefreshNs < metadataRefreshMs * 1e6) return;
+    this.lastRefreshNs = now;
     try {
       const { topics } = await this.admin.metadata([this.topic]);
       const [{ errorCode, partitions }] = topics;
@@ -288,7 +288,7 @@ export class RecordSender {
         if (topic.errorCode === ErrorCode.NONE && leaders.length > 0 && haveLeaders) {
           this.leaders = leaders;
           this.replicas = topic.partitions[0].replicaNodes.length;
-          this.refreshedNs = this.admin.runtime.monotonicNs();
+          this.lastRefreshNs = this.admin.runtime.monotonicNs();
           return;
         }
         problem = topic.errorCode === ErrorCode.NONE ? "a partition has no leader" : errorMessage(topic.errorCode);
@@ -305,5 +305,5 @@ export class RecordSender {
 }
 
 function nextPause(pauseMs: number): number {
-  return Math.min(pauseMs * 2, RETRY_PAUSE_MS_MAX);
+  return Math.min(pauseMs * 2, MAX_RETRY_PAUSE_MS);
 }

@@ -34,7 +34,7 @@ export async function eligibleReplicasOf(admin: Admin, topic: string, partition:
   const link = await admin.any();
   const cursor = { topicName: topic, partitionIndex: partition };
   const response = await describePartitions(link, { topics: [{ name: topic }], responsePartitionLimit: 1, cursor });
-  return eligibleIn(response).get(partition) ?? [];
+  return eligibleReplicaIds(response).get(partition) ?? [];
 }
 
 /**
@@ -47,7 +47,7 @@ export async function allEligibleReplicasOf(admin: Admin, topic: string): Promis
   let cursor: DescribeTopicPartitionsRequest["cursor"] = null;
   do {
     const response = await describePartitions(link, { topics: [{ name: topic }], cursor });
-    for (const [partition, replicas] of eligibleIn(response)) found.set(partition, replicas);
+    for (const [partition, replicas] of eligibleReplicaIds(response)) found.set(partition, replicas);
     cursor = response?.nextCursor ?? null;
   } while (cursor !== null);
   return found;
@@ -63,7 +63,7 @@ async function describePartitions(
     : link.call(Apis.DescribeTopicPartitions, request, TIMEOUT_MS);
 }
 
-function eligibleIn(response: DescribeTopicPartitionsResponse | null): Map<number, readonly number[]> {
+function eligibleReplicaIds(response: DescribeTopicPartitionsResponse | null): Map<number, readonly number[]> {
   const partitions = response?.topics[0]?.partitions ?? [];
   return new Map(partitions.map((each) => [each.partitionIndex, each.eligibleLeaderReplicas ?? []]));
 }

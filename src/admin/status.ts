@@ -194,7 +194,7 @@ function currentHealthLine(found: Health): string {
     return "No controller: a majority of the voters is not reachable. Replicated records stay readable.";
   const why = [
     ...[...missing].map(([id, end]) => `Broker ${id} is not in the cluster${end === "" ? "" : ` (${end})`}.`),
-    ...(behind.length === 0 ? [] : [`${brokersHave(behind)} not caught up yet.`]),
+    ...(behind.length === 0 ? [] : [`${brokersHaveText(behind)} not caught up yet.`]),
   ].join(" ");
   const ofAllPartitions = (names: readonly string[]): string => `${names.length} of ${partitions} partitions`;
   if (offline.length > 0) return `${ofAllPartitions(offline)} have no leader: ${abbreviated(offline)}. ${why}`.trim();
@@ -216,7 +216,7 @@ function abbreviated(names: readonly string[]): string {
   return names.length <= 3 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
 }
 
-function brokersHave(ids: readonly number[]): string {
+function brokersHaveText(ids: readonly number[]): string {
   return ids.length === 1 ? `Broker ${ids[0]} has` : `Brokers ${ids.join(", ")} have`;
 }
 

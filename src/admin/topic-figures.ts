@@ -14,7 +14,7 @@ import { describeTopics } from "./topics.js";
  * Maximum number of groups whose committed offsets are read in one round of requests. The topic
  * list uses only one round, because more rounds would take too long.
  */
-const GROUPS_MAX = 1_000;
+const MAX_GROUPS = 1_000;
 
 /** Returns statistics for all topics. Unknown values are −1, "" or null. */
 export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
@@ -75,8 +75,8 @@ async function committedInTopic(
   topic: string,
 ): Promise<Map<string, CommittedOffset[]>> {
   const found = new Map<string, CommittedOffset[]>();
-  for (let at = 0; at < groups.length; at += GROUPS_MAX) {
-    for (const [group, offsets] of await committedOffsetsByGroup(admin, groups.slice(at, at + GROUPS_MAX))) {
+  for (let at = 0; at < groups.length; at += MAX_GROUPS) {
+    for (const [group, offsets] of await committedOffsetsByGroup(admin, groups.slice(at, at + MAX_GROUPS))) {
       if (offsets instanceof Failure) continue;
       found.set(
         group,
@@ -115,7 +115,7 @@ async function leaderSizes(admin: Admin, topics: readonly TopicReport[]): Promis
  */
 async function groupCounts(admin: Admin): Promise<Map<string, number> | null> {
   const groups = await listGroups(admin);
-  if (groups.length > GROUPS_MAX) return null;
+  if (groups.length > MAX_GROUPS) return null;
   const counts = new Map<string, number>();
   for (const offsets of (await committedOffsetsByGroup(admin, groups)).values()) {
     if (offsets instanceof Failure) continue;

@@ -133,8 +133,8 @@ export async function tracePartition(
   ]);
   const batch = copies.find((copy) => copy.batch !== null)?.batch ?? null;
   const record = batch === null || offset === null ? null : recordIn(ports, batch, offset);
-  const ackAfter = offset === null || found.leader === null ? null : await ackAfterOf(admin, found.leader);
-  const { verdict, ok } = verdictOf(found, elr, copies, offset, batch, record !== null, ackAfter);
+  const ackAfter = offset === null || found.leader === null ? null : await fetchAckAfter(admin, found.leader);
+  const { verdict, ok } = buildVerdict(found, elr, copies, offset, batch, record !== null, ackAfter);
   return {
     topic,
     partition,
@@ -147,7 +147,7 @@ export async function tracePartition(
     ackAfter,
     batch: batch === null ? null : batchTrace(batch),
     record,
-    groups: await groupsOf(admin, { topic, partition }, offset),
+    groups: await fetchGroupOffsets(admin, { topic, partition }, offset),
     verdict,
     ok,
   };
@@ -187,9 +187,10 @@ async function traceReplica(
     if (fetched.errorCode !== ErrorCode.NONE && !isOutOfRange)
       return { ...copy, end, problem: `${errorMessage(fetched.errorCode)} (${errorName(fetched.errorCode)})` };
     // If the offset is out of range, the Fetch response lacks the log's bounds.
-    if (isOutOfRange && broker === leader) fetched = { ...fetched, ...(await boundsOf(admin, { topic, partition })) };
+    if (isOutOfRange && broker === leader)
+      fetched = { ...fetched, ...(await fetchLogBounds(admin, { topic, partition })) };
     const batch =
-      offset === null || isOutOfRange || fetched.records === null ? null : batchWith(fetched.records, offset);
+      offset === null || isOutOfRange || fetched.records === null ? null : findBatch(fetched.records, offset);
     const nonNegative = (value: number): number | null => (value < 0 ? null : value);
     return {
       ...copy,
@@ -207,7 +208,7 @@ async function traceReplica(
   }
 }
 
-async function boundsOf(
+async function fetchLogBounds(
   admin: Admin,
   where: TopicPartition,
 ): Promise<{ logStartOffset: number; highWatermark: number }> {
@@ -216,7 +217,7 @@ async function boundsOf(
   return { logStartOffset: low.get(nameOf(where)) ?? -1, highWatermark: high.get(nameOf(where)) ?? -1 };
 }
 
-function batchWith(records: Uint8Array, offset: number): Uint8Array | null {
+function findBatch(records: Uint8Array, offset: number): Uint8Array | null {
   let at = 0;
   while (at + 12 <= records.length && at + batchBytes(records, at) <= records.length) {
     if (baseOffset(records, at) > offset) return null;
@@ -253,7 +254,7 @@ function batchTrace(batch: Uint8Array): BatchTrace {
   };
 }
 
-async function ackAfterOf(admin: Admin, leader: number): Promise<PartitionTrace["ackAfter"]> {
+async function fetchAckAfter(admin: Admin, leader: number): Promise<PartitionTrace["ackAfter"]> {
   try {
     const configs = await describeConfigs(admin, { type: "broker", name: String(leader) });
     const value = configs.find(({ name }) => name === "holdfast.ack.after")?.value;
@@ -268,7 +269,11 @@ async function ackAfterOf(admin: Admin, leader: number): Promise<PartitionTrace[
  * Returns the committed offsets of all groups in the partition. Returns null if a request fails,
  * because the rest of the trace is still useful.
  */
-async function groupsOf(admin: Admin, where: TopicPartition, offset: number | null): Promise<GroupProgress[] | null> {
+async function fetchGroupOffsets(
+  admin: Admin,
+  where: TopicPartition,
+  offset: number | null,
+): Promise<GroupProgress[] | null> {
   const found: GroupProgress[] = [];
   try {
     for (const { group } of await listGroups(admin)) {
@@ -282,7 +287,7 @@ async function groupsOf(admin: Admin, where: TopicPartition, offset: number | nu
   return found;
 }
 
-function verdictOf(
+function buildVerdict(
   { leader, replicas, isr }: PartitionReport,
   elr: readonly number[],
   copies: readonly ReplicaCopy[],

@@ -15,7 +15,7 @@ import {
 } from "./transactions.js";
 
 /** Maximum number of transactions to describe. Further transactions are only counted. */
-const DESCRIBED_MAX = 200;
+const MAX_DESCRIBED_TRANSACTIONS = 200;
 const ENDED_STATES: ReadonlySet<string> = new Set(["Empty", "CompleteCommit", "CompleteAbort", "Dead"]);
 
 /**
@@ -26,7 +26,7 @@ export async function reportTransactions(admin: Admin): Promise<TransactionsRepo
   const active = (await listTransactions(admin)).filter(({ state }) => !ENDED_STATES.has(state));
   const known = await describeTransactions(
     admin,
-    active.slice(0, DESCRIBED_MAX).map(({ transactionalId }) => transactionalId),
+    active.slice(0, MAX_DESCRIBED_TRANSACTIONS).map(({ transactionalId }) => transactionalId),
   );
   const { open, unreportedPartitions } = await openTransactions(admin, null);
   const waiting = await countWithheldOffsets(admin, open);
@@ -37,11 +37,11 @@ export async function reportTransactions(admin: Admin): Promise<TransactionsRepo
   const names = new Set(known.flatMap((each) => each.partitions.map((place) => ownerKey({ ...each, ...place }))));
   // If some transactions were not described, an open transaction that seems to have no coordinator
   // may be one of them.
-  const unowned = active.length > DESCRIBED_MAX ? [] : open.filter((each) => !names.has(ownerKey(each)));
+  const unowned = active.length > MAX_DESCRIBED_TRANSACTIONS ? [] : open.filter((each) => !names.has(ownerKey(each)));
   const isOld = unowned.length === 0 ? () => false : await olderThanMaxTimeout(admin);
   const hanging = unowned.filter(isOld).map((each) => hangingReport(each, waiting));
   const transactions = [...hanging, ...owned].sort((a, b) => (a.since ?? 0) - (b.since ?? 0));
-  const more = Math.max(0, active.length - DESCRIBED_MAX);
+  const more = Math.max(0, active.length - MAX_DESCRIBED_TRANSACTIONS);
   return withFormerNames(
     { now: await clusterTimeMs(admin), transactions, more, unreportedPartitions },
     { untold: "unreportedPartitions" },

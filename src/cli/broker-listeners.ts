@@ -2,7 +2,7 @@ import type { HttpAddress } from "../admin/broker-link.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { ClusterChoice } from "./options.js";
 
-export interface ListenerChoice extends ClusterChoice {
+export interface ListenerSelection extends ClusterChoice {
   /**
    * HTTP addresses (`HOST:PORT,…`) to use instead of those of a cluster that `holdfast up` runs.
    */
@@ -12,7 +12,7 @@ export interface ListenerChoice extends ClusterChoice {
 }
 
 /** Returns the HTTP listeners from which to read events. Throws a `Failure` if there are none. */
-export async function brokerListeners(options: ListenerChoice): Promise<HttpAddress[]> {
+export async function brokerListeners(options: ListenerSelection): Promise<HttpAddress[]> {
   if (options.http !== undefined) {
     const [{ parseBootstrapServers }, { probeClock }] = await Promise.all([
       import("../admin/addresses.js"),

@@ -5,7 +5,7 @@ import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { brokerPropertiesFrom } from "./broker-properties.js";
 import type { IsExplicit, UpOptions } from "./up.js";
 
-const PORT_MAX = 65_535;
+const MAX_PORT = 65_535;
 
 export type ClusterShape = Omit<UpOptions, "console" | "consolePort">;
 
@@ -35,9 +35,9 @@ export async function clusterOptionsFrom(
     throw new Failure(`${what} is empty.`, "Use the path of a directory.", ExitCode.usage);
   }
   const lastPort = options.port + options.brokers - 1;
-  if (lastPort > PORT_MAX && options.anyPort !== true) {
+  if (lastPort > MAX_PORT && options.anyPort !== true) {
     const sentence = `--port ${options.port}: the last of ${options.brokers} brokers would have port ${lastPort}.`;
-    throw new Failure(sentence, `Use at most ${PORT_MAX - options.brokers + 1}.`, ExitCode.usage);
+    throw new Failure(sentence, `Use at most ${MAX_PORT - options.brokers + 1}.`, ExitCode.usage);
   }
   if (options.from !== undefined && options.dataDir !== undefined) {
     const advice = "Omit --data-dir. A snapshot is restored into a temporary directory.";

@@ -23,51 +23,51 @@ Examples:
 interface Words {
   readonly commands: string;
   /** Words that may follow each command: its subcommands or its options. */
-  readonly secondWords: readonly (readonly [command: string, words: string])[];
+  readonly wordsByCommand: readonly (readonly [command: string, words: string])[];
 }
 
 /** Collects the completion candidates from the command definitions. */
 async function collectWords(): Promise<Words> {
   const { COMMANDS } = await import("./commands.js");
-  const secondWords: [string, string][] = [];
+  const wordsByCommand: [string, string][] = [];
   for (const [name, load] of Object.entries(COMMANDS)) {
     const command = name === "completion" ? null : (await load()).define();
     const subcommands = command?.commands.map((each) => each.name()) ?? ["bash", "zsh", "fish"];
     const options = command?.options.flatMap(({ long }) => (long === undefined || long === null ? [] : [long])) ?? [];
     const found = subcommands.length > 0 ? subcommands : options;
-    if (found.length > 0) secondWords.push([name, found.join(" ")]);
+    if (found.length > 0) wordsByCommand.push([name, found.join(" ")]);
   }
-  return { commands: Object.keys(COMMANDS).join(" "), secondWords };
+  return { commands: Object.keys(COMMANDS).join(" "), wordsByCommand };
 }
 
 const SCRIPTS: Record<string, ((words: Words) => string) | undefined> = {
-  bash: ({ commands, secondWords }) => `_holdfast() {
+  bash: ({ commands, wordsByCommand }) => `_holdfast() {
   local words=""
   if [ "$COMP_CWORD" -eq 1 ]; then
     words="${commands}"
   else
     case "\${COMP_WORDS[1]}" in
-${secondWords.map(([name, each]) => `      ${name}) words="${each}" ;;`).join("\n")}
+${wordsByCommand.map(([name, each]) => `      ${name}) words="${each}" ;;`).join("\n")}
     esac
   fi
   COMPREPLY=($(compgen -W "$words" -- "\${COMP_WORDS[COMP_CWORD]}"))
 }
 complete -o default -F _holdfast holdfast
 `,
-  zsh: ({ commands, secondWords }) => `#compdef holdfast
+  zsh: ({ commands, wordsByCommand }) => `#compdef holdfast
 _holdfast() {
   if (( CURRENT == 2 )); then
     compadd -- ${commands}
   else
     case "$words[2]" in
-${secondWords.map(([name, each]) => `      ${name}) compadd -- ${each} ;;`).join("\n")}
+${wordsByCommand.map(([name, each]) => `      ${name}) compadd -- ${each} ;;`).join("\n")}
     esac
   fi
 }
 compdef _holdfast holdfast
 `,
-  fish: ({ commands, secondWords }) =>
-    `complete -c holdfast -f -n __fish_use_subcommand -a "${commands}"\n${secondWords
+  fish: ({ commands, wordsByCommand }) =>
+    `complete -c holdfast -f -n __fish_use_subcommand -a "${commands}"\n${wordsByCommand
       .map(([name, each]) => `complete -c holdfast -f -n "__fish_seen_subcommand_from ${name}" -a "${each}"\n`)
       .join("")}`,
 };

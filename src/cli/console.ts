@@ -69,7 +69,8 @@ Examples:
       import("../console/server/serve.js"),
       import("./output.js"),
     ]);
-    const clusters = options.clusters === undefined ? [await onlyCluster(options)] : await clustersIn(options.clusters);
+    const clusters =
+      options.clusters === undefined ? [await singleCluster(options)] : await loadClusters(options.clusters);
     const { host, port, readOnly = false } = options;
     const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
     const server = await serveConsoleOfAll(served, host, port);
@@ -82,7 +83,7 @@ Examples:
 }
 
 /** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
-async function onlyCluster(options: ConsoleChoice): Promise<NamedCluster> {
+async function singleCluster(options: ConsoleChoice): Promise<NamedCluster> {
   const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
     import("../admin/admin.js"),
     import("./which-cluster.js"),
@@ -102,7 +103,7 @@ async function onlyCluster(options: ConsoleChoice): Promise<NamedCluster> {
  * Returns the clusters in a file, even if some do not respond. The console shows the problem on the
  * pages of the unreachable clusters.
  */
-async function clustersIn(path: string): Promise<NamedCluster[]> {
+async function loadClusters(path: string): Promise<NamedCluster[]> {
   const { clustersFromFile } = await import("./console-clusters.js");
   return clustersFromFile(path);
 }

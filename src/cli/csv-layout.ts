@@ -5,7 +5,7 @@ import { Failure } from "../admin/failure.js";
 export interface CsvLayout {
   readonly separator: string;
   /** Byte position and line number of the header row. */
-  readonly headerAt: number;
+  readonly headerOffset: number;
   readonly headerLine: number;
   /** Whether each separator is followed by a space, as in lists that are typed by hand. */
   readonly isSpaced: boolean;
@@ -15,7 +15,7 @@ export interface CsvLayout {
 export const LINE_ENDS = ["\r\n", "\n", "\r"];
 const SEPARATORS = [",", ";", "\t", "|"];
 /** Number of rows to search for a table. If there is none, the file has a single column. */
-const ROWS_MAX = 100;
+const MAX_ROWS = 100;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
@@ -40,7 +40,7 @@ export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | 
   const { header } = found;
   return {
     separator: found.separator,
-    headerAt: named.length + header.at,
+    headerOffset: named.length + header.at,
     headerLine: header.line + (named === "" ? 0 : 1),
     isSpaced: header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" ")),
   };
@@ -76,7 +76,7 @@ function tableFor(separator: string, rows: readonly Row[], isEnd: boolean): Tabl
     header,
     first: filled[0] ?? null,
     fits: header !== null && (nextRow === undefined || nextRow.cells.length === header.cells.length),
-    isOpen: nextRow === undefined && !isEnd && rows.length < ROWS_MAX,
+    isOpen: nextRow === undefined && !isEnd && rows.length < MAX_ROWS,
     lastLine: rows.at(-1)?.line ?? 0,
   };
 }
@@ -99,7 +99,7 @@ function chooseTable(tables: readonly Table[]): { readonly separator: string; re
 }
 
 /**
- * Returns up to `ROWS_MAX` complete rows. Ignores misplaced quotation marks, because they are
+ * Returns up to `MAX_ROWS` complete rows. Ignores misplaced quotation marks, because they are
  * reported when the table is read.
  */
 function firstRows(lines: Buffer, separator: string): Row[] {
@@ -112,7 +112,7 @@ function firstRows(lines: Buffer, separator: string): Row[] {
       record_delimiter: LINE_ENDS,
       relax_column_count: true,
       relax_quotes: true,
-      to: ROWS_MAX,
+      to: MAX_ROWS,
       on_record: (cells: string[], { bytes }) => {
         rows.push({ cells, at, line });
         at = bytes;

@@ -4,7 +4,7 @@ import { SeededRandom } from "../core/base/random.js";
 import { type CsvFormat, recordsOfCsv } from "./csv-records.js";
 import { cut, inputOf } from "./input.test.support.js";
 
-type Given = Partial<Pick<CsvFormat, "separator" | "keyColumn" | "keyFormat" | "bytesMax">>;
+type Given = Partial<Pick<CsvFormat, "separator" | "keyColumn" | "keyFormat" | "maxBytes">>;
 
 /**
  * Returns the keys and rows before the first error, the error, and the notes that the user sees.
@@ -17,7 +17,7 @@ async function read(chunks: string | readonly Uint8Array[], given: Given = {}) {
     keyColumn: null,
     keyFormat: "text",
     headers: [],
-    bytesMax: 100_000,
+    maxBytes: 100_000,
     ...given,
   } as const;
   const input = typeof chunks === "string" ? inputOf(chunks) : inputOf(...chunks);
@@ -68,7 +68,7 @@ test("the fields keep the order of the columns, and the key comes from the chose
       keyColumn: "NAME",
       keyFormat: "text",
       headers: [],
-      bytesMax: 100,
+      maxBytes: 100,
       onNote: () => undefined,
     }).next(),
   ];
@@ -143,7 +143,7 @@ test("an error names its line, and the rows before it are still returned", async
       `id,name\n1,a\n2,"${"x\n".repeat(100)}`,
       1,
       /^line 3: the row that starts here has more than 50 bytes/,
-      { bytesMax: 50 },
+      { maxBytes: 50 },
     ],
   ];
   for (const [text, sent, error, given] of wrong) {

@@ -14,7 +14,7 @@ export interface CsvFormat {
   readonly keyFormat: KeyFormat;
   readonly headers: NonNullable<RecordInput["headers"]>;
   /** Maximum length of a row, in bytes. */
-  readonly bytesMax: number;
+  readonly maxBytes: number;
   onNote(text: string): void;
 }
 
@@ -37,13 +37,13 @@ export async function* recordsOfCsv(
       start = concatBytes([start, bytes]);
       const layout = detectLayout(Buffer.from(start.buffer, start.byteOffset, start.length), isEnd, format.separator);
       if (layout === null) {
-        if (start.length > format.bytesMax)
+        if (start.length > format.maxBytes)
           throw new Failure(`No header row was found in the first ${start.length} bytes.`);
         continue;
       }
-      table = new CsvTable(layout, format.bytesMax);
+      table = new CsvTable(layout, format.maxBytes);
       columns = new Columns(layout, format);
-      bytes = start.subarray(layout.headerAt);
+      bytes = start.subarray(layout.headerOffset);
     }
     const { rows, problem } = await table.read(bytes, isEnd);
     const records: RecordInput[] = [];
@@ -59,8 +59,8 @@ class Columns {
   private readonly format: CsvFormat;
   private names: readonly string[] | null = null;
   /** Text before each value in the JSON object, including the column's name. */
-  private beginnings: readonly string[] = [];
-  private keyAt = -1;
+  private fieldPrefixes: readonly string[] = [];
+  private keyIndex = -1;
 
   constructor(layout: CsvLayout, format: CsvFormat) {
     this.layout = layout;
@@ -104,15 +104,15 @@ class Columns {
         "Add a line with the column names above the rows.",
       );
     const { keyColumn } = format;
-    this.keyAt = keyColumn === null ? -1 : columnIndex(keyColumn, names);
+    this.keyIndex = keyColumn === null ? -1 : columnIndex(keyColumn, names);
     this.names = names;
-    this.beginnings = names.map((name, at) => `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`);
+    this.fieldPrefixes = names.map((name, at) => `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`);
     const split = names.length === 1 ? "" : `, separated by ${nameOf(layout.separator)}`;
     format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.join(", ")}.`);
   }
 
   private recordOf(cells: readonly string[], names: readonly string[]): RecordInput {
-    const { keyAt, format } = this;
+    const { keyIndex, format } = this;
     if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
       const separator = nameOf(this.layout.separator);
       throw new Failure(
@@ -121,11 +121,11 @@ class Columns {
       );
     }
     let json = "";
-    for (let at = 0; at < names.length; at++) json += this.beginnings[at] + JSON.stringify(cells[at]);
+    for (let at = 0; at < names.length; at++) json += this.fieldPrefixes[at] + JSON.stringify(cells[at]);
     let key: Uint8Array | null = null;
-    if (keyAt >= 0) {
-      if (cells[keyAt] === "") throw new Failure(`the key is missing, because column ${names[keyAt]} is empty.`);
-      key = keyBytes(Buffer.from(cells[keyAt]), format.keyFormat);
+    if (keyIndex >= 0) {
+      if (cells[keyIndex] === "") throw new Failure(`the key is missing, because column ${names[keyIndex]} is empty.`);
+      key = keyBytes(Buffer.from(cells[keyIndex]), format.keyFormat);
     }
     return { key, value: Buffer.from(`${json}}`), headers: format.headers };
   }

@@ -11,20 +11,20 @@ export interface CsvRow {
 /** Splits a table into rows as its bytes arrive. The first row is the header. */
 export class CsvTable {
   private readonly layout: CsvLayout;
-  private readonly bytesMax: number;
+  private readonly maxBytes: number;
   private readonly parser: Parser;
   private line: number;
   private rows: CsvRow[] = [];
 
-  constructor(layout: CsvLayout, bytesMax: number) {
+  constructor(layout: CsvLayout, maxBytes: number) {
     this.layout = layout;
-    this.bytesMax = bytesMax;
+    this.maxBytes = maxBytes;
     this.line = layout.headerLine;
     this.parser = parse({
       delimiter: layout.separator,
       record_delimiter: LINE_ENDS,
       ltrim: layout.isSpaced,
-      max_record_size: bytesMax,
+      max_record_size: maxBytes,
       relax_column_count: true,
       on_record: (cells: string[]) => {
         this.rows.push({ cells, line: this.line });
@@ -59,14 +59,14 @@ export class CsvTable {
   }
 
   private toFailure(error: CsvError): Failure {
-    const { line, layout, bytesMax } = this;
+    const { line, layout, maxBytes } = this;
     const advice = 'Put the value in quotation marks, and double the marks inside it: "5"" pipe".';
     switch (error.code) {
       case "CSV_QUOTE_NOT_CLOSED":
         return new Failure(`line ${line}: a quotation mark in this row is never closed.`, advice);
       case "CSV_MAX_RECORD_SIZE":
         return new Failure(
-          `line ${line}: the row that starts here has more than ${bytesMax} bytes.`,
+          `line ${line}: the row that starts here has more than ${maxBytes} bytes.`,
           "Is a closing quotation mark missing?",
         );
       case "CSV_INVALID_CLOSING_QUOTE":

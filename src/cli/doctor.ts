@@ -75,7 +75,7 @@ async function checkPorts(): Promise<Finding> {
     import("../cluster/port-plan.js"),
     import("../cluster/runtime-directory.js"),
   ]);
-  const { shiftedBecauseOf, consoleMovedFrom, ports } = await choosePorts({
+  const { conflictingPort, consoleMovedFrom, ports } = await choosePorts({
     brokers: 3,
     host: "127.0.0.1",
     port: 9092,
@@ -85,9 +85,9 @@ async function checkPorts(): Promise<Finding> {
     strict: false,
   });
   const what = "ports";
-  const taken = shiftedBecauseOf ?? consoleMovedFrom;
+  const taken = conflictingPort ?? consoleMovedFrom;
   if (taken === null) return { what, ok: true, detail: "9092 to 9094 and 9080 are free" };
-  const next = shiftedBecauseOf === null ? `serve the console on ${ports.console}` : `use ${ports.brokers.join(", ")}`;
+  const next = conflictingPort === null ? `serve the console on ${ports.console}` : `use ${ports.brokers.join(", ")}`;
   // If the list of clusters cannot be read, another check reports the error.
   const owner = (await runningClusters().catch(() => [])).find(
     ({ brokers, console }) => brokers.some(({ port }) => port === taken) || console?.includes(`:${taken}/`),

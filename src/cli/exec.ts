@@ -6,7 +6,7 @@ import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.
 import type { ClusterObserver, LocalCluster, LocalClusterOptions } from "../cluster/local-cluster.js";
 import { bootstrapServersOf, type ClusterPlan } from "../cluster/plan.js";
 import type { StopSignal, StopSignals } from "./stop-signals.js";
-import { addClusterShape, explicitOptionsOf, type UpOptions } from "./up.js";
+import { addClusterShape, explicitOptionChecker, type UpOptions } from "./up.js";
 
 interface ExecOptions extends UpOptions {
   readonly inProcess?: boolean;
@@ -43,7 +43,7 @@ The command can run any other holdfast command. Those commands find this cluster
         import("./stop-signals.js"),
         import("./register-cluster.js"),
       ]);
-      const isExplicit = explicitOptionsOf(command);
+      const isExplicit = explicitOptionChecker(command);
       const shape = await clusterOptionsFrom(options, null, isExplicit);
       const stop = new StopSignals();
       let cluster: LocalCluster | InProcessCluster | null = null;

@@ -11,7 +11,7 @@ export function groupText(report: GroupReport, rebalance: RebalanceReport): stri
   const epochText = epoch === null ? "" : `, epoch ${epoch}`;
   const behind = members.filter((member) => member.epoch !== assignmentEpoch);
   const paragraphs = [
-    `${group}: ${state}, ${count}${epochText}, coordinator ${coordinator}\n${rebalanceText(rebalance, secondText)}`,
+    `${group}: ${state}, ${count}${epochText}, coordinator ${coordinator}\n${rebalanceText(rebalance, formatToSecond)}`,
     offsets.length === 0 ? "" : offsetTable(report),
     members.length === 0 ? "" : memberTable(members, epoch !== null),
     behind
@@ -24,7 +24,7 @@ export function groupText(report: GroupReport, rebalance: RebalanceReport): stri
   return paragraphs.filter((text) => text !== "").join("\n\n");
 }
 
-function secondText(ms: number): string {
+function formatToSecond(ms: number): string {
   return formatTime(Math.floor(ms / 1000) * 1000);
 }
 

@@ -145,13 +145,13 @@ async function resetOffsets(
 ): Promise<void> {
   const topics = options.topic.length === 0 ? null : options.topic.map(topicAndPartitions);
   await withAdmin(options, async (admin) => {
-    const [{ planReset, commitOffsets, groupHasMembers, listGroups }, { note, print, printJson, table }] =
+    const [{ planReset, commitOffsets, groupNotEmptyFailure, listGroups }, { note, print, printJson, table }] =
       await loadModules();
     const { describeGroup } = await import("../admin/group-description.js");
     const exists = (await listGroups(admin)).some((each) => each.group === name);
     if (exists) {
       const { members } = await describeGroup(admin, name);
-      if (members.length > 0) throw groupHasMembers(name);
+      if (members.length > 0) throw groupNotEmptyFailure(name);
     }
     if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
     const resets = await planReset(admin, name, topics, target);

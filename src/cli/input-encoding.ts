@@ -3,10 +3,10 @@ import { concatBytes, EMPTY_BYTES } from "../core/base/bytes.js";
 import { Utf8OrWindows1252, windows1252Text } from "./utf8-or-windows1252.js";
 
 /** Format of the input: lines of arbitrary bytes, JSON values, or a table. */
-export type InputForm = "text" | "json" | "csv";
+export type InputFormat = "text" | "json" | "csv";
 
 export interface EncodingOptions {
-  readonly form: InputForm;
+  readonly form: InputFormat;
   /** Encoding that the user chose; null to detect it. */
   readonly encoding: string | null;
   /** Called with a message if an encoding other than UTF-8 was detected. */
@@ -18,7 +18,7 @@ const UTF8_MARK = [0xef, 0xbb, 0xbf];
  * Maximum number of bytes of the first line to examine when detecting UTF-16 without a byte order
  * mark.
  */
-const FIRST_LINE_BYTES_MAX = 64 * 1024;
+const MAX_FIRST_LINE_BYTES = 64 * 1024;
 
 /**
  * Converts the next chunk to UTF-8. Unless `isEnd` is true, it may buffer an incomplete character
@@ -78,7 +78,7 @@ function encodingOf(bytes: Uint8Array, isEnd: boolean, { form, encoding }: Encod
   // A binary value may also begin with a zero byte. In UTF-16, however, the first line break is two
   // bytes long.
   const lineFeed = bytes.indexOf(10);
-  const isCut = lineFeed < 0 ? bytes.length < FIRST_LINE_BYTES_MAX : lineFeed === bytes.length - 1;
+  const isCut = lineFeed < 0 ? bytes.length < MAX_FIRST_LINE_BYTES : lineFeed === bytes.length - 1;
   if (isCut && !isEnd) return null;
   const isWideBreak = first === 0 ? lineFeed % 2 === 1 && bytes[lineFeed - 1] === 0 : isWideAt(bytes, lineFeed);
   return isWideBreak ? wide : { name: null, markBytes: 0 };
@@ -91,7 +91,7 @@ function isWideAt(bytes: Uint8Array, lineFeed: number): boolean {
 function decoderFor(name: string | null, { form, encoding, onNote }: EncodingOptions): Decode {
   if (name !== null) {
     if (encoding === null) onNote(`The input is ${name.toUpperCase()}. Records are sent as UTF-8.`);
-    return decoderOf(name);
+    return strictDecoder(name);
   }
   if (form !== "csv") return (bytes) => bytes;
   const decoder = new Utf8OrWindows1252(onNote);
@@ -102,7 +102,7 @@ function decoderFor(name: string | null, { form, encoding, onNote }: EncodingOpt
  * Returns a decoder for this encoding. On invalid bytes, the decoder throws a `Failure` that names
  * the line.
  */
-function decoderOf(name: string): Decode {
+function strictDecoder(name: string): Decode {
   const encoder = new TextEncoder();
   if (name === "windows-1252") return (bytes) => encoder.encode(windows1252Text(bytes));
   const decoder = new TextDecoder(name, { fatal: true });

@@ -5,7 +5,7 @@ import { allOf, cut, inputOf } from "./input.test.support.js";
 import { linesOf } from "./input-lines.js";
 
 const read = (chunks: readonly Uint8Array[]): Promise<Uint8Array[]> =>
-  allOf(linesOf(inputOf(...chunks), { bytesMax: 1000, limitName: "the limit" }));
+  allOf(linesOf(inputOf(...chunks), { maxBytes: 1000, limitName: "the limit" }));
 
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
@@ -17,7 +17,7 @@ test("LF and CR LF end a line, and all other bytes stay unchanged", async () => 
 
 test("a line that is too long is rejected early, after the preceding lines are returned", async () => {
   const seen: string[] = [];
-  const limits = { bytesMax: 4, limitName: "the limit" };
+  const limits = { maxBytes: 4, limitName: "the limit" };
   async function* endless() {
     yield bytesOf("ab\n");
     for (;;) yield bytesOf("xxxx");

@@ -6,7 +6,7 @@ const CARRIAGE_RETURN = 13;
 
 export interface LineLimits {
   /** Maximum length of a line, in bytes. A longer line is rejected without being read in full. */
-  readonly bytesMax: number;
+  readonly maxBytes: number;
   /** Description of the limit, for the error message. */
   readonly limitName: string;
 }
@@ -17,26 +17,26 @@ export interface LineLimits {
  */
 export async function* linesOf(
   input: AsyncIterable<Uint8Array>,
-  { bytesMax, limitName }: LineLimits,
+  { maxBytes, limitName }: LineLimits,
 ): AsyncGenerator<Uint8Array[]> {
   let pending: Uint8Array[] = [];
   let pendingBytes = 0;
   let lineNumber = 1;
   const tooLongFailure = (bytes: number): Failure =>
     new Failure(
-      `line ${lineNumber} has ${bytes > bytesMax ? `${bytes} bytes or more` : `${bytes} bytes`}: ${limitName} is ${bytesMax}.`,
+      `line ${lineNumber} has ${bytes > maxBytes ? `${bytes} bytes or more` : `${bytes} bytes`}: ${limitName} is ${maxBytes}.`,
     );
   for await (const chunk of input) {
     const lines: Uint8Array[] = [];
     let from = 0;
     for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, from)) {
       const bytes = pendingBytes + end - from;
-      if (bytes > bytesMax + 1) {
+      if (bytes > maxBytes + 1) {
         if (lines.length > 0) yield lines;
         throw tooLongFailure(bytes);
       }
       pending.push(chunk.subarray(from, end));
-      lines.push(withoutReturn(concatBytes(pending)));
+      lines.push(withoutCarriageReturn(concatBytes(pending)));
       pending = [];
       pendingBytes = 0;
       from = end + 1;
@@ -47,11 +47,11 @@ export async function* linesOf(
       pending.push(chunk.subarray(from));
       pendingBytes += chunk.length - from;
     }
-    if (pendingBytes > bytesMax + 1) throw tooLongFailure(pendingBytes);
+    if (pendingBytes > maxBytes + 1) throw tooLongFailure(pendingBytes);
   }
   if (pendingBytes > 0) yield [concatBytes(pending)];
 }
 
-function withoutReturn(line: Uint8Array): Uint8Array {
+function withoutCarriageReturn(line: Uint8Array): Uint8Array {
   return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line;
 }

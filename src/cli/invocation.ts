@@ -2,7 +2,7 @@
  * Rewrites the commands in `text` as the user must type them. A package installed in a project is
  * not on the PATH, so its command must be run through npx.
  */
-export function asTyped(text: string): string {
+export function withCommandPrefix(text: string): string {
   if (process.env.npm_command !== "exec") return text;
   return text.replace(/(`|^ +|\| |&& )holdfast /gm, "$1npx holdfast ");
 }

@@ -29,8 +29,8 @@ const OBJECT_END = 125;
  * more than one incomplete value. The caller parses the values with `JSON.parse`, which detects
  * errors.
  */
-export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<JsonValue[]> {
-  const splitter = new JsonSplitter(bytesMax);
+export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, maxBytes: number): AsyncGenerator<JsonValue[]> {
+  const splitter = new JsonSplitter(maxBytes);
   for await (const chunk of input) {
     const values = splitter.split(chunk);
     if (values.length > 0) yield values;
@@ -42,24 +42,24 @@ export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, bytesMax: 
 }
 
 class JsonSplitter {
-  private readonly bytesMax: number;
+  private readonly maxBytes: number;
   private line = 1;
-  private isAfterReturn = false;
+  private isAfterCarriageReturn = false;
   /** Number of the line on which the array of values begins; 0 if there is none. */
   private arrayLine = 0;
 
   /** Number of the line on which the incomplete value begins; 0 between two values. */
   private valueLine = 0;
   private readonly parts: Uint8Array[] = [];
-  private partsBytes = 0;
+  private pendingBytes = 0;
   private depth = 0;
   private isInString = false;
   private isEscaped = false;
   /** Last byte of the incomplete value, ignoring white space. */
   private lastByte = 0;
 
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
+  constructor(maxBytes: number) {
+    this.maxBytes = maxBytes;
   }
 
   /** Returns the values completed by `chunk`. */
@@ -70,8 +70,8 @@ class JsonSplitter {
       if (this.isInString && !this.isEscaped) at = skipCharacters(chunk, at);
       if (at === chunk.length) break;
       const byte = chunk[at];
-      if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && !this.isAfterReturn)) this.line++;
-      this.isAfterReturn = byte === CARRIAGE_RETURN;
+      if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && !this.isAfterCarriageReturn)) this.line++;
+      this.isAfterCarriageReturn = byte === CARRIAGE_RETURN;
       if (this.valueLine === 0) {
         if (this.isBetweenValues(byte)) continue;
         this.valueLine = this.line;
@@ -86,7 +86,7 @@ class JsonSplitter {
     }
     if (this.valueLine !== 0) {
       this.parts.push(chunk.subarray(from));
-      this.partsBytes += chunk.length - from;
+      this.pendingBytes += chunk.length - from;
     }
     return values;
   }
@@ -100,9 +100,9 @@ class JsonSplitter {
   }
 
   checkLength(): void {
-    if (this.partsBytes > this.bytesMax)
+    if (this.pendingBytes > this.maxBytes)
       throw new Failure(
-        `line ${this.valueLine}: the JSON value that starts here has more than ${this.bytesMax} bytes.`,
+        `line ${this.valueLine}: the JSON value that starts here has more than ${this.maxBytes} bytes.`,
       );
   }
 
@@ -160,7 +160,7 @@ class JsonSplitter {
   private completeValue(part: Uint8Array): JsonValue {
     const value = { bytes: concatBytes([...this.parts, part]), line: this.valueLine };
     this.parts.length = 0;
-    this.partsBytes = 0;
+    this.pendingBytes = 0;
     this.valueLine = 0;
     this.depth = 0;
     this.isInString = false;

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
-import { endWithReader } from "./closed-pipe.js";
+import { exitOnClosedPipe } from "./closed-pipe.js";
 import { describeError, run } from "./program.js";
 
-endWithReader();
+exitOnClosedPipe();
 
 run(process.argv.slice(2)).catch(async (error: unknown) => {
   const { text, exitCode } = await describeError(error);

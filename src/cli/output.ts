@@ -1,4 +1,4 @@
-import { asTyped } from "./invocation.js";
+import { withCommandPrefix } from "./invocation.js";
 
 export { counted } from "../core/base/text.js";
 
@@ -12,7 +12,7 @@ export function printJson(value: unknown): void {
 }
 
 export function note(line: string): void {
-  process.stderr.write(asTyped(`${line}\n`));
+  process.stderr.write(withCommandPrefix(`${line}\n`));
 }
 
 /** Formats a table. Each column is as wide as its widest cell, and numbers are right-aligned. */

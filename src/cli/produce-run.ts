@@ -18,8 +18,8 @@ import { withAdmin } from "./with-admin.js";
 
 type Batches = AsyncIterable<RecordInput[]> | Iterable<RecordInput[]>;
 
-const REQUEST_BYTES_MAX = 100 * 1024 * 1024;
-const REQUEST_LIMIT: LineLimits = { bytesMax: REQUEST_BYTES_MAX, limitName: "the maximum request size" };
+const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
+const REQUEST_LIMIT: LineLimits = { maxBytes: MAX_REQUEST_BYTES, limitName: "the maximum request size" };
 const PROGRESS_INTERVAL_MS = 200;
 
 const OUTCOME_BY_ACKS = {
@@ -93,7 +93,7 @@ class ProduceRun {
   /** Number of acknowledged records. */
   private count = 0;
   /** Whether a message about retries was printed since the last acknowledgement. */
-  private isTroubleReported = false;
+  private isRetryReported = false;
 
   constructor(admin: Admin, topic: string, options: ProduceOptions, transaction: ProducerTransaction | undefined) {
     this.admin = admin;
@@ -172,14 +172,14 @@ class ProduceRun {
    * Reports that a batch is being retried. Prints nothing more until another batch is acknowledged.
    */
   private reportProblem(problem: string): void {
-    if (this.isTroubleReported) return;
-    this.isTroubleReported = true;
+    if (this.isRetryReported) return;
+    this.isRetryReported = true;
     this.progress.clear();
     note(`Retrying. ${problem}`);
   }
 
   private countBatch({ partition, baseOffset, count }: SentBatch): void {
-    this.isTroubleReported = false;
+    this.isRetryReported = false;
     this.count += count;
     const offset = baseOffset < 0 ? null : baseOffset;
     if (this.options.json) printJson({ topic: this.topic, partition, offset, records: count });
@@ -223,13 +223,13 @@ function formatOf({ input, key, keySeparator, keyFormat, header }: ProduceOption
 async function lineLimit(admin: Admin, topic: string, { compression, input }: ProduceOptions): Promise<LineLimits> {
   if (compression !== "none" || input !== "text") return REQUEST_LIMIT;
   const topicMax = await readNumericConfig(admin, { type: "topic", name: topic }, "max.message.bytes");
-  if (topicMax !== null) return { bytesMax: topicMax, limitName: `max.message.bytes of ${topic}` };
+  if (topicMax !== null) return { maxBytes: topicMax, limitName: `max.message.bytes of ${topic}` };
   // The topic does not exist yet, so the brokers' default limit will apply.
   const [{ nodeId }] = (await admin.metadata([])).brokers;
   const brokerMax = await readNumericConfig(admin, { type: "broker", name: String(nodeId) }, "message.max.bytes");
   return brokerMax === null
     ? REQUEST_LIMIT
-    : { bytesMax: brokerMax, limitName: `message.max.bytes of broker ${nodeId}` };
+    : { maxBytes: brokerMax, limitName: `message.max.bytes of broker ${nodeId}` };
 }
 
 /**
@@ -260,7 +260,7 @@ async function isTopicMissing(admin: Admin, topic: string): Promise<boolean> {
 /** Shows the progress of a long input on standard error, if that is a terminal. */
 class Progress {
   private readonly isShown: boolean;
-  private shownAt = 0;
+  private lastShownAt = 0;
 
   constructor(isShown: boolean) {
     this.isShown = isShown;
@@ -268,12 +268,12 @@ class Progress {
 
   show(count: number): void {
     const now = performance.now();
-    if (!this.isShown || now - this.shownAt < PROGRESS_INTERVAL_MS) return;
-    this.shownAt = now;
+    if (!this.isShown || now - this.lastShownAt < PROGRESS_INTERVAL_MS) return;
+    this.lastShownAt = now;
     process.stderr.write(`\r${count} records`);
   }
 
   clear(): void {
-    if (this.shownAt > 0) process.stderr.write("\r\u001b[K");
+    if (this.lastShownAt > 0) process.stderr.write("\r\u001b[K");
   }
 }

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
-import type { InputForm } from "./input-encoding.js";
+import type { InputFormat } from "./input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "./number-keys.js";
 import { assignment, each, encodingName, nonEmpty, separator, topicName, wholeNumber } from "./options.js";
 import { type CommonOptions, forCluster } from "./with-admin.js";
@@ -14,7 +14,7 @@ export interface ProduceOptions extends CommonOptions {
   readonly partition?: number;
   readonly tombstone?: boolean;
   readonly compression: keyof typeof CODECS;
-  readonly input: InputForm;
+  readonly input: InputFormat;
   readonly keyFormat: KeyFormat;
   readonly acks: keyof typeof ACKS;
   readonly transactionalId?: string;

@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help, type Option } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { COMMANDS } from "./commands.js";
-import { asTyped } from "./invocation.js";
+import { withCommandPrefix } from "./invocation.js";
 
 const EXAMPLES = `
 Examples:
@@ -21,7 +21,7 @@ Exit codes: 0 done, 1 failure, 2 usage, 3 not ready in time, 4 port taken.`;
  */
 export async function run(words: readonly string[]): Promise<void> {
   const { program, args } = await programFor(words);
-  if (process.env.npm_execpath !== undefined && !SELF_CHECKING_COMMANDS.has(args[0])) endWithPackageManager();
+  if (process.env.npm_execpath !== undefined && !SELF_CHECKING_COMMANDS.has(args[0])) exitWithPackageManager();
   await program.parseAsync(args, { from: "user" });
 }
 
@@ -35,7 +35,7 @@ const SELF_CHECKING_COMMANDS: ReadonlySet<string> = new Set(["up", "exec"]);
  */
 const FIRST_CHECK_DELAY_MS = 300;
 
-function endWithPackageManager(): void {
+function exitWithPackageManager(): void {
   setTimeout(async () => {
     const { Starter } = await import("./starter.js");
     new Starter(() => process.kill(process.pid, "SIGTERM")).watchPackageManager();
@@ -75,7 +75,7 @@ function configureErrors(command: Command): void {
   command.configureHelp({ optionDescription });
   const path = pathOf(command);
   command.configureOutput({
-    writeOut: (text) => void process.stdout.write(asTyped(text)),
+    writeOut: (text) => void process.stdout.write(withCommandPrefix(text)),
     outputError: (text, write) => write(suggestUp(text).replace(/^error: /, "holdfast: ")),
   });
   command.showHelpAfterError(`\`${path} --help\` shows all options, with examples.`);
@@ -125,10 +125,10 @@ export async function describeError(error: unknown): Promise<ReportedError> {
     return { text: "", exitCode: error.exitCode === 0 ? ExitCode.done : ExitCode.usage };
   if (error instanceof Failure) {
     const advice = error.advice === "" ? "" : `\n${error.advice}`;
-    return { text: asTyped(`holdfast: ${error.message}${advice}\n`), exitCode: error.exitCode };
+    return { text: withCommandPrefix(`holdfast: ${error.message}${advice}\n`), exitCode: error.exitCode };
   }
-  const { stackOfSources } = await import("../runtime/process/source-positions.js");
-  const stack = stackOfSources((error as Error)?.stack ?? String(error));
+  const { mapStackTrace } = await import("../runtime/process/source-positions.js");
+  const stack = mapStackTrace((error as Error)?.stack ?? String(error));
   const text = `holdfast: this is a bug in Holdfast. Please report it.\n${stack}\n`;
   return { text, exitCode: ExitCode.failure };
 }

@@ -12,7 +12,7 @@ interface QuotaOptions extends CommonOptions {
 }
 
 /** Client name that stands for the default quota, which applies to clients without their own. */
-const EVERY = "*";
+const DEFAULT_CLIENT = "*";
 const NAMES = `
 Quotas for users and client ids: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate.
 For IP addresses: connection_creation_rate.
@@ -46,10 +46,10 @@ function withClient(command: Command): Command {
 }
 
 function parseAddress(value: string): string {
-  if (value === EVERY || isIP(value) !== 0) return value;
+  if (value === DEFAULT_CLIENT || isIP(value) !== 0) return value;
   throw new Failure(
     `--ip "${value}": not an IP address.`,
-    `Use an address such as 10.0.0.7, or '${EVERY}'.`,
+    `Use an address such as 10.0.0.7, or '${DEFAULT_CLIENT}'.`,
     ExitCode.usage,
   );
 }
@@ -67,7 +67,7 @@ async function list(options: CommonOptions): Promise<void> {
 }
 
 function clientText({ type, name }: QuotaClient): string {
-  return `${type} ${name ?? EVERY}`;
+  return `${type} ${name ?? DEFAULT_CLIENT}`;
 }
 
 async function set(words: readonly string[], options: QuotaOptions): Promise<void> {
@@ -103,7 +103,7 @@ function clientsOf({ user, clientId, ip }: QuotaOptions): QuotaClient[] {
     { type: "ip", name: ip },
   ] as const;
   const clients = named.flatMap(({ type, name }): QuotaClient[] =>
-    name === undefined ? [] : [{ type, name: name === EVERY ? null : name }],
+    name === undefined ? [] : [{ type, name: name === DEFAULT_CLIENT ? null : name }],
   );
   if (clients.length > 0) return clients;
   throw new Failure("No client was specified.", "Use --user, --client-id or --ip.", ExitCode.usage);

@@ -1,13 +1,13 @@
 import { Failure } from "../admin/failure.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
-import { type InputForm, toUtf8 } from "./input-encoding.js";
+import { type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
 import { counted } from "./output.js";
 import { type IgnoredInput, type LineFormat, recordOfJson, recordOfLine } from "./record-lines.js";
 
 export interface RecordInputOptions {
-  readonly form: InputForm;
+  readonly form: InputFormat;
   /** Encoding of the input; null to detect it. */
   readonly encoding: string | null;
   /** Keys and headers to add to lines of text, and headers to add to rows of a table. */
@@ -33,7 +33,7 @@ export async function* recordsOf(
   else if (form === "json") yield* recordsOfJson(text, options);
   else {
     const { recordsOfCsv } = await import("./csv-records.js");
-    yield* recordsOfCsv(text, { ...options, ...format, bytesMax: limits.bytesMax });
+    yield* recordsOfCsv(text, { ...options, ...format, maxBytes: limits.maxBytes });
   }
 }
 
@@ -100,7 +100,7 @@ async function* recordsOfJson(
   { limits, onNote }: RecordInputOptions,
 ): AsyncGenerator<RecordInput[]> {
   const ignored: IgnoredInput = { timestamps: 0, fields: new Set() };
-  yield* recordsOfParts(jsonValuesOf(text, limits.bytesMax), (value) => recordOfJson(value, ignored));
+  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), (value) => recordOfJson(value, ignored));
   if (ignored.timestamps > 0)
     onNote(`Ignored ${counted(ignored.timestamps, "timestamp")} not given as milliseconds since 1970.`);
   if (ignored.fields.size > 0) onNote(`Ignored unknown fields: ${[...ignored.fields].slice(0, 10).join(", ")}.`);

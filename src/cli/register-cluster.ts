@@ -9,9 +9,9 @@ import {
   type ClusterRecord,
   controlSocketOf,
   forgetCluster,
-  nameOfRun,
   recordCluster,
   runningClusters,
+  runtimeFileName,
 } from "../cluster/runtime-directory.js";
 import { note } from "./output.js";
 import type { StopSignals } from "./stop-signals.js";
@@ -31,7 +31,7 @@ export async function registerCluster(
   const twin = (await runningClusters()).find((each) => each.clusterId === clusterId);
   if (twin !== undefined && details.isForCommand !== true && twin.isForCommand !== true)
     note(`The cluster in ${twin.directory} has the same id, because one data directory is a copy of the other.`);
-  const name = nameOfRun(clusterId, twin);
+  const name = runtimeFileName(clusterId, twin);
   const record: ClusterRecord = {
     clusterId,
     engine: cluster.engine.name,

@@ -11,7 +11,7 @@ import {
   scenarioFromSeed,
   shrink,
 } from "../sim/index.js";
-import { endWithReader } from "./closed-pipe.js";
+import { exitOnClosedPipe } from "./closed-pipe.js";
 import { describeViolation, SeedRecording } from "./seed-recording.js";
 
 /**
@@ -173,7 +173,7 @@ function runPlanted(args: Arguments, name: string): number {
   }
 }
 
-endWithReader();
+exitOnClosedPipe();
 const args = parseArguments(process.argv.slice(2));
 if (typeof args === "string") {
   process.stderr.write(

@@ -6,7 +6,7 @@ import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty } from "./opti
 
 type SaveOptions = ClusterChoice & { json?: boolean; dataDir?: string };
 
-const LISTED_TOPICS_MAX = 8;
+const MAX_LISTED_TOPICS = 8;
 
 export function define(): Command {
   const snapshot = new Command("snapshot").description("save a cluster's data in one file, and restore it");
@@ -34,7 +34,7 @@ The file contains all records, including deleted ones that are still on disk, bu
     ]);
     if (options.json) printJson(saved);
     else print(`Saved ${saved.file}. Start a copy with \`holdfast up --from ${file}\`.`);
-    note(`The file contains ${contentOf(saved)}. Passwords and private keys are left out.`);
+    note(`The file contains ${describeContents(saved)}. Passwords and private keys are left out.`);
   });
   const restore = snapshot
     .command("restore")
@@ -63,11 +63,11 @@ All brokers restart on the same ports, and clients may stay connected.`,
   return snapshot;
 }
 
-function contentOf({ topics }: SnapshotSummary): string {
+function describeContents({ topics }: SnapshotSummary): string {
   const userTopics = topics.filter((name) => !name.startsWith("__"));
   if (userTopics.length === 0) return "no topics";
-  const more = userTopics.length - LISTED_TOPICS_MAX;
-  return `all records of ${userTopics.slice(0, LISTED_TOPICS_MAX).join(", ")}${more > 0 ? ` and ${more} more topics` : ""}`;
+  const more = userTopics.length - MAX_LISTED_TOPICS;
+  return `all records of ${userTopics.slice(0, MAX_LISTED_TOPICS).join(", ")}${more > 0 ? ` and ${more} more topics` : ""}`;
 }
 
 async function saveTo(file: string, options: SaveOptions): Promise<SnapshotSummary> {

@@ -2,7 +2,7 @@ import { type Ancestor, hasAdopted, readAncestor } from "./ancestors.js";
 
 const CHECK_INTERVAL_MS = 200;
 /** Maximum number of ancestors to inspect. Real process chains are always shorter. */
-const ANCESTORS_MAX = 12;
+const MAX_ANCESTORS = 12;
 
 /**
  * Matches the command line of a package manager, which begins with the process's title or with the
@@ -87,17 +87,17 @@ export class Starter {
    */
   private ancestors(): Ancestor[] {
     const found: Ancestor[] = [];
-    for (let pid = this.parent; pid > 0 && found.length < ANCESTORS_MAX; ) {
+    for (let pid = this.parent; pid > 0 && found.length < MAX_ANCESTORS; ) {
       const next = readAncestor(pid);
       if (next === null) break;
       found.push(next);
-      if (!this.onlyRunsNext(next)) break;
+      if (!this.isLauncher(next)) break;
       pid = next.parent;
     }
     return found;
   }
 
-  private onlyRunsNext({ command }: Ancestor): boolean {
+  private isLauncher({ command }: Ancestor): boolean {
     if (PACKAGE_MANAGER.test(command)) return true;
     if (this.script !== "" && /^\S+ (-\w+ )*-\w*c /.test(command) && command.includes(this.script)) return true;
     // This matches a shell that runs this program's command line, or the wrapper of a Node version

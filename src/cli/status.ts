@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/admin.js";
 import type { ProcessReport } from "../cluster/faults.js";
-import { asTyped } from "./invocation.js";
+import { withCommandPrefix } from "./invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 
 export function define(): Command {
@@ -17,14 +17,14 @@ export function define(): Command {
     ]);
     const admin = await connectToChosen(options);
     try {
-      const processes = await processesOf(admin);
+      const processes = await fetchProcessStates(admin);
       const down = processes.filter(({ state }) => state !== "running");
       const ends = new Map(down.map(({ broker, state }) => [broker, state]));
       const lost = processes.flatMap((each) => each.lost ?? []);
       const status = await clusterStatus(admin, ends, lost);
       if (options.json) return output.printJson(status);
       output.print(status.health);
-      if (down.length > 0) output.print(asTyped(remedyFor(down)));
+      if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
       output.print(`\nCluster ${status.clusterId}, controller ${status.controller ?? "none"}\n`);
       output.print(
         output.table(
@@ -67,7 +67,7 @@ function remedyFor(down: readonly ProcessReport[]): string {
  * empty otherwise. The supervisor notices immediately that a broker has exited, whereas the other
  * brokers take a while.
  */
-async function processesOf(admin: Admin): Promise<readonly ProcessReport[]> {
+async function fetchProcessStates(admin: Admin): Promise<readonly ProcessReport[]> {
   const [{ runningClusters }, { sendControl }] = await Promise.all([
     import("../cluster/runtime-directory.js"),
     import("../cluster/control.js"),

@@ -6,7 +6,7 @@ type AdvanceOptions = ClusterChoice & { json?: boolean; clients: "alive" | "sile
 
 const UNITS_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000 };
 /** Longest time to skip, in ms: 100 years. */
-const SKIP_MS_MAX = 36_500 * UNITS_MS.d;
+const MAX_SKIP_MS = 36_500 * UNITS_MS.d;
 
 export function define(): Command {
   const time = new Command("time").description("skip time in tests");
@@ -50,7 +50,7 @@ Examples:
 export function parseDuration(text: string): number {
   const parts = /^(?:\d{1,9}[dhms])+$/.test(text) ? (text.match(/\d+[dhms]/g) ?? []) : [];
   const ms = parts.reduce((total, part) => total + Number(part.slice(0, -1)) * UNITS_MS[part.slice(-1)], 0);
-  if (parts.length > 0 && ms <= SKIP_MS_MAX) return ms;
+  if (parts.length > 0 && ms <= MAX_SKIP_MS) return ms;
   const problem = parts.length > 0 ? "more than 36500 days" : "not a duration";
   throw new Failure(`"${text}" is ${problem}.`, "Use a number with d, h, m or s, such as 8d.", ExitCode.usage);
 }

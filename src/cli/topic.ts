@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
-import { asTyped } from "./invocation.js";
+import { withCommandPrefix } from "./invocation.js";
 import { assignment, each, topicName, wholeNumber } from "./options.js";
 import { addDeleteRecords } from "./topic-delete-records.js";
 import { addElect } from "./topic-elect.js";
@@ -119,7 +119,9 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
     const { hasController } = await import("../admin/status.js");
     if (topics.length > 0 && !(await hasController(admin)))
       print(
-        asTyped("There is no controller, so the leaders above can only serve reads. `holdfast status` shows more."),
+        withCommandPrefix(
+          "There is no controller, so the leaders above can only serve reads. `holdfast status` shows more.",
+        ),
       );
   });
 }

@@ -47,7 +47,7 @@ interface TraceOptions extends CommonOptions {
 }
 
 async function run(given: string, options: TraceOptions): Promise<void> {
-  const where = parseWhere(given);
+  const where = parseLocation(given);
   if (options.send !== undefined && where.offset !== null) {
     throw new Failure(
       `${given} is an existing record, but --send ${JSON.stringify(options.send)} writes a new one.`,
@@ -126,7 +126,7 @@ async function runSend(
   }
 }
 
-function parseWhere(text: string): { topic: string; partition: number | null; offset: number | null } {
+function parseLocation(text: string): { topic: string; partition: number | null; offset: number | null } {
   const match = /^([a-zA-Z0-9._-]{1,249})(?::(\d{1,6})(?:@(\d{1,16}))?)?$/.exec(text);
   if (match === null) {
     throw new Failure(
@@ -188,9 +188,9 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   return `${lines.join("\n").trimEnd()}\n`;
 }
 
-const VALUE_LENGTH_MAX = 200;
+const MAX_VALUE_LENGTH = 200;
 
 function abbreviated(bytes: Uint8Array | null): string {
   const text = JSON.stringify(textOf(bytes));
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}… (${bytes?.length} bytes)` : text;
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}… (${bytes?.length} bytes)` : text;
 }

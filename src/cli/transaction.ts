@@ -26,7 +26,11 @@ Consumers with read_committed wait at its first record until the transaction is 
     transaction
       .command("abort")
       .description("abort a hanging transaction")
-      .argument("<begin>", "start of the transaction, as in `transaction list`: TOPIC:PARTITION@OFFSET", parseBegin),
+      .argument(
+        "<begin>",
+        "start of the transaction, as in `transaction list`: TOPIC:PARTITION@OFFSET",
+        parseTransactionStart,
+      ),
   )
     .addHelpText("after", "\nExample:\n  holdfast transaction abort orders:0@42")
     .action(abort);
@@ -89,7 +93,7 @@ function loadModules() {
 
 type TransactionStart = Pick<OpenTransaction, "topic" | "partition" | "startOffset">;
 
-function parseBegin(text: string): TransactionStart {
+function parseTransactionStart(text: string): TransactionStart {
   const [, topic, partition, offset] = /^([a-zA-Z0-9._-]{1,249}):(\d{1,6})@(\d{1,15})$/.exec(text) ?? [];
   if (topic !== undefined) return { topic, partition: Number(partition), startOffset: Number(offset) };
   throw new Failure(

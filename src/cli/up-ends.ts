@@ -26,8 +26,8 @@ export class BrokerEndReporter {
   add(broker: BrokerProcess, end: BrokerEnd, startsAgain: boolean): void {
     const { cluster } = this;
     if (cluster === null) return;
-    note(`${describeEnd(broker, end)} ${nextStepOf(broker, end, startsAgain)}`);
-    if (!cluster.areAllDownForGood) return;
+    note(`${describeEnd(broker, end)} ${nextStepAdvice(broker, end, startsAgain)}`);
+    if (!cluster.areAllPermanentlyDown) return;
     const { ephemeral, directory } = cluster.plan;
     const advice = ephemeral
       ? "Then start the cluster again."
@@ -41,7 +41,7 @@ export function describeEnd({ plan: { id }, lastEnd }: BrokerProcess, { reason }
   return `Broker ${id} died (${lastEnd}).${reason === "" ? "" : ` ${reason}`}`;
 }
 
-function nextStepOf({ plan: { id } }: BrokerProcess, { isPermanent }: BrokerEnd, startsAgain: boolean): string {
+function nextStepAdvice({ plan: { id } }: BrokerProcess, { isPermanent }: BrokerEnd, startsAgain: boolean): string {
   if (startsAgain) return "Restarting it (--restart).";
   return `${isPermanent ? "After that, " : ""}\`holdfast fault restart ${id}\` restarts it.`;
 }

@@ -70,14 +70,14 @@ log.retention.hours, and so on. Options override the environment, which override
     )
     .action(async (options: UpOptions, command: Command) => {
       const { runUp } = await import("./up-run.js");
-      await runUp(options, explicitOptionsOf(command));
+      await runUp(options, explicitOptionChecker(command));
     });
 }
 
 /** Returns whether the user set an option, even to its default. */
 export type IsExplicit = (option: keyof UpOptions) => boolean;
 
-export function explicitOptionsOf(command: Command): IsExplicit {
+export function explicitOptionChecker(command: Command): IsExplicit {
   return (option) => !["default", undefined].includes(command.getOptionValueSource(option));
 }
 

@@ -10,7 +10,7 @@ const evidence: EndEvidence = {
   exitStatus: "exit code 1",
   report: null,
   log: "",
-  wasMemoryShort: false,
+  hadOomKill: false,
 };
 const nativeStack = Array.from({ length: 20 }, (_, index) => ` ${index}: 0xb78db3 node::OOMErrorHandler [node]`).join(
   "\n",
@@ -34,7 +34,7 @@ for (const [what, given, reason, isPermanent] of [
   ],
   [
     "is explained by the system's out-of-memory killer",
-    { exitStatus: "SIGKILL", wasMemoryShort: true },
+    { exitStatus: "SIGKILL", hadOomKill: true },
     /^The system ran out of memory and killed the broker\. /,
     false,
   ],

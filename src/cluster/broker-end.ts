@@ -32,7 +32,7 @@ export interface EndEvidence {
    * Whether the operating system has killed any process for lack of memory since the broker's
    * process started.
    */
-  readonly wasMemoryShort: boolean;
+  readonly hadOomKill: boolean;
 }
 
 /** Patterns that match operating system error messages in logs, each with its error code. */
@@ -85,8 +85,8 @@ async function fullDiskReason({ exitStatus, plan }: EndEvidence): Promise<string
   }
 }
 
-function memoryReason({ exitStatus, log, wasMemoryShort }: EndEvidence): string {
-  if (exitStatus === "SIGKILL" && wasMemoryShort)
+function memoryReason({ exitStatus, log, hadOomKill }: EndEvidence): string {
+  if (exitStatus === "SIGKILL" && hadOomKill)
     return `The system ran out of memory and killed the broker. ${MORE_MEMORY}`;
   if (/heap out of memory|OutOfMemoryError|Cannot allocate memory/.test(log))
     return `The broker ran out of memory. ${MORE_MEMORY}`;
@@ -105,7 +105,7 @@ function crashReason(exitStatus: string): string {
  * Returns how many processes Linux has killed for lack of memory since boot; 0 if the system does
  * not count them.
  */
-export function countMemoryKills(): number {
+export function countOomKills(): number {
   try {
     return Number(/^oom_kill (\d+)$/m.exec(readFileSync("/proc/vmstat", "latin1"))?.[1] ?? 0);
   } catch {

@@ -6,7 +6,7 @@ import { text } from "node:stream/consumers";
 import { Failure } from "../admin/failure.js";
 import { END_REPORT_VARIABLE, type EndReport } from "../runtime/process/end-report.js";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
-import { type BrokerEnd, countMemoryKills, type EndEvidence } from "./broker-end.js";
+import { type BrokerEnd, countOomKills, type EndEvidence } from "./broker-end.js";
 import type { BrokerCommand } from "./engine.js";
 import type { Guardian } from "./guardian.js";
 import type { BrokerPlan } from "./plan.js";
@@ -46,7 +46,7 @@ export class BrokerProcess implements RunningBroker {
   private report: Promise<string> = Promise.resolve("");
   /** Byte offset in the log file at which the last process began to write. */
   private logStart = 0;
-  private memoryKillsAtStart = 0;
+  private oomKillsAtStart = 0;
 
   constructor(plan: BrokerPlan, command: BrokerCommand, guardian: Guardian) {
     this.plan = plan;
@@ -88,7 +88,7 @@ export class BrokerProcess implements RunningBroker {
       closeSync(log);
     }
     this.child = child;
-    this.memoryKillsAtStart = countMemoryKills();
+    this.oomKillsAtStart = countOomKills();
     this.report = text(child.stdio[REPORT_DESCRIPTOR] as Readable).catch(() => "");
     this.explanation = null;
     this.targetState = "running";
@@ -168,14 +168,14 @@ export class BrokerProcess implements RunningBroker {
   /** Returns the evidence of why the last process exited. */
   async collectEvidence(): Promise<EndEvidence> {
     const { plan, lastEnd: exitStatus } = this;
-    const wasMemoryShort = countMemoryKills() > this.memoryKillsAtStart;
+    const hadOomKill = countOomKills() > this.oomKillsAtStart;
     const report = await this.report;
     return {
       plan,
       exitStatus,
       report: report === "" ? null : (JSON.parse(report.split("\n")[0]) as EndReport),
       log: await this.readLogEnd(),
-      wasMemoryShort,
+      hadOomKill,
     };
   }
 

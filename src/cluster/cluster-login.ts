@@ -1,6 +1,6 @@
 import type { Address } from "../admin/broker-link.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
-import type { ReadinessWatch } from "../admin/readiness.js";
+import type { ReadinessOptions } from "../admin/readiness.js";
 import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.js";
 
 const SETTINGS_SOURCE = "The settings of the secured cluster";
@@ -12,7 +12,7 @@ const SETTINGS_SOURCE = "The settings of the secured cluster";
 export async function createClusterUser(
   security: ClusterSecurity,
   addresses: readonly Address[],
-  watch: ReadinessWatch,
+  watch: ReadinessOptions,
 ): Promise<ClientRuntime> {
   const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }] = await Promise.all([
     import("../admin/readiness.js"),

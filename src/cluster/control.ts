@@ -31,7 +31,7 @@ interface SkipRequest {
 
 type Request = ControlRequest | SaveRequest | RestoreRequest | SkipRequest;
 
-const LINE_LENGTH_MAX = 1_048_576;
+const MAX_LINE_LENGTH = 1_048_576;
 
 /**
  * Accepts commands from other processes of this user. Each connection carries one request and one
@@ -137,7 +137,7 @@ export async function saveSnapshot(path: string, file: string): Promise<Snapshot
  * Returns the time on the brokers' clocks.
  */
 export function restoreSnapshot(path: string, restore: string): Promise<number> {
-  return sendForTime(path, { restore });
+  return requestTimeChange(path, { restore });
 }
 
 /**
@@ -145,10 +145,10 @@ export function restoreSnapshot(path: string, restore: string): Promise<number> 
  * clocks.
  */
 export function skipTime(path: string, skipMs: number, areSilent: boolean): Promise<number> {
-  return sendForTime(path, { skipMs, areSilent });
+  return requestTimeChange(path, { skipMs, areSilent });
 }
 
-async function sendForTime(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
+async function requestTimeChange(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
   const reply = await send(path, request);
   if ("now" in reply) return reply.now;
   throw new Failure("The cluster's supervisor does not support this command.", "Is it an earlier release of Holdfast?");
@@ -234,7 +234,7 @@ function readLine(socket: Socket): Promise<string> {
       text += chunk;
       const end = text.indexOf("\n");
       if (end >= 0) resolve(text.slice(0, end));
-      else if (text.length > LINE_LENGTH_MAX) reject(new Failure("The line is too long."));
+      else if (text.length > MAX_LINE_LENGTH) reject(new Failure("The line is too long."));
     });
     socket.once("error", reject);
     socket.once("close", () => reject(new Failure("The connection was closed.")));

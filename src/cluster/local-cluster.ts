@@ -340,7 +340,7 @@ export class LocalCluster implements RunningCluster {
    * Whether all brokers are down and restarting them would not help, because at least one has a
    * permanent failure.
    */
-  get areAllDownForGood(): boolean {
+  get areAllPermanentlyDown(): boolean {
     const isExplained = this.brokers.every(
       ({ isUp, state, explanation }) => !isUp && (state !== "died" || explanation !== null),
     );

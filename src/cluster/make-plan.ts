@@ -23,7 +23,7 @@ import {
   chooseConsolePort,
   choosePorts,
   findTakenOnSecondHost,
-  portsWith,
+  portsForBrokers,
   releasePorts,
   requirePorts,
 } from "./port-plan.js";
@@ -57,7 +57,7 @@ export async function makePlan(
 
   async function plan(directory: string, saved: SavedClusterState | null): Promise<ClusterPlan> {
     const secondHost = hasIpv6Loopback() ? IPV6_LOOPBACK : null;
-    const { ports, shiftedBecauseOf, consoleMovedFrom } =
+    const { ports, conflictingPort, consoleMovedFrom } =
       saved === null ? await reserveNewPorts(secondHost) : await reserveSavedPorts(directory, saved);
     chosen = ports;
     const taken = await findTakenOnSecondHost({ secondHost }, ports.brokers);
@@ -81,7 +81,7 @@ export async function makePlan(
       advertise: options.advertise,
       security: isSecure ? await openSecurity(directory, hosts) : null,
     };
-    if (shiftedBecauseOf !== null) observer.onPortsShifted?.(shiftedBecauseOf, clusterPlan);
+    if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
       observer.onWarning?.(`Port ${consoleMovedFrom} is taken, so the console uses ${ports.console} instead.`);
     }
@@ -95,8 +95,8 @@ export async function makePlan(
 
   async function reserveNewPorts(secondHost: string | null): Promise<ChosenPorts> {
     if (options.brokerPorts !== undefined && options.brokerPorts !== null) {
-      const ports = await portsWith(options.brokerPorts, HOST);
-      return { ports, shiftedBecauseOf: null, consoleMovedFrom: null };
+      const ports = await portsForBrokers(options.brokerPorts, HOST);
+      return { ports, conflictingPort: null, consoleMovedFrom: null };
     }
     return choosePorts({
       brokers: options.brokers,
@@ -159,7 +159,7 @@ export async function makePlan(
     const brokerPorts = { ...remembered, console: null };
     const preferred = isConsolePortExplicit ? consolePort : (remembered.console ?? consolePort);
     await requirePorts(HOST, brokerPorts, isConsolePortExplicit ? consolePort : null);
-    const none = { ports: remembered, shiftedBecauseOf: null, consoleMovedFrom: null };
+    const none = { ports: remembered, conflictingPort: null, consoleMovedFrom: null };
     if (consolePort === null) return none;
     try {
       if (anyPort && !isConsolePortExplicit && remembered.console === null) {

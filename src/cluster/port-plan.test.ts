@@ -41,8 +41,8 @@ test("all ports are shifted by the same amount if one of the brokers' preferred 
   const preferences = { ...anyPorts, any: false, port, consolePort: port + 4 };
   const squatter = await occupyPort(port + 1);
   try {
-    const { ports: shifted, shiftedBecauseOf } = await choosePorts(preferences);
-    assert.equal(shiftedBecauseOf, port + 1);
+    const { ports: shifted, conflictingPort } = await choosePorts(preferences);
+    assert.equal(conflictingPort, port + 1);
     const shift = shifted.brokers[0] - port;
     assert.ok(shift > 0 && shift % 10 === 0);
     assert.deepEqual(shifted.brokers, [port + shift, port + shift + 1, port + shift + 2]);
@@ -60,7 +60,7 @@ test("the brokers keep their ports if only the console's port is taken", async (
   try {
     const chosen = await choosePorts(preferences);
     assert.deepEqual(chosen.ports.brokers, [port, port + 1, port + 2]);
-    assert.equal(chosen.shiftedBecauseOf, null);
+    assert.equal(chosen.conflictingPort, null);
     assert.equal(chosen.consoleMovedFrom, consolePort);
     assert.ok(chosen.ports.console !== null && (chosen.ports.console - consolePort) % 10 === 0);
     for (const any of [true, false]) {

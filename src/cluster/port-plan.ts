@@ -30,12 +30,12 @@ const CONTROLLER_PORT_OFFSET = 10_000;
 const HTTP_PORT_OFFSET = 20_000;
 const ADVERTISED_PORT_OFFSET = 100;
 const SHIFT_STEP = 10;
-const SHIFTS_MAX = 50;
+const MAX_SHIFTS = 50;
 
 export interface ChosenPorts {
   readonly ports: ClusterPorts;
   /** The occupied port that forced the brokers onto other ports; null if there is none. */
-  readonly shiftedBecauseOf: number | null;
+  readonly conflictingPort: number | null;
   /**
    * The console's preferred port, if it was taken and the console uses another port; null
    * otherwise.
@@ -51,18 +51,18 @@ export interface ChosenPorts {
 export async function choosePorts(preferences: PortPreferences): Promise<ChosenPorts> {
   const isConsoleFixed = preferences.isConsolePortExplicit === true && preferences.consolePort !== null;
   if (preferences.any && !isConsoleFixed) {
-    return { ports: await reserveAnyPorts(preferences), shiftedBecauseOf: null, consoleMovedFrom: null };
+    return { ports: await reserveAnyPorts(preferences), conflictingPort: null, consoleMovedFrom: null };
   }
-  const { ports, shiftedBecauseOf } = preferences.any
+  const { ports, conflictingPort } = preferences.any
     ? {
         ports: await reserveAnyPorts({ ...preferences, consolePort: null }, [preferences.consolePort]),
-        shiftedBecauseOf: null,
+        conflictingPort: null,
       }
     : await chooseBrokerPorts(preferences);
   try {
     const preferred = isConsoleFixed ? preferences.consolePort : ports.console;
     const { port, movedFrom } = await chooseConsolePort(preferences, preferred, ports);
-    return { ports: { ...ports, console: port }, shiftedBecauseOf, consoleMovedFrom: movedFrom };
+    return { ports: { ...ports, console: port }, conflictingPort, consoleMovedFrom: movedFrom };
   } catch (error) {
     releasePorts({ ...ports, console: null });
     throw error;
@@ -75,9 +75,9 @@ export async function choosePorts(preferences: PortPreferences): Promise<ChosenP
  */
 async function chooseBrokerPorts(
   preferences: PortPreferences,
-): Promise<{ ports: ClusterPorts; shiftedBecauseOf: number | null }> {
-  let shiftedBecauseOf: number | null = null;
-  for (let shift = 0; shift < SHIFTS_MAX; shift++) {
+): Promise<{ ports: ClusterPorts; conflictingPort: number | null }> {
+  let conflictingPort: number | null = null;
+  for (let shift = 0; shift < MAX_SHIFTS; shift++) {
     const ports = layOut(preferences, shift * SHIFT_STEP);
     if (shift === 0) requireDistinct(ports);
     const brokerPorts = { ...ports, console: null };
@@ -89,9 +89,9 @@ async function chooseBrokerPorts(
       (preferences.strict ? null : await findTakenOnSecondHost(preferences, ports.brokers));
     if (taken === null) {
       await reservePorts(allPorts(brokerPorts));
-      return { ports, shiftedBecauseOf };
+      return { ports, conflictingPort };
     }
-    shiftedBecauseOf ??= taken;
+    conflictingPort ??= taken;
     if (preferences.strict)
       throw portTakenFailure(
         taken,
@@ -99,7 +99,7 @@ async function chooseBrokerPorts(
       );
   }
   throw portTakenFailure(
-    shiftedBecauseOf ?? preferences.port,
+    conflictingPort ?? preferences.port,
     "Choose other ports with --port and --console-port, or let the system choose with --any-port.",
   );
 }
@@ -116,7 +116,7 @@ export async function chooseConsolePort(
 ): Promise<{ port: number | null; movedFrom: number | null }> {
   if (preferred === null) return { port: null, movedFrom: null };
   const own = allPorts({ ...others, console: null });
-  for (let shift = 0; shift < SHIFTS_MAX; shift++) {
+  for (let shift = 0; shift < MAX_SHIFTS; shift++) {
     const port = wrappedPort(preferred + shift * SHIFT_STEP);
     if (!own.includes(port) && (await isFree(host, port))) {
       await reservePorts([port]);
@@ -154,7 +154,7 @@ export function releasePorts(ports: ClusterPorts): void {
 }
 
 /** Returns a cluster's ports with these client ports, and any free ports for everything else. */
-export async function portsWith(brokers: readonly number[], host: string): Promise<ClusterPorts> {
+export async function portsForBrokers(brokers: readonly number[], host: string): Promise<ClusterPorts> {
   const rest = { controllers: [], http: [], advertised: [], console: null };
   await requirePorts(host, { ...rest, brokers }, null, "Stop the program that uses it, or choose other ports.");
   const preferences = {

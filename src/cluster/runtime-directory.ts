@@ -39,7 +39,7 @@ export interface ClusterRecord {
  * Maximum length of a socket's path on all supported systems (macOS: 104 including the terminating
  * null byte).
  */
-const SOCKET_PATH_MAX = 103;
+const MAX_SOCKET_PATH = 103;
 const reportedDirectories = new Set<string>();
 
 /**
@@ -93,7 +93,7 @@ export async function controlSocketOf(name: string): Promise<string> {
   if (process.platform === "win32") return `\\\\.\\pipe\\holdfast-${name}`;
   const file = `${name}.sock`;
   const path = join(await runtimeDirectory(), file);
-  if (Buffer.byteLength(path) <= SOCKET_PATH_MAX) return path;
+  if (Buffer.byteLength(path) <= MAX_SOCKET_PATH) return path;
   const short = `/tmp/holdfast-${process.getuid?.()}`;
   try {
     await createPrivateDirectory(short);
@@ -110,7 +110,7 @@ export async function controlSocketOf(name: string): Promise<string> {
  * Returns the base name of a cluster's files in the runtime directory. The name is the cluster id,
  * unless that id is taken by `twin`, a running cluster that uses a copy of the same data directory.
  */
-export function nameOfRun(clusterId: string, twin: ClusterRecord | undefined): string {
+export function runtimeFileName(clusterId: string, twin: ClusterRecord | undefined): string {
   return twin === undefined ? clusterId : `${clusterId.slice(0, 12)}-${process.pid}`;
 }
 

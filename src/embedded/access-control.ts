@@ -59,7 +59,9 @@ export class AccessControl {
   private async waitForAcl(acl: Acl, exists: boolean): Promise<void> {
     const deadline = wallMs() + this.timeoutMs;
     for (;;) {
-      const reasons = await Promise.all(this.views.runningBrokers().map((id) => this.whyOutdated(id, acl, exists)));
+      const reasons = await Promise.all(
+        this.views.runningBrokers().map((id) => this.aclPendingReason(id, acl, exists)),
+      );
       const reason = reasons.find((each) => each !== null);
       if (reason === undefined) return;
       if (wallMs() > deadline) throw this.notReady("The change of the ACL", reason);
@@ -71,7 +73,7 @@ export class AccessControl {
    * Returns null if a broker has applied the ACL change, or otherwise the reason why this is not
    * confirmed.
    */
-  private async whyOutdated(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
+  private async aclPendingReason(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
     try {
       const found = await describeAcls({ any: () => this.views.link(broker) }, acl);
       return found.length > 0 === exists ? null : `broker ${broker} has not received it`;

@@ -97,7 +97,7 @@ export type HoldfastEvent =
 /** All values of an event's `kind`. */
 export type HoldfastEventKind = HoldfastEvent["kind"];
 
-const KEPT_EVENTS_MAX = 10_000;
+const MAX_KEPT_EVENTS = 10_000;
 
 /**
  * Numbers the events of all brokers in arrival order, and keeps the most recent ones. Subscribes to
@@ -169,7 +169,7 @@ export class EventLog {
     const numbered = { ...event, seq: ++this.lastSeq, tNs: Math.round(performance.now() * 1e6), broker };
     // Event sources set all fields that belong to the kind.
     this.keptEvents.push(numbered as HoldfastEvent);
-    if (this.keptEvents.length > KEPT_EVENTS_MAX * 2) this.keptEvents = this.keptEvents.slice(-KEPT_EVENTS_MAX);
+    if (this.keptEvents.length > MAX_KEPT_EVENTS * 2) this.keptEvents = this.keptEvents.slice(-MAX_KEPT_EVENTS);
     for (const listener of [...this.listeners]) listener(numbered as HoldfastEvent);
   }
 }

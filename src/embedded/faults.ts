@@ -189,7 +189,7 @@ function apisOf({ api }: RequestMatch): readonly ApiName[] {
 }
 
 /** Converts a `FaultSpec` to the corresponding cluster faults. */
-export function clusterFaultsOf(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
+export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
   switch (spec.type) {
     case "partition":
       return [{ kind: "partition", a: spec.a, b: spec.b, oneWay: spec.oneWay ?? false }];
@@ -215,7 +215,7 @@ export function clusterFaultsOf(spec: Exclude<FaultSpec, PauseFault>): ClusterFa
  * Returns the object that represents an active fault. The first call to `heal` calls `end`, which
  * must end the fault.
  */
-export function faultOf(spec: FaultSpec, end: () => Promise<void>): Fault {
+export function createFaultHandle(spec: FaultSpec, end: () => Promise<void>): Fault {
   let healing: Promise<void> | null = null;
   const heal = (): Promise<void> => {
     healing ??= end();

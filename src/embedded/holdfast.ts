@@ -14,7 +14,7 @@ import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
 import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
-import { clusterFaultsOf, type Fault, type FaultSpec, faultOf, resolveFault } from "./faults.js";
+import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
 import { type Login, type LoginOptions, Logins } from "./logins.js";
 import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
@@ -316,7 +316,7 @@ export class Holdfast implements AsyncDisposable {
           throw new HoldfastError("BROKER_DOWN", `Broker ${resolved.broker} is not running, so it cannot be paused.`);
         }
         const resume = broker.pause();
-        return faultOf(spec, async () => resume());
+        return createFaultHandle(spec, async () => resume());
       }
       if (this.#options.engine === "kafka") {
         const text = `A fault of type "${resolved.type}" requires \`engine: "holdfast"\`. Apache Kafka's brokers can be killed, stopped, restarted, paused and wiped.`;
@@ -324,8 +324,8 @@ export class Holdfast implements AsyncDisposable {
       }
       this.#cluster.requireFaults();
       const { faults } = this.#cluster;
-      const ends = await Promise.all(clusterFaultsOf(resolved).map((each) => faults.add(each)));
-      return faultOf(spec, async () => {
+      const ends = await Promise.all(toClusterFaults(resolved).map((each) => faults.add(each)));
+      return createFaultHandle(spec, async () => {
         // Stopping the cluster has already healed all faults.
         if (this.#stopping === null) await this.#run(() => Promise.all(ends.map((end) => end())));
       });

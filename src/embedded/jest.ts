@@ -12,7 +12,7 @@ import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startShar
  * teardown. Jest loads the two modules separately, but in the same process.
  */
 const STOP_KEY = Symbol.for("holdfast.jest.stop");
-type WithStop = typeof globalThis & { [STOP_KEY]?: () => Promise<void> };
+type GlobalWithStop = typeof globalThis & { [STOP_KEY]?: () => Promise<void> };
 
 /**
  * Returns a global setup with options. Export it from a file: `module.exports = globalSetup({
@@ -20,14 +20,14 @@ type WithStop = typeof globalThis & { [STOP_KEY]?: () => Promise<void> };
  */
 export function globalSetup(options: ClusterOptions = {}): () => Promise<void> {
   return async () => {
-    (globalThis as WithStop)[STOP_KEY] = await startSharedCluster(options);
+    (globalThis as GlobalWithStop)[STOP_KEY] = await startSharedCluster(options);
   };
 }
 
 /** Global teardown, which stops the shared cluster: `globalTeardown: "holdfast/jest/teardown"`. */
 export async function globalTeardown(): Promise<void> {
-  const stop = (globalThis as WithStop)[STOP_KEY];
-  delete (globalThis as WithStop)[STOP_KEY];
+  const stop = (globalThis as GlobalWithStop)[STOP_KEY];
+  delete (globalThis as GlobalWithStop)[STOP_KEY];
   await stop?.();
 }
 

@@ -97,7 +97,7 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "secure",
   "readyTimeoutMs",
 ];
-const BROKERS_MAX = 9;
+const MAX_BROKERS = 9;
 /**
  * Properties that users cannot set, because the cluster sets them for each broker. The values say
  * why, or name the option to use instead.
@@ -144,7 +144,7 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
   const ports = resolvePorts(options.ports);
   const from = resolveSnapshot(options, engine);
   const brokers =
-    options.brokers === undefined ? (from?.disks.length ?? null) : checkCount("brokers", options.brokers, BROKERS_MAX);
+    options.brokers === undefined ? (from?.disks.length ?? null) : checkCount("brokers", options.brokers, MAX_BROKERS);
   if (from !== null && brokers !== from.disks.length) {
     throw invalidValue("The option `brokers`", brokers, `${from.disks.length}, the number of brokers in the snapshot`);
   }

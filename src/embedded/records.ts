@@ -3,7 +3,7 @@ import { Failure } from "../admin/failure.js";
 import type { Isolation } from "../admin/isolation.js";
 import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
 import { LATEST, offsetsAt } from "../admin/partition-offsets.js";
-import { keyPartition } from "../admin/partitioner.js";
+import { partitionForKey } from "../admin/partitioner.js";
 import { ProducerTransaction } from "../admin/producer-transaction.js";
 import { pause } from "../admin/readiness.js";
 import { recordPorts } from "../admin/record-ports.js";
@@ -111,7 +111,7 @@ export async function produceRecords(
   const byPartition = new Map<number, { index: number; input: RecordInput }[]>();
   records.forEach((record, index) => {
     const { partition: chosen, ...input } = toRecordInput(record, index);
-    const partition = chosen ?? (input.key === null ? 0 : keyPartition(input.key, sender.partitionCount));
+    const partition = chosen ?? (input.key === null ? 0 : partitionForKey(input.key, sender.partitionCount));
     if (partition >= sender.partitionCount)
       throw invalidValue(
         `\`records[${index}].partition\``,
@@ -251,7 +251,7 @@ export async function waitForCaughtUp(
     for (const name of topics.filter((each) => !known.has(each))) {
       // Members keep the partitions of a deleted topic until their next rebalance.
       if (topic === undefined && !(await topicExists(admin, name))) continue;
-      for (const each of await endOffsetsOf(admin, name)) ends.set(nameOf(each), each);
+      for (const each of await fetchEndOffsets(admin, name)) ends.set(nameOf(each), each);
       known.add(name);
     }
     if (found !== null && committed.length > 0) {
@@ -270,7 +270,7 @@ export async function waitForCaughtUp(
   );
 }
 
-async function endOffsetsOf(admin: Admin, topic: string) {
+async function fetchEndOffsets(admin: Admin, topic: string) {
   const [{ partitions }] = await describeTopics(admin, [topic]);
   const produced = partitions.map(({ partition }) => ({ topic, partition }));
   const ends = await offsetsAt(admin, produced, LATEST, "read_committed");

@@ -22,7 +22,7 @@ const UNITS_MS: ReadonlyMap<string, number> = new Map([
   ["minutes", 60_000],
   ["seconds", 1000],
 ]);
-const DAYS_MAX = 36_500;
+const MAX_DAYS = 36_500;
 
 /**
  * Returns the time to skip, in ms, and whether the sessions of group members expire. Throws a
@@ -39,11 +39,11 @@ export function resolveAdvance(spec: AdvanceSpec): { readonly ms: number; readon
   for (const [name, value] of Object.entries(times)) {
     const unit = UNITS_MS.get(name);
     if (unit === undefined) throw invalidValue("The time", spec, allowed, "INVALID_ARGUMENT");
-    if (typeof value !== "number" || !(value >= 0) || value * unit > DAYS_MAX * 86_400_000) {
+    if (typeof value !== "number" || !(value >= 0) || value * unit > MAX_DAYS * 86_400_000) {
       throw invalidValue(
         `\`${name}\``,
         value,
-        `a number from 0 to ${(DAYS_MAX * 86_400_000) / unit}`,
+        `a number from 0 to ${(MAX_DAYS * 86_400_000) / unit}`,
         "INVALID_ARGUMENT",
       );
     }

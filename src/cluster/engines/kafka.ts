@@ -10,7 +10,7 @@ import type { BrokerPlan, ClusterPlan } from "../plan.js";
 import { metaProperties, newUuid } from "./meta-properties.js";
 
 export const KAFKA_VERSION = "4.3.1";
-const LINES_MAX = 12;
+const MAX_LINES = 12;
 
 /**
  * Runs Apache Kafka's own brokers as processes. This requires Java. The jars come from KAFKA_HOME,
@@ -72,7 +72,7 @@ export class KafkaEngine implements Engine {
   lastLogLines(log: string): LogExcerpt {
     const lines = log.split("\n").filter((line) => line !== "" && !/^\s|^\S+ \S+ WARN /.test(line));
     const error = lines.findLastIndex((line) => /^\S+ \S+ (ERROR|FATAL) /.test(line));
-    const excerpt = error < 0 ? lines.slice(-LINES_MAX) : lines.slice(error, error + LINES_MAX);
+    const excerpt = error < 0 ? lines.slice(-MAX_LINES) : lines.slice(error, error + MAX_LINES);
     const exitCode = excerpt.some((line) => line.includes("failed to bind")) ? ExitCode.portTaken : ExitCode.failure;
     return { text: excerpt.join("\n"), exitCode };
   }
@@ -84,7 +84,7 @@ export class KafkaEngine implements Engine {
 }
 
 /** Java version that Apache Kafka's brokers are compiled for. */
-const JAVA_VERSION_MIN = 17;
+const MIN_JAVA_VERSION = 17;
 
 /**
  * Returns the version line of the `java` on the PATH, and the reason if that Java cannot be used.
@@ -93,14 +93,14 @@ export async function findJava(): Promise<{ name: string; problem: Failure | nul
   const { code, output } = await runProgram("java", ["-version"]);
   const version = /version "([^"]+)"/.exec(output)?.[1] ?? "";
   // Java 8 reports its version as 1.8.
-  const major = Number(/^(?:1\.)?(\d+)/.exec(version)?.[1] ?? JAVA_VERSION_MIN);
+  const major = Number(/^(?:1\.)?(\d+)/.exec(version)?.[1] ?? MIN_JAVA_VERSION);
   const name = output.split("\n").find((line) => line.includes(" version ")) ?? "";
-  if (code === 0 && major >= JAVA_VERSION_MIN) return { name, problem: null };
+  if (code === 0 && major >= MIN_JAVA_VERSION) return { name, problem: null };
   const problem = new Failure(
     code === 0
-      ? `The \`java\` on the PATH has version ${version}, but Apache Kafka ${KAFKA_VERSION} requires ${JAVA_VERSION_MIN} or newer.`
+      ? `The \`java\` on the PATH has version ${version}, but Apache Kafka ${KAFKA_VERSION} requires ${MIN_JAVA_VERSION} or newer.`
       : "Apache Kafka requires Java, which was not found.",
-    `Install Java ${JAVA_VERSION_MIN} or newer, so that \`java\` is on the PATH.`,
+    `Install Java ${MIN_JAVA_VERSION} or newer, so that \`java\` is on the PATH.`,
   );
   return { name, problem };
 }
@@ -186,7 +186,7 @@ export async function copyWithMaven(
   const scratch = await mkdtemp(join(tmpdir(), "holdfast-maven-"));
   try {
     const project = join(scratch, "pom.xml");
-    await writeFile(project, projectObjectModel(artifacts));
+    await writeFile(project, mavenPom(artifacts));
     const args = ["-q", "-B", "-f", project, "dependency:copy-dependencies", `-DoutputDirectory=${folder}`, ...options];
     const { code, output } = await runProgram("mvn", args, cancel);
     cancel?.throwIfAborted();
@@ -203,7 +203,7 @@ export async function copyWithMaven(
   }
 }
 
-function projectObjectModel(artifacts: readonly Artifact[]): string {
+function mavenPom(artifacts: readonly Artifact[]): string {
   const dependencies = artifacts.map(
     ([group, artifact, version]) =>
       `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`,

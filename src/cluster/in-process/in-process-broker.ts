@@ -175,7 +175,7 @@ export class InProcessBroker implements RunningBroker {
         if (isRestored) for (const log of logs.logs()) log.producers.removeIdle();
       },
       onReady: () => this.resolveWaiters(gate),
-      onStopped: (reason, clean) => this.handleOwnStop(gate, reason, clean),
+      onStopped: (reason, clean) => this.handleSelfStop(gate, reason, clean),
     });
     this.gate = gate;
     this.faults = faults;
@@ -312,7 +312,7 @@ export class InProcessBroker implements RunningBroker {
     for (const waiter of waiters) waiter.resolve();
   }
 
-  private handleOwnStop(gate: ProcessGate, reason: string, clean: boolean): void {
+  private handleSelfStop(gate: ProcessGate, reason: string, clean: boolean): void {
     // The broker's current task must finish first.
     setImmediate(() => {
       if (this.gate !== gate) return;

@@ -17,7 +17,7 @@ import { openPersistentDirectory, release, type SavedClusterState, saveClusterSt
 import { newUuid } from "../engines/meta-properties.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
-import { type ClusterPorts, choosePorts, portsWith, releasePorts, requirePorts } from "../port-plan.js";
+import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
 import { brokerOf, type RunningCluster, subscribeToAll } from "../running-cluster.js";
 import {
   type ClusterSnapshot,
@@ -61,7 +61,7 @@ const DUE_WORK_POLL_MS = 2;
  * Maximum number of polls for transaction markers. The limit counts polls rather than time, so that
  * a stalled process does not give up early.
  */
-const MARKER_POLLS_MAX = 1000;
+const MAX_MARKER_POLLS = 1000;
 
 /**
  * A cluster whose brokers run inside this process, for tests that need a cluster within
@@ -228,7 +228,7 @@ export class InProcessCluster implements RunningCluster {
     const ending = () =>
       this.brokers.flatMap(({ state, node }) => (state === "running" ? (node?.endingTransactions() ?? []) : []));
     const awaited = new Set(ending());
-    for (let polls = 0; polls < MARKER_POLLS_MAX && ending().some((each) => awaited.has(each)); polls++) {
+    for (let polls = 0; polls < MAX_MARKER_POLLS && ending().some((each) => awaited.has(each)); polls++) {
       await pause(DUE_WORK_POLL_MS);
     }
   }
@@ -392,7 +392,7 @@ export class InProcessCluster implements RunningCluster {
 }
 
 async function chooseClusterPorts(options: InProcessOptions): Promise<ClusterPorts> {
-  if (options.ports !== null) return portsWith(options.ports, HOST);
+  if (options.ports !== null) return portsForBrokers(options.ports, HOST);
   const brokers = options.brokers ?? options.from?.disks.length ?? DEFAULT_BROKERS;
   const preferences = { brokers, host: HOST, port: 0, consolePort: null, advertised: 0, any: true, strict: true };
   return (await choosePorts(preferences)).ports;

@@ -1,6 +1,6 @@
 import type { LogFields, Logger } from "../../core/ports/index.js";
 
-const LINES_MAX = 200;
+const MAX_LINES = 200;
 
 /**
  * Logger of a broker in this process. Keeps the last lines for error messages, and prints nothing.
@@ -39,6 +39,6 @@ export class RecentLines implements Logger {
 
   private add(level: string, message: string, fields?: LogFields): void {
     this.lines.push(`${level} ${message} ${JSON.stringify({ ...this.ownFields, ...fields })}`);
-    if (this.lines.length > LINES_MAX * 2) this.lines.splice(0, LINES_MAX);
+    if (this.lines.length > MAX_LINES * 2) this.lines.splice(0, MAX_LINES);
   }
 }

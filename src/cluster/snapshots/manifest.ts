@@ -31,9 +31,9 @@ export interface ManifestFile {
 }
 
 const MANIFEST_START = '{"format":"holdfast-snapshot",';
-const BROKERS_MAX = 9;
+const MAX_BROKERS = 9;
 /** Maximum total size of the file contents, in bytes, because readers hold them in memory. */
-export const CONTENT_BYTES_MAX = 4 * 1024 ** 3;
+export const MAX_CONTENT_BYTES = 4 * 1024 ** 3;
 
 export function encodeManifest(manifest: Omit<Manifest, "format" | "version">): string {
   return `${JSON.stringify({ format: "holdfast-snapshot", version: 1, ...manifest })}\n`;
@@ -56,12 +56,12 @@ export function parseManifest(line: string): Manifest {
   const { brokers, contents: lengths, files } = manifest;
   const checks: Readonly<Record<string, boolean>> = {
     clusterId: isText(manifest.clusterId),
-    brokers: isCount(brokers) && brokers > 0 && brokers <= BROKERS_MAX,
+    brokers: isCount(brokers) && brokers > 0 && brokers <= MAX_BROKERS,
     takenAt: isCount(manifest.takenAt),
     skips: isListOf(manifest.skips, ({ atMs, ms }) => Number.isFinite(atMs) && Number.isFinite(ms)),
     properties: isRecordOf(manifest.properties, isText),
     members: isRecordOf(manifest.members, (ids) => isListOf(ids, isText)),
-    contents: isListOf(lengths, isCount) && lengths.length > 0 && sumOf(lengths) <= CONTENT_BYTES_MAX,
+    contents: isListOf(lengths, isCount) && lengths.length > 0 && sumOf(lengths) <= MAX_CONTENT_BYTES,
     files: isListOf(files, (file) => {
       const isOfBroker = isCount(file.broker) && file.broker > 0 && file.broker <= brokers;
       return isOfBroker && isInnerPath(file.path) && isIndexOf(lengths, file.content) && isCount(file.modifiedMs);

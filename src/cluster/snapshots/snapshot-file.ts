@@ -17,9 +17,9 @@ import { wallMs } from "../../runtime/time/real-time.js";
 import { asFailure } from "../system-failure.js";
 import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
 import {
-  CONTENT_BYTES_MAX,
   encodeManifest,
   isSnapshotStart,
+  MAX_CONTENT_BYTES,
   type Manifest,
   type ManifestFile,
   parseManifest,
@@ -48,7 +48,7 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
   metadata.write(encodeBootstrap(records, snapshot.takenAt, ports), 0);
   const { contents, files } = distinctContents(metadata, snapshot.disks);
   const lengths = contents.map(({ length }) => length);
-  if (sumOf(lengths) > CONTENT_BYTES_MAX) throw tooLargeFailure(sumOf(lengths));
+  if (sumOf(lengths) > MAX_CONTENT_BYTES) throw tooLargeFailure(sumOf(lengths));
   const line = encodeManifest({
     release: RELEASE,
     clusterId: snapshot.clusterId,
@@ -82,7 +82,7 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
 }
 
 export function tooLargeFailure(bytes: number): Failure {
-  const [actual, maximum] = [bytes, CONTENT_BYTES_MAX].map((each) => (each / 1024 ** 3).toFixed(1));
+  const [actual, maximum] = [bytes, MAX_CONTENT_BYTES].map((each) => (each / 1024 ** 3).toFixed(1));
   return new Failure(
     `The cluster has ${actual} GiB of data, but a snapshot can contain at most ${maximum} GiB.`,
     "Delete topics or records that are not needed, for example with `holdfast topic delete-records`.",

@@ -10,7 +10,7 @@ import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
 import { clusterDefaults } from "../cluster-defaults.js";
 import { openPersistentDirectory, release } from "../data-directory.js";
 import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
-import { CONTENT_BYTES_MAX } from "./manifest.js";
+import { MAX_CONTENT_BYTES } from "./manifest.js";
 import { portableProperties } from "./portable.js";
 import { tooLargeFailure } from "./snapshot-file.js";
 
@@ -33,10 +33,10 @@ export interface StoredCluster {
  */
 export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
   const { clusterId, properties, directories, skips } = cluster;
-  const bytes = directories.reduce((sum, directory) => sum + bytesBelow(directory), 0);
+  const bytes = directories.reduce((sum, directory) => sum + directorySize(directory), 0);
   // Most files are identical on all brokers and count only once, so only the average size per
   // broker can be checked here.
-  if (bytes > CONTENT_BYTES_MAX * directories.length) throw tooLargeFailure(bytes / directories.length);
+  if (bytes > MAX_CONTENT_BYTES * directories.length) throw tooLargeFailure(bytes / directories.length);
   const ports = createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });
   let metadata: StoredMetadata | null = null;
   let writtenMs = 0;
@@ -101,7 +101,7 @@ function isLater(a: StoredMetadata, b: StoredMetadata): boolean {
   return a.lastEpoch === b.lastEpoch ? a.lastOffset > b.lastOffset : a.lastEpoch > b.lastEpoch;
 }
 
-function bytesBelow(directory: string): number {
+function directorySize(directory: string): number {
   if (!existsSync(directory)) return 0;
   return readdirSync(directory, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

@@ -10,7 +10,7 @@ import {
 import { compressLz4, decompressLz4 } from "./lz4.js";
 import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
 import { compressSnappy, decompressSnappy } from "./snappy.js";
-import { PortableZstd, type Zstd, zstdOfThisNode } from "./zstd.js";
+import { createZstd, PortableZstd, type Zstd } from "./zstd.js";
 
 /** Types of the native modules. Without them, implementations in plain JavaScript are used. */
 interface Snappy {
@@ -32,7 +32,7 @@ const WORKING_MEMORY_FACTORS = { 1: 2, 2: 1, 3: 3, 4: 2 } as const;
  * Minimum input size for a memory check, in bytes. Smaller input never decompresses to a size that
  * could exhaust memory.
  */
-const MEMORY_CHECK_BYTES_MIN = 16384;
+const MIN_MEMORY_CHECK_BYTES = 16384;
 
 /**
  * Returns the codecs available on this machine, fully loaded. Codecs without a native module are
@@ -83,7 +83,7 @@ export class NodeCompression implements Compression {
   }
 
   private zstdModule(): Zstd {
-    this.zstd ??= zstdOfThisNode();
+    this.zstd ??= createZstd();
     return this.zstd;
   }
 
@@ -96,11 +96,11 @@ export class NodeCompression implements Compression {
   }
 
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
-    const stated = statedBytes(codec, bytes, maxBytes);
+    const stated = declaredSize(codec, bytes, maxBytes);
     if (stated > maxBytes) throw CompressionError.tooLarge(maxBytes);
     let output: Uint8Array;
     try {
-      if (bytes.length > MEMORY_CHECK_BYTES_MIN) {
+      if (bytes.length > MIN_MEMORY_CHECK_BYTES) {
         requireMemory(WORKING_MEMORY_FACTORS[codec] * Math.min(maxBytes, decompressedBytes(codec, bytes, true)));
       }
       output = this.expand(codec, bytes, maxBytes);
@@ -139,7 +139,7 @@ function loadOptional<M>(name: string): M | null {
  * Returns the decompressed size according to the headers of a block or frame, before anything is
  * allocated; 0 if it is unknown or cannot exceed `maxBytes`.
  */
-function statedBytes(codec: CodecId, b: Uint8Array, maxBytes: number): number {
+function declaredSize(codec: CodecId, b: Uint8Array, maxBytes: number): number {
   if (codec === 2) return snappyBlockBytes(b);
   // The lz4 library has no size limit. A block can grow to at most 255 times its size.
   if (codec === 3 && b.length * 255 <= maxBytes) return 0;

@@ -1,5 +1,5 @@
 import { CompressionError } from "../../core/ports/index.js";
-import { Expansion, findLongestMatches, findMatches } from "./lz77.js";
+import { findLongestMatches, findMatches, OutputBuffer } from "./lz77.js";
 import { xxHash32 } from "./xx-hash-32.js";
 
 const MAGIC = 0x184d2204;
@@ -15,25 +15,25 @@ const STORED = 0x80000000;
 /** Block size for size code 4, in bytes. Kafka's clients use the same size. */
 const BLOCK_BYTES = 65_536;
 const BLOCK_CODE = 4;
-const MATCH_BYTES_MIN = 4;
+const MIN_MATCH_BYTES = 4;
 /**
  * Maximum length that fits in one 4-bit half of a token. Longer lengths continue in the bytes after
  * the token.
  */
-const HALF_MAX = 15;
+const MAX_NIBBLE = 15;
 
 /**
  * Maximum number of earlier positions to compare, even at the highest level, because compression
  * blocks the broker.
  */
-const TRIES_MAX = 256;
+const MAX_TRIES = 256;
 
 /**
  * Compresses `input` to an lz4 frame in plain JavaScript. Used on machines without the native
  * module, and when a compression level is set, because that module does not support levels.
  */
 export function compressLz4(input: Uint8Array, level?: number): Uint8Array {
-  const tries = level === undefined ? 0 : Math.min(TRIES_MAX, 1 << level);
+  const tries = level === undefined ? 0 : Math.min(MAX_TRIES, 1 << level);
   const blocks = Math.ceil(input.length / BLOCK_BYTES);
   const output = new Uint8Array(input.length + blocks * 4 + 11);
   const view = new DataView(output.buffer);
@@ -63,23 +63,23 @@ function compressBlock(input: Uint8Array, from: number, end: number, tries: numb
   let to = 0;
   let done = from;
   const writeLength = (length: number): void => {
-    if (length < HALF_MAX) return;
-    let rest = length - HALF_MAX;
+    if (length < MAX_NIBBLE) return;
+    let rest = length - MAX_NIBBLE;
     for (; rest >= 255; rest -= 255) output[to++] = 255;
     output[to++] = rest;
   };
   const writeSequence = (literalEnd: number, matchMore: number): void => {
     const count = literalEnd - done;
-    output[to++] = (Math.min(count, HALF_MAX) << 4) | Math.min(matchMore, HALF_MAX);
+    output[to++] = (Math.min(count, MAX_NIBBLE) << 4) | Math.min(matchMore, MAX_NIBBLE);
     writeLength(count);
     output.set(input.subarray(done, literalEnd), to);
     to += count;
   };
   const onMatch = (at: number, length: number, distance: number): void => {
-    writeSequence(at, length - MATCH_BYTES_MIN);
+    writeSequence(at, length - MIN_MATCH_BYTES);
     output[to++] = distance;
     output[to++] = distance >> 8;
-    writeLength(length - MATCH_BYTES_MIN);
+    writeLength(length - MIN_MATCH_BYTES);
     done = at + length;
   };
   if (tries === 0) findMatches(input, from, end, onMatch);
@@ -106,7 +106,7 @@ export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
   if (((xxHash32(input.subarray(4, at)) >>> 8) & 0xff) !== input[at])
     throw new CompressionError("the frame header is damaged");
   at++;
-  const output = new Expansion(4 * input.length, maxBytes);
+  const output = new OutputBuffer(4 * input.length, maxBytes);
   for (let word = wordAt(at); word !== 0; word = wordAt(at)) {
     const isStored = word >= STORED;
     const from = at + 4;
@@ -114,7 +114,7 @@ export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
     if (at > input.length) throw new CompressionError("unexpected end of data");
     const block = input.subarray(from, at);
     if (isStored) output.append(block, 0, block.length);
-    else expandBlock(block, output);
+    else decompressBlock(block, output);
     if ((flags & BLOCK_CHECKSUMS) === 0) continue;
     if (wordAt(at) !== xxHash32(block)) throw new CompressionError("a block is damaged");
     at += 4;
@@ -125,7 +125,7 @@ export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
   return bytes;
 }
 
-function expandBlock(block: Uint8Array, output: Expansion): void {
+function decompressBlock(block: Uint8Array, output: OutputBuffer): void {
   let at = 0;
   const nextByte = (): number => {
     if (at >= block.length) throw new CompressionError("unexpected end of data");
@@ -133,7 +133,7 @@ function expandBlock(block: Uint8Array, output: Expansion): void {
   };
   const lengthFrom = (half: number): number => {
     let length = half;
-    if (half === HALF_MAX) {
+    if (half === MAX_NIBBLE) {
       let extension = nextByte();
       for (; extension === 255; extension = nextByte()) length += extension;
       length += extension;
@@ -148,6 +148,6 @@ function expandBlock(block: Uint8Array, output: Expansion): void {
     // The last sequence of a block contains only literals and no match.
     if (at === block.length) return;
     const distance = nextByte() | (nextByte() << 8);
-    output.repeat(distance, lengthFrom(token & 15) + MATCH_BYTES_MIN);
+    output.repeat(distance, lengthFrom(token & 15) + MIN_MATCH_BYTES);
   }
 }

@@ -4,8 +4,8 @@ import { CompressionError } from "../../core/ports/index.js";
  * Maximum distance of a match. Snappy and lz4 both consist of literals and copies of earlier bytes,
  * which can be at most this far back.
  */
-const DISTANCE_MAX = 65_535;
-const MATCH_BYTES_MIN = 4;
+const MAX_DISTANCE = 65_535;
+const MIN_MATCH_BYTES = 4;
 /**
  * In lz4, the last match of a block must start at least this many bytes before the end of the
  * block, and the last five bytes must be literals.
@@ -31,11 +31,11 @@ export function findMatches(input: Uint8Array, from: number, to: number, onMatch
     const slot = slotOf(word);
     const before = table[slot];
     table[slot] = at;
-    if (before < 0 || at - before > DISTANCE_MAX || wordAt(input, before) !== word) {
+    if (before < 0 || at - before > MAX_DISTANCE || wordAt(input, before) !== word) {
       at += 1 + (misses++ >> MISSES_PER_STEP_BITS);
       continue;
     }
-    let length = MATCH_BYTES_MIN;
+    let length = MIN_MATCH_BYTES;
     while (at + length < to - LITERAL_TAIL && input[before + length] === input[at + length]) length++;
     onMatch(at, length, at - before);
     at += length;
@@ -46,14 +46,14 @@ export function findMatches(input: Uint8Array, from: number, to: number, onMatch
 /**
  * Finds long matches. Compares up to `tries` earlier positions with the same hash, nearest first,
  * and prefers a match that starts one byte later if it is longer. The range must not be longer than
- * `DISTANCE_MAX`.
+ * `MAX_DISTANCE`.
  */
 export function findLongestMatches(input: Uint8Array, from: number, to: number, tries: number, onMatch: OnMatch): void {
   const search = new ChainSearch(input, from, to, tries);
   const last = to - MATCH_MARGIN - 1;
   for (let at = from; at <= last; ) {
     let length = search.longestAt(at);
-    if (length < MATCH_BYTES_MIN) {
+    if (length < MIN_MATCH_BYTES) {
       at++;
       continue;
     }
@@ -82,7 +82,7 @@ class ChainSearch {
   private readonly latest: Int32Array;
   /** Previous position with the same hash, by position. */
   private readonly earlier: Int32Array;
-  private indexedTo: number;
+  private indexedUntil: number;
 
   constructor(input: Uint8Array, from: number, to: number, tries: number) {
     this.distance = 0;
@@ -92,15 +92,15 @@ class ChainSearch {
     this.tries = tries;
     this.latest = new Int32Array(1 << HASH_BITS).fill(-1);
     this.earlier = new Int32Array(to - from);
-    this.indexedTo = from;
+    this.indexedUntil = from;
   }
 
   longestAt(at: number): number {
     const { input, from, end, latest, earlier } = this;
-    for (; this.indexedTo < at; this.indexedTo++) {
-      const slot = slotOf(wordAt(input, this.indexedTo));
-      earlier[this.indexedTo - from] = latest[slot];
-      latest[slot] = this.indexedTo;
+    for (; this.indexedUntil < at; this.indexedUntil++) {
+      const slot = slotOf(wordAt(input, this.indexedUntil));
+      earlier[this.indexedUntil - from] = latest[slot];
+      latest[slot] = this.indexedUntil;
     }
     let longest = 0;
     let before = latest[slotOf(wordAt(input, at))];
@@ -128,7 +128,7 @@ function wordAt(b: Uint8Array, at: number): number {
 }
 
 /** Output buffer for decompression. It grows as needed, up to `maxBytes`. */
-export class Expansion {
+export class OutputBuffer {
   private bytes: Uint8Array;
   private readonly maxBytes: number;
   length: number;

@@ -10,7 +10,7 @@ const IDLE_TIMEOUT_MS = 30_000;
 /**
  * A job that killed its thread is retried once, because something else may have used up the memory.
  */
-const ATTEMPTS_MAX = 2;
+const MAX_ATTEMPTS = 2;
 /**
  * Address space that V8 reserves for a new thread, in bytes. If there is not enough, V8 aborts the
  * process.
@@ -73,7 +73,7 @@ export class NodeWorker implements Worker {
    */
   private cancel(task: Task): void {
     if (task !== this.current) return;
-    task.attempts = ATTEMPTS_MAX;
+    task.attempts = MAX_ATTEMPTS;
     void this.thread?.terminate();
   }
 
@@ -136,7 +136,7 @@ export class NodeWorker implements Worker {
     this.thread = null;
     const { current } = this;
     if (current === null) return;
-    if (current.attempts < ATTEMPTS_MAX) this.runOnThread(current);
+    if (current.attempts < MAX_ATTEMPTS) this.runOnThread(current);
     else this.settle(current, { result: null, failure });
   }
 

@@ -11,7 +11,7 @@ const OUT_OF_MEMORY_CODES: ReadonlySet<unknown> = new Set([
  * Minimum size of an allocation to check, in bytes. Smaller allocations rarely fail, and checking
  * them would cost more than it saves.
  */
-const MEMORY_CHECK_BYTES_MIN = 16777216;
+const MIN_MEMORY_CHECK_BYTES = 16777216;
 
 let closedPort: MessagePort | null = null;
 
@@ -26,7 +26,7 @@ export function isOutOfMemory(error: unknown): boolean {
  * code that would abort the process instead.
  */
 export function requireMemory(bytes: number): void {
-  if (bytes >= MEMORY_CHECK_BYTES_MIN) free(new ArrayBuffer(bytes));
+  if (bytes >= MIN_MEMORY_CHECK_BYTES) free(new ArrayBuffer(bytes));
 }
 
 /**

@@ -1,17 +1,17 @@
 import { CompressionError } from "../../core/ports/index.js";
 import { snappyBlockBytes } from "../../core/protocol/records/content-size.js";
-import { Expansion, findMatches } from "./lz77.js";
+import { findMatches, OutputBuffer } from "./lz77.js";
 
 /** Element types: the two low bits of an element's first byte. */
 const LITERAL = 0;
 const COPY_NEAR = 1;
 const COPY = 2;
-const COPY_BYTES_MAX = 64;
+const MAX_COPY_BYTES = 64;
 /**
  * Maximum length of a literal that is stored in the first byte. Longer lengths follow in 1 to 4
  * bytes.
  */
-const SHORT_LITERAL_MAX = 60;
+const MAX_SHORT_LITERAL = 60;
 
 /**
  * Compresses `input` to a snappy block in plain JavaScript, for machines without the native module.
@@ -28,19 +28,19 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
   const writeLiteral = (end: number): void => {
     if (end === done) return;
     let count = end - done - 1;
-    if (count < SHORT_LITERAL_MAX) output[to++] = count << 2;
+    if (count < MAX_SHORT_LITERAL) output[to++] = count << 2;
     else {
       const tag = to++;
       for (; count > 0; count >>>= 8) output[to++] = count;
-      output[tag] = (SHORT_LITERAL_MAX - 1 + (to - tag - 1)) << 2;
+      output[tag] = (MAX_SHORT_LITERAL - 1 + (to - tag - 1)) << 2;
     }
     output.set(input.subarray(done, end), to);
     to += end - done;
   };
   findMatches(input, 0, input.length, (at, length, distance) => {
     writeLiteral(at);
-    for (let left = length; left > 0; left -= COPY_BYTES_MAX) {
-      output[to++] = ((Math.min(left, COPY_BYTES_MAX) - 1) << 2) | COPY;
+    for (let left = length; left > 0; left -= MAX_COPY_BYTES) {
+      output[to++] = ((Math.min(left, MAX_COPY_BYTES) - 1) << 2) | COPY;
       output[to++] = distance;
       output[to++] = distance >> 8;
     }
@@ -64,13 +64,13 @@ export function decompressSnappy(input: Uint8Array, maxBytes: number): Uint8Arra
     for (let i = 0; i < bytes; i++) value += input[at++] * 2 ** (8 * i);
     return value;
   };
-  const output = new Expansion(announced, announced);
+  const output = new OutputBuffer(announced, announced);
   while (at < input.length) {
     const tag = input[at++];
     const kind = tag & 3;
     if (kind === LITERAL) {
       const short = tag >> 2;
-      const count = (short < SHORT_LITERAL_MAX ? short : readNumber(short - SHORT_LITERAL_MAX + 1)) + 1;
+      const count = (short < MAX_SHORT_LITERAL ? short : readNumber(short - MAX_SHORT_LITERAL + 1)) + 1;
       output.append(input, at, count);
       at += count;
     } else if (kind === COPY_NEAR) output.repeat(((tag >> 5) << 8) + readNumber(1), ((tag >> 2) & 7) + 4);

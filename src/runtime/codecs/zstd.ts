@@ -26,7 +26,7 @@ const require = createRequire(import.meta.url);
 export const webAssemblyZstd = { load: () => import("@hpcc-js/wasm-zstd") };
 
 /** Returns Node's own zstd if available, and otherwise an implementation based on two libraries. */
-export function zstdOfThisNode(): Zstd {
+export function createZstd(): Zstd {
   return builtInZstd() ?? new PortableZstd();
 }
 
@@ -94,7 +94,7 @@ export class PortableZstd implements Zstd {
   }
 }
 
-const BLOCK_BYTES_MAX = 131072;
+const MAX_BLOCK_BYTES = 131072;
 const FRAME_HEADER_BYTES = 9;
 const BLOCK_HEADER_BYTES = 3;
 /** Frame header descriptor: a single segment, whose size follows in four bytes. */
@@ -102,7 +102,7 @@ const DESCRIPTOR = 0xa0;
 
 /** Returns a frame of uncompressed blocks (RFC 8878, 3.1.1). */
 function rawFrame(bytes: Uint8Array): Uint8Array {
-  const blocks = Math.max(1, Math.ceil(bytes.length / BLOCK_BYTES_MAX));
+  const blocks = Math.max(1, Math.ceil(bytes.length / MAX_BLOCK_BYTES));
   const frame = new Uint8Array(FRAME_HEADER_BYTES + blocks * BLOCK_HEADER_BYTES + bytes.length);
   const view = new DataView(frame.buffer);
   view.setUint32(0, 0xfd2fb528, true);
@@ -110,8 +110,8 @@ function rawFrame(bytes: Uint8Array): Uint8Array {
   view.setUint32(5, bytes.length, true);
   let to = FRAME_HEADER_BYTES;
   for (let i = 0; i < blocks; i++) {
-    const from = i * BLOCK_BYTES_MAX;
-    const size = Math.min(BLOCK_BYTES_MAX, bytes.length - from);
+    const from = i * MAX_BLOCK_BYTES;
+    const size = Math.min(MAX_BLOCK_BYTES, bytes.length - from);
     const header = (size << 3) | (i === blocks - 1 ? 1 : 0);
     frame[to] = header;
     frame[to + 1] = header >> 8;

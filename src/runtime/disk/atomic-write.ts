@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import type { DiskCompletion, DiskError } from "../../core/ports/index.js";
-import { descriptorsOfProcess } from "./descriptors.js";
+import { processDescriptors } from "./descriptors.js";
 import { parentOf, syncDirectory } from "./directory-sync.js";
 import { diskError } from "./disk-error.js";
 import { retryWhileHeldAsync } from "./held-files.js";
@@ -37,12 +37,12 @@ export class AtomicWrite implements DiskCompletion {
   }
 
   start(): void {
-    descriptorsOfProcess().beginTask(() => this.open());
+    processDescriptors().beginTask(() => this.open());
   }
 
   private open(): void {
     fs.open(`${this.path}.tmp`, "w", (error, fd) => {
-      const descriptors = descriptorsOfProcess();
+      const descriptors = processDescriptors();
       if (error !== null) {
         if (descriptors.retryOnShortage(error, () => this.open())) return;
         descriptors.endTask();
@@ -68,7 +68,7 @@ export class AtomicWrite implements DiskCompletion {
 
   private close(failure: NodeJS.ErrnoException | null): void {
     fs.close(this.fd, (error) => {
-      descriptorsOfProcess().endTask();
+      processDescriptors().endTask();
       if (failure !== null || error !== null) this.finish(failure ?? (error as NodeJS.ErrnoException));
       else this.rename();
     });

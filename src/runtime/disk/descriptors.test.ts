@@ -16,7 +16,7 @@ function runWith(openFiles: number, script: string): string {
     const at = ${JSON.stringify(new URL(".", import.meta.url).href)};
     const root = ${JSON.stringify(root)};
     const { NodeDisk } = await import(at + "disk.js");
-    const { descriptorsOfProcess } = await import(at + "descriptors.js");
+    const { processDescriptors } = await import(at + "descriptors.js");
     const { openFileLimit } = await import(at + "open-file-limit.js");
     const { FilePool, PooledFile } = await import(at + "../../core/storage/file-pool.js");
     const { NodeLoop } = await import(at + "../time/loop.js");

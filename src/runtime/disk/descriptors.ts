@@ -7,7 +7,7 @@ import { openFileLimit } from "./open-file-limit.js";
  * Maximum number of concurrent short tasks that open their own file, such as replacing a
  * checkpoint. More tasks would not be faster, because the thread pool has four threads.
  */
-const TASKS_MAX = 32;
+const MAX_TASKS = 32;
 /**
  * Number of descriptors reserved for synchronous operations, such as saving an index, in case
  * connections have used up the rest.
@@ -30,8 +30,8 @@ export class Descriptors {
   readonly limit: number;
   /** Number of open files. */
   openCount: number;
-  private readonly filesMax: number;
-  private readonly shortageAt: number;
+  private readonly maxFiles: number;
+  private readonly shortageThreshold: number;
   private tasks: number;
   private readonly waiting: (() => void)[];
   private readonly spares: number[];
@@ -39,8 +39,8 @@ export class Descriptors {
   constructor(limit: number) {
     this.isShort = false;
     this.limit = limit;
-    this.filesMax = Math.max(1, Math.floor(limit / 2));
-    this.shortageAt = this.filesMax + Math.floor(limit / 16);
+    this.maxFiles = Math.max(1, Math.floor(limit / 2));
+    this.shortageThreshold = this.maxFiles + Math.floor(limit / 16);
     this.openCount = 0;
     this.tasks = 0;
     this.waiting = [];
@@ -54,7 +54,7 @@ export class Descriptors {
    */
   get openFilesMax(): number {
     const missing = SPARES_COUNT - this.spares.length;
-    return missing === 0 ? this.filesMax : Math.max(1, Math.min(this.filesMax, this.openCount - missing));
+    return missing === 0 ? this.maxFiles : Math.max(1, Math.min(this.maxFiles, this.openCount - missing));
   }
 
   /**
@@ -62,7 +62,7 @@ export class Descriptors {
    * syncs, which takes too long while many files are open.
    */
   get closesSynchronously(): boolean {
-    return this.isShort || this.openCount * 2 > this.filesMax;
+    return this.isShort || this.openCount * 2 > this.maxFiles;
   }
 
   onOpened(): void {
@@ -107,7 +107,7 @@ export class Descriptors {
   }
 
   private updateShortage(): void {
-    this.isShort = this.openCount > this.shortageAt || this.spares.length < SPARES_COUNT;
+    this.isShort = this.openCount > this.shortageThreshold || this.spares.length < SPARES_COUNT;
   }
 
   /**
@@ -115,7 +115,7 @@ export class Descriptors {
    * the file.
    */
   beginTask(task: () => void): void {
-    if (this.tasks >= TASKS_MAX) {
+    if (this.tasks >= MAX_TASKS) {
       this.waiting.push(task);
       return;
     }
@@ -148,7 +148,7 @@ function isShortage(error: unknown): boolean {
 
 let shared: Descriptors | null = null;
 
-export function descriptorsOfProcess(): Descriptors {
+export function processDescriptors(): Descriptors {
   shared ??= new Descriptors(openFileLimit());
   return shared;
 }

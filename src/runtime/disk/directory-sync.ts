@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import type { DiskCompletion } from "../../core/ports/index.js";
-import { descriptorsOfProcess } from "./descriptors.js";
+import { processDescriptors } from "./descriptors.js";
 import { diskError } from "./disk-error.js";
 
 /**
@@ -14,7 +14,7 @@ export function parentOf(path: string): string {
 }
 
 export function syncDirectorySync(path: string): void {
-  const fd = descriptorsOfProcess().open(() => fs.openSync(path, "r"));
+  const fd = processDescriptors().open(() => fs.openSync(path, "r"));
   try {
     fs.fsyncSync(fd);
   } finally {
@@ -28,11 +28,11 @@ export function syncDirectory(path: string, completion: DiskCompletion): void {
     completion.onDiskDone(null);
     return;
   }
-  descriptorsOfProcess().beginTask(() => openAndSync(path, completion));
+  processDescriptors().beginTask(() => openAndSync(path, completion));
 }
 
 function openAndSync(path: string, completion: DiskCompletion): void {
-  const descriptors = descriptorsOfProcess();
+  const descriptors = processDescriptors();
   fs.open(path, "r", (openError, fd) => {
     if (openError !== null) {
       if (descriptors.retryOnShortage(openError, () => openAndSync(path, completion))) return;

@@ -16,7 +16,7 @@ import { after, test } from "node:test";
 import { DiskError, type DiskFile } from "../../core/ports/index.js";
 import { NodeClock } from "../time/clock.js";
 import { NodeLoop } from "../time/loop.js";
-import { descriptorsOfProcess } from "./descriptors.js";
+import { processDescriptors } from "./descriptors.js";
 import { NodeDisk } from "./disk.js";
 
 const root = mkdtempSync(join(tmpdir(), "holdfast-disk-"));
@@ -87,7 +87,7 @@ test("files and directories are created, listed in order, renamed and removed", 
 
 test("the name of a removed file can be reused immediately, and its descriptor is closed soon afterwards", async () => {
   const path = folder();
-  const { openCount } = descriptorsOfProcess();
+  const { openCount } = processDescriptors();
   for (let i = 0; i < 100; i++) {
     const file = disk.open(`${path}/a`, true);
     assert.equal(file.size(), 0);
@@ -95,7 +95,7 @@ test("the name of a removed file can be reused immediately, and its descriptor i
     file.close();
     disk.remove(`${path}/a`);
   }
-  while (descriptorsOfProcess().openCount > openCount) await new Promise((resolve) => setImmediate(resolve));
+  while (processDescriptors().openCount > openCount) await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual(disk.list(path), []);
 });
 

@@ -4,7 +4,7 @@ import { bootId } from "../time/boot-id.js";
 import type { NodeLoop } from "../time/loop.js";
 import { setImmediate } from "../time/real-time.js";
 import { AtomicWrite } from "./atomic-write.js";
-import { type Descriptors, descriptorsOfProcess } from "./descriptors.js";
+import { type Descriptors, processDescriptors } from "./descriptors.js";
 import { lockDirectory } from "./directory-lock.js";
 import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from "./directory-sync.js";
 import { diskError, withDiskErrors } from "./disk-error.js";
@@ -32,7 +32,7 @@ export class NodeDisk implements Disk {
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
     this.atomicWrites = new Map();
     this.promptWrites = loop === null ? null : new PromptWrites(loop);
-    this.descriptors = descriptorsOfProcess();
+    this.descriptors = processDescriptors();
     this.shortageHandlers = [];
     this.needsSync = needsSync;
     this.closeAnother = () => this.shortageHandlers.some((closeOne) => closeOne());

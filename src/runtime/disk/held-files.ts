@@ -13,7 +13,7 @@ const HELD_CODES = new Set(["EPERM", "EACCES", "EBUSY", "ENOTEMPTY"]);
  * Maximum time to retry a synchronous operation, in ms. It is short because retries block the event
  * loop.
  */
-const BLOCK_MS_MAX = 1_000;
+const MAX_BLOCK_MS = 1_000;
 const WAIT_MS_MAX = 10_000;
 const RETRY_MS = 10;
 
@@ -33,7 +33,7 @@ export function retryWhileHeld<T>(run: () => T): T {
     try {
       return run();
     } catch (error) {
-      if (!isHeld(error) || waitedMs >= BLOCK_MS_MAX) throw error;
+      if (!isHeld(error) || waitedMs >= MAX_BLOCK_MS) throw error;
       block(RETRY_MS);
     }
   }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 const ASSUMED_LIMIT = 8192;
 
 /** Minimum open file limit. With a lower limit, a broker has no descriptors left for clients. */
-export const OPEN_FILES_MIN = 64;
+export const MIN_OPEN_FILES = 64;
 /**
  * Open file limit below which a warning is shown. With a lower limit, a broker with a few hundred
  * partitions keeps closing and reopening files, and rejects connections when many clients connect.
@@ -18,8 +18,8 @@ const OPEN_FILES_RECOMMENDED = 1024;
 export function openFilesAdvice(limit: number): string | null {
   if (limit >= OPEN_FILES_RECOMMENDED) return null;
   const why =
-    limit < OPEN_FILES_MIN
-      ? `a broker needs at least ${OPEN_FILES_MIN}`
+    limit < MIN_OPEN_FILES
+      ? `a broker needs at least ${MIN_OPEN_FILES}`
       : `with fewer than ${OPEN_FILES_RECOMMENDED}, a broker with many partitions is slow and accepts few connections`;
   return `This process can open only ${limit} files and connections; ${why}. Raise the limit (ulimit -n, LimitNOFILE in systemd, --ulimit nofile in Docker).`;
 }

@@ -18,7 +18,7 @@ const SLOW_WRITE_MS = 5;
  * out of three cause a switch to the thread pool.
  */
 const SLOW_WRITE_SUSPICION = 3;
-const SUSPICION_MAX = 5;
+const MAX_SUSPICION = 5;
 /** Time for which all writes use the thread pool after the disk was slow, in ms. */
 const POOL_ONLY_MS = 250;
 
@@ -32,13 +32,13 @@ export class PromptWrites implements TurnTask {
   private readonly loop: NodeLoop;
   private completions: DiskCompletion[];
   private suspicion: number;
-  private avoidUntilMs: number;
+  private poolOnlyUntilMs: number;
 
   constructor(loop: NodeLoop) {
     this.loop = loop;
     this.completions = [];
     this.suspicion = 0;
-    this.avoidUntilMs = 0;
+    this.poolOnlyUntilMs = 0;
   }
 
   /**
@@ -51,7 +51,7 @@ export class PromptWrites implements TurnTask {
     for (let i = 0; i < chunks.length; i++) bytes += chunks[i].length;
     if (bytes > PROMPT_BYTES_MAX) return false;
     const begin = performance.now();
-    if (begin < this.avoidUntilMs) return false;
+    if (begin < this.poolOnlyUntilMs) return false;
     let written = 0;
     try {
       written =
@@ -74,9 +74,9 @@ export class PromptWrites implements TurnTask {
       return;
     }
     this.suspicion += SLOW_WRITE_SUSPICION;
-    if (this.suspicion < SUSPICION_MAX) return;
+    if (this.suspicion < MAX_SUSPICION) return;
     this.suspicion = 0;
-    this.avoidUntilMs = nowMs + POOL_ONLY_MS;
+    this.poolOnlyUntilMs = nowMs + POOL_ONLY_MS;
   }
 
   onTurnEnd(): void {

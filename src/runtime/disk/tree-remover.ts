@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import type { DiskCompletion } from "../../core/ports/index.js";
-import { descriptorsOfProcess } from "./descriptors.js";
+import { processDescriptors } from "./descriptors.js";
 import { diskError } from "./disk-error.js";
 import { retryWhileHeldAsync } from "./held-files.js";
 
@@ -34,7 +34,7 @@ export class TreeRemover {
 
   private enter(directory: string): void {
     fs.readdir(directory, { withFileTypes: true }, (error, names) => {
-      if (descriptorsOfProcess().retryOnShortage(error, () => this.enter(directory))) return;
+      if (processDescriptors().retryOnShortage(error, () => this.enter(directory))) return;
       if (error === null) {
         this.path.push({ directory, names });
         this.removeNext();

@@ -8,7 +8,7 @@ const CLOCK_HEADER = "Holdfast-Clock";
 /**
  * Number of recent events kept for watchers that reconnect with the id of the last event they saw.
  */
-const KEPT_EVENTS_MAX = 4096;
+const MAX_KEPT_EVENTS = 4096;
 /**
  * Time for which events are kept after the last watcher has disconnected, in ms. After that, the
  * feed has no overhead.
@@ -23,7 +23,7 @@ const KEEP_AFTER_START_MS = 5_000;
  * Maximum number of unsent bytes for one watcher. A slower watcher is disconnected and can resume
  * from the kept events.
  */
-const WAITING_BYTES_MAX = 4 * 1024 * 1024;
+const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
 interface KeptEvent {
   readonly id: number;
@@ -42,7 +42,7 @@ export class EventStream implements EventSubscriber {
   private readonly clock: EventClock;
   private readonly watchers: Set<ServerResponse>;
   /**
-   * Events by sequence number modulo `KEPT_EVENTS_MAX`. `sequence` is the number of the latest
+   * Events by sequence number modulo `MAX_KEPT_EVENTS`. `sequence` is the number of the latest
    * event.
    */
   private kept: KeptEvent[];
@@ -86,14 +86,14 @@ export class EventStream implements EventSubscriber {
 
   onEvent(event: BrokerEvent): void {
     const kept = { id: ++this.sequence, tNs: this.clock.nowNs(), event };
-    this.kept[this.sequence % KEPT_EVENTS_MAX] = kept;
+    this.kept[this.sequence % MAX_KEPT_EVENTS] = kept;
     // Most events from startup are never requested, and formatting them would add about a tenth to
     // the CPU cost of small records.
     if (this.watchers.size === 0) return;
     const text = formatEvent(kept);
     for (const watcher of this.watchers) {
       watcher.write(text);
-      if (watcher.writableLength > WAITING_BYTES_MAX) watcher.destroy();
+      if (watcher.writableLength > MAX_WAITING_BYTES) watcher.destroy();
     }
   }
 
@@ -106,7 +106,7 @@ export class EventStream implements EventSubscriber {
 
   /** Sends the kept events after `last`. If some are missing, a `gap` event comes first. */
   private replay(response: ServerResponse, last: number): void {
-    const oldest = Math.max(1, this.sequence - KEPT_EVENTS_MAX + 1);
+    const oldest = Math.max(1, this.sequence - MAX_KEPT_EVENTS + 1);
     // An id above the current sequence number is from before a restart, so replay everything that
     // is kept.
     const from = last >= 0 && last <= this.sequence ? last + 1 : oldest;
@@ -114,7 +114,7 @@ export class EventStream implements EventSubscriber {
       response.write(`event: gap\ndata: ${JSON.stringify({ after: last, next: Math.max(from, oldest) })}\n\n`);
     }
     for (let at = Math.max(from, oldest); at <= this.sequence; at++)
-      response.write(formatEvent(this.kept[at % KEPT_EVENTS_MAX]));
+      response.write(formatEvent(this.kept[at % MAX_KEPT_EVENTS]));
   }
 
   private onWatcherLeft(response: ServerResponse): void {

@@ -136,7 +136,7 @@ export class HttpServer {
   }
 }
 
-const FAULTS_BYTES_MAX = 65_536;
+const MAX_FAULTS_BYTES = 65_536;
 
 function handleFaultsRequest(
   control: NodeFaults,
@@ -158,7 +158,7 @@ function handleFaultsRequest(
   request.setEncoding("utf8");
   request.on("data", (chunk: string) => {
     text += chunk;
-    if (text.length > FAULTS_BYTES_MAX) request.destroy();
+    if (text.length > MAX_FAULTS_BYTES) request.destroy();
   });
   request.on("end", () => {
     try {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { certificatesOf, WrongPassword } from "./pkcs12.js";
+import { readPkcs12Certificates, WrongPassword } from "./pkcs12.js";
 
 /** Trust stores with the same certificate and the password "secret". */
 const STORES = {
@@ -32,12 +32,12 @@ for (const [tool, store] of Object.entries(STORES)) {
   const bytes = Buffer.from(store, "base64");
 
   test(`the certificates in a trust store written by ${tool} are found`, () => {
-    const [certificate, ...others] = certificatesOf(bytes, "secret");
+    const [certificate, ...others] = readPkcs12Certificates(bytes, "secret");
     assert.equal(new X509Certificate(certificate).subject, "C=DE\nO=a\\, b\nOU=x");
     assert.equal(others.length, 0);
   });
 
   test(`a wrong password for a trust store written by ${tool} is detected`, () => {
-    for (let i = 0; i < 20; i++) assert.throws(() => certificatesOf(bytes, `wrong ${i}`), WrongPassword);
+    for (let i = 0; i < 20; i++) assert.throws(() => readPkcs12Certificates(bytes, `wrong ${i}`), WrongPassword);
   });
 }

@@ -26,9 +26,9 @@ export class WrongPassword extends Error {}
  * trust stores. Throws WrongPassword, or ProtocolError if the file is damaged or its encryption is
  * outdated.
  */
-export function certificatesOf(file: Uint8Array, password: string): Uint8Array[] {
-  const [, safe] = derValues(onlyContent(file));
-  return derValues(onlyContent(contentOf(derValues(safe.content)[1]))).flatMap((part) => {
+export function readPkcs12Certificates(file: Uint8Array, password: string): Uint8Array[] {
+  const [, safe] = derValues(singleValueContent(file));
+  return derValues(singleValueContent(contentOf(derValues(safe.content)[1]))).flatMap((part) => {
     const [type, value] = derValues(part.content);
     const id = objectIdText(type.content);
     if (id === DATA) return certificatesIn(contentOf(value));
@@ -38,17 +38,17 @@ export function certificatesOf(file: Uint8Array, password: string): Uint8Array[]
 }
 
 /** Returns the content of the only DER value in `bytes`. */
-function onlyContent(bytes: Uint8Array): Uint8Array {
+function singleValueContent(bytes: Uint8Array): Uint8Array {
   return derValues(bytes)[0].content;
 }
 
 /** Returns the content of the octet string in an explicitly tagged value. */
 function contentOf(value: DerValue): Uint8Array {
-  return onlyContent(value.content);
+  return singleValueContent(value.content);
 }
 
 function certificatesIn(contents: Uint8Array): Uint8Array[] {
-  return derValues(onlyContent(contents)).flatMap((bag) => {
+  return derValues(singleValueContent(contents)).flatMap((bag) => {
     const [type, value] = derValues(bag.content);
     if (objectIdText(type.content) !== CERTIFICATE_BAG) return [];
     const [, certificate] = derValues(contentOf(value));

@@ -7,14 +7,14 @@ const OWN_BUFFER_BYTES = 256 * 1024;
  * Minimum space left in a socket's own buffer. With less, the buffer is replaced, because small
  * reads cost as much as large ones.
  */
-const LEFT_BYTES_MIN = 64 * 1024;
+const MIN_REMAINING_BYTES = 64 * 1024;
 /** If a socket needs more reads than this to fill its own buffer, it counts as low-traffic. */
-const OWN_READS_MAX = 64;
+const MAX_OWN_READS = 64;
 const SLAB_BYTES = 64 * 1024;
 /**
  * Maximum number of sockets with their own buffer, which limits the memory that idle sockets hold.
  */
-const OWN_BUFFERS_MAX = 32;
+const MAX_OWN_BUFFERS = 32;
 
 /**
  * Provides the buffers into which sockets read.
@@ -33,14 +33,14 @@ const OWN_BUFFERS_MAX = 32;
 export class ReceiveBuffers {
   readonly shared: Uint8Array;
   private slab: Uint8Array;
-  private slabAt: number;
-  private ownCount: number;
+  private slabOffset: number;
+  private ownBufferCount: number;
 
   constructor() {
     this.shared = allocate(READ_BYTES);
     this.slab = allocate(SLAB_BYTES);
-    this.slabAt = 0;
-    this.ownCount = 0;
+    this.slabOffset = 0;
+    this.ownBufferCount = 0;
   }
 
   reader(): SocketReader {
@@ -48,13 +48,13 @@ export class ReceiveBuffers {
   }
 
   copy(from: Uint8Array, count: number): Uint8Array {
-    if (this.slabAt + count > SLAB_BYTES) {
+    if (this.slabOffset + count > SLAB_BYTES) {
       this.slab = allocate(SLAB_BYTES);
-      this.slabAt = 0;
+      this.slabOffset = 0;
     }
-    const bytes = this.slab.subarray(this.slabAt, this.slabAt + count);
+    const bytes = this.slab.subarray(this.slabOffset, this.slabOffset + count);
     bytes.set(count === from.length ? from : from.subarray(0, count));
-    this.slabAt += count;
+    this.slabOffset += count;
     return bytes;
   }
 
@@ -63,13 +63,13 @@ export class ReceiveBuffers {
    * one.
    */
   reserveOwn(): boolean {
-    if (this.ownCount >= OWN_BUFFERS_MAX) return false;
-    this.ownCount++;
+    if (this.ownBufferCount >= MAX_OWN_BUFFERS) return false;
+    this.ownBufferCount++;
     return true;
   }
 
   releaseOwn(): void {
-    this.ownCount--;
+    this.ownBufferCount--;
   }
 }
 
@@ -78,15 +78,15 @@ export class SocketReader {
   private readonly buffers: ReceiveBuffers;
   /** Buffer for the next read: the shared one, or the rest of the socket's own buffer. */
   private buffer: Uint8Array;
-  private hasOwn: boolean;
-  private ownReads: number;
+  private hasOwnBuffer: boolean;
+  private ownBufferReads: number;
   /** The socket's own buffer in full. It is being filled and holds the latest message. */
   private own: Uint8Array;
   /**
    * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
    * buffer cannot be reused.
    */
-  private isOwnKept: boolean;
+  private isOwnBufferRetained: boolean;
   /**
    * The socket's previous own buffer, which holds earlier messages; null if it cannot be reused.
    */
@@ -98,10 +98,10 @@ export class SocketReader {
   constructor(buffers: ReceiveBuffers) {
     this.buffers = buffers;
     this.buffer = buffers.shared;
-    this.hasOwn = false;
-    this.ownReads = 0;
+    this.hasOwnBuffer = false;
+    this.ownBufferReads = 0;
     this.own = buffers.shared;
-    this.isOwnKept = false;
+    this.isOwnBufferRetained = false;
     this.earlier = null;
     this.bytesSinceRecycled = 0;
     this.next = undefined;
@@ -114,17 +114,17 @@ export class SocketReader {
   /** Returns the `count` bytes that were just read. They belong to the receiver. */
   take(count: number): Uint8Array {
     const { buffer, buffers } = this;
-    if (!this.hasOwn) {
+    if (!this.hasOwnBuffer) {
       if (count >= BUSY_READ_BYTES && buffers.reserveOwn()) {
-        this.hasOwn = true;
+        this.hasOwnBuffer = true;
         this.startOwnBuffer();
       }
       return buffers.copy(buffer, count);
     }
-    this.ownReads++;
+    this.ownBufferReads++;
     this.bytesSinceRecycled += count;
-    if (buffer.length - count >= LEFT_BYTES_MIN) this.buffer = this.next = buffer.subarray(count);
-    else if (this.ownReads > OWN_READS_MAX) this.release();
+    if (buffer.length - count >= MIN_REMAINING_BYTES) this.buffer = this.next = buffer.subarray(count);
+    else if (this.ownBufferReads > MAX_OWN_READS) this.release();
     else this.startOwnBuffer();
     return buffer.subarray(0, count);
   }
@@ -133,32 +133,32 @@ export class SocketReader {
    * See `Connection.recycle`. The next read reuses the memory of the messages before the last one.
    */
   recycle(isUnused: boolean): void {
-    if (!this.hasOwn) return;
-    const { own, earlier, isOwnKept } = this;
+    if (!this.hasOwnBuffer) return;
+    const { own, earlier, isOwnBufferRetained } = this;
     this.earlier = null;
     if (!isUnused) {
-      this.isOwnKept = true;
+      this.isOwnBufferRetained = true;
       return;
     }
-    if (this.bytesSinceRecycled >= BUSY_READ_BYTES) this.ownReads = 0;
+    if (this.bytesSinceRecycled >= BUSY_READ_BYTES) this.ownBufferReads = 0;
     this.bytesSinceRecycled = 0;
-    if (this.ownReads > OWN_READS_MAX) {
+    if (this.ownBufferReads > MAX_OWN_READS) {
       this.release();
       return;
     }
     this.readInto(earlier ?? allocate(OWN_BUFFER_BYTES));
-    if (!isOwnKept) this.earlier = own;
+    if (!isOwnBufferRetained) this.earlier = own;
   }
 
   private startOwnBuffer(): void {
-    this.ownReads = 0;
+    this.ownBufferReads = 0;
     this.readInto(allocate(OWN_BUFFER_BYTES));
   }
 
   /** Makes the next reads fill `own` from its start. */
   private readInto(own: Uint8Array): void {
     this.own = this.buffer = this.next = own;
-    this.isOwnKept = false;
+    this.isOwnBufferRetained = false;
   }
 
   /**
@@ -173,14 +173,14 @@ export class SocketReader {
 
   /** Switches back to the shared buffer. */
   private release(): void {
-    this.hasOwn = false;
+    this.hasOwnBuffer = false;
     this.buffers.releaseOwn();
     this.earlier = null;
     this.own = this.buffer = this.next = this.buffers.shared;
   }
 
   close(): void {
-    if (this.hasOwn) this.release();
+    if (this.hasOwnBuffer) this.release();
   }
 }
 

@@ -22,7 +22,7 @@ const DRAIN_MARK_BYTES = 256 * 1024;
  * Maximum total size of the chunks from one event loop turn that are joined, in bytes. Joining is
  * cheaper than passing each chunk to the kernel.
  */
-const JOIN_BYTES_MAX = 8 * 1024;
+const MAX_JOIN_BYTES = 8 * 1024;
 const JOIN_SLAB_BYTES = 64 * 1024;
 
 let joinSlab = allocate(JOIN_SLAB_BYTES);
@@ -48,7 +48,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private state: State;
   private outbox: Uint8Array[];
   private outboxBytes: number;
-  private isFlushPlanned: boolean;
+  private isFlushScheduled: boolean;
   private isEnding: boolean;
   private isPaused: boolean;
   private isReceiving: boolean;
@@ -70,7 +70,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.state = "connecting";
     this.outbox = [];
     this.outboxBytes = 0;
-    this.isFlushPlanned = false;
+    this.isFlushScheduled = false;
     this.isEnding = false;
     this.isPaused = false;
     this.isReceiving = false;
@@ -90,7 +90,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
       this.outbox.push(chunks[i]);
       this.outboxBytes += chunks[i].length;
     }
-    if (this.state === "open") this.planFlush();
+    if (this.state === "open") this.scheduleFlush();
   }
 
   pause(): void {
@@ -116,7 +116,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   end(): void {
     if (this.isEnding || this.state === "closed") return;
     this.isEnding = true;
-    if (this.state === "open") this.planFlush();
+    if (this.state === "open") this.scheduleFlush();
     else this.socket?.destroy();
   }
 
@@ -136,7 +136,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   onTurnEnd(): void {
-    this.isFlushPlanned = false;
+    this.isFlushScheduled = false;
     if (this.state !== "open" || this.socket === null) return;
     if (this.outboxBytes > 0) this.flush(this.socket);
     if (this.isEnding) this.socket.destroySoon();
@@ -228,7 +228,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.localPort = socket.localPort ?? 0;
     this.remoteAddress = plainAddress(socket.remoteAddress ?? this.remoteAddress);
     if (this.isPaused) socket.pause();
-    if (this.outboxBytes > 0) this.planFlush();
+    if (this.outboxBytes > 0) this.scheduleFlush();
   }
 
   private onSocketData(bytes: Uint8Array): void {
@@ -252,9 +252,9 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.handler.onClose(error);
   }
 
-  private planFlush(): void {
-    if (this.isFlushPlanned) return;
-    this.isFlushPlanned = true;
+  private scheduleFlush(): void {
+    if (this.isFlushScheduled) return;
+    this.isFlushScheduled = true;
     this.loop.atFlush(this);
   }
 
@@ -264,7 +264,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.outbox = [];
     this.outboxBytes = 0;
     if (chunks.length === 1) socket.write(chunks[0], this.onWritten);
-    else if (bytes <= JOIN_BYTES_MAX) socket.write(joinChunks(chunks, bytes), this.onWritten);
+    else if (bytes <= MAX_JOIN_BYTES) socket.write(joinChunks(chunks, bytes), this.onWritten);
     else {
       socket.cork();
       const last = chunks.length - 1;

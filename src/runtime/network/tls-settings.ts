@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { wallMs } from "../time/real-time.js";
-import { certificatesOf, WrongPassword } from "./pkcs12.js";
+import { readPkcs12Certificates, WrongPassword } from "./pkcs12.js";
 
 /**
  * A TLS setting that cannot be used. The message contains the setting's name, and its value unless
@@ -147,16 +147,16 @@ function trustOptions(values: NamedValues): SecureContextOptions {
   if (location === null) return {};
   const name = values.nameOf(TRUST_STORE);
   const bytes = readStore(name, location);
-  if (bytes[0] === DER_START) return { ca: trustedIn(bytes, values, name, location) };
+  if (bytes[0] === DER_START) return { ca: readTrustStore(bytes, values, name, location) };
   return { ca: certificatesIn(bytes.toString(), name, location).map(String) };
 }
 
 /** Returns the certificates in a PKCS#12 trust store, as PEM. */
-function trustedIn(bytes: Buffer, values: NamedValues, name: string, location: string): string[] {
+function readTrustStore(bytes: Buffer, values: NamedValues, name: string, location: string): string[] {
   let certificates: X509Certificate[];
   try {
     const password = values.optionalText(TRUST_PASSWORD) ?? "";
-    certificates = certificatesOf(bytes, password).map((each) => new X509Certificate(each));
+    certificates = readPkcs12Certificates(bytes, password).map((each) => new X509Certificate(each));
   } catch (error) {
     if (error instanceof WrongPassword) {
       throw new TlsSettingError(values.nameOf(TRUST_PASSWORD), null, `it is not the password of ${location}`);

@@ -3,11 +3,11 @@ import { formatNode } from "../../core/server/format.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { RELEASE } from "../release.js";
 import { chosenFeatures, type FeatureChoice } from "./format-features.js";
-import { type InitialControllers, initialVotersOf } from "./initial-voters.js";
+import { type InitialControllers, resolveInitialVoters } from "./initial-voters.js";
 import { createNodePorts } from "./ports.js";
 import { type ConfigOptions, loadConfig } from "./properties-file.js";
 import { reportFailures } from "./report-failures.js";
-import { scramRecordsOf } from "./scram-arguments.js";
+import { parseScramArguments } from "./scram-arguments.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 export interface FormatOptions extends ConfigOptions, InitialControllers, FeatureChoice {
@@ -44,9 +44,9 @@ export async function format(options: FormatOptions): Promise<void> {
 function formatDirectories(options: FormatOptions): string[] {
   checkClusterId(options.clusterId);
   const { config } = loadConfig(options);
-  const initialVoters = initialVotersOf(config, options);
+  const initialVoters = resolveInitialVoters(config, options);
   const { metadataVersion, features } = chosenFeatures(options, config.quorumVoters.length === 0);
-  const records = scramRecordsOf(options.addScram ?? []);
+  const records = parseScramArguments(options.addScram ?? []);
   const ports = createNodePorts({ logLevel: "info", logFormat: "text", logDescriptor: 2 });
   try {
     const formatted = formatNode(

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import { checkFormatOnServe, type InitialControllers, initialVotersOf } from "./initial-voters.js";
+import { checkFormatOnServe, type InitialControllers, resolveInitialVoters } from "./initial-voters.js";
 import { StartFailure } from "./start-failure.js";
 
 const DYNAMIC = { "controller.quorum.bootstrap.servers": "a:9093,b:9093" };
@@ -31,7 +31,7 @@ const BROKER = nodeConfigOf({
 function rejectionMessage(config: NodeConfig, options: InitialControllers): string {
   let message = "";
   assert.throws(
-    () => initialVotersOf(config, options),
+    () => resolveInitialVoters(config, options),
     (error: StartFailure) => {
       message = error.message;
       return error instanceof StartFailure && error.exitCode === 2;
@@ -41,13 +41,13 @@ function rejectionMessage(config: NodeConfig, options: InitialControllers): stri
 }
 
 test("static quorums, brokers and joining controllers have no initial voters", () => {
-  assert.equal(initialVotersOf(controller(STATIC), {}), null);
-  assert.equal(initialVotersOf(BROKER, {}), null);
-  assert.equal(initialVotersOf(controller(DYNAMIC), { initialControllers: false }), null);
+  assert.equal(resolveInitialVoters(controller(STATIC), {}), null);
+  assert.equal(resolveInitialVoters(BROKER, {}), null);
+  assert.equal(resolveInitialVoters(controller(DYNAMIC), { initialControllers: false }), null);
 });
 
 test("--standalone makes this node the only voter, with its directory id assigned later", () => {
-  assert.deepEqual(initialVotersOf(controller(DYNAMIC), { standalone: true }), {
+  assert.deepEqual(resolveInitialVoters(controller(DYNAMIC), { standalone: true }), {
     listenerName: "CONTROLLER",
     voters: [{ id: 1, directoryId: "", host: "a", port: 9093 }],
   });
@@ -62,8 +62,8 @@ test("--initial-controllers sorts voters by id, accepts IPv6 addresses, and work
       { id: 2, directoryId: OTHER, host: "::1", port: 9094 },
     ],
   };
-  assert.deepEqual(initialVotersOf(controller(DYNAMIC), { initialControllers }), expected);
-  assert.deepEqual(initialVotersOf(BROKER, { initialControllers }), expected);
+  assert.deepEqual(resolveInitialVoters(controller(DYNAMIC), { initialControllers }), expected);
+  assert.deepEqual(resolveInitialVoters(BROKER, { initialControllers }), expected);
 });
 
 test("serve formats empty directories, except for a controller without initial voters", () => {

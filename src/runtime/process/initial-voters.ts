@@ -18,13 +18,13 @@ export interface InitialControllers {
 }
 
 const VOTERS = "controller.quorum.voters";
-const NODE_ID_MAX = 2147483647;
+const MAX_NODE_ID = 2147483647;
 
 /**
  * Returns the voters to record when formatting, or null for a static quorum and for nodes that join
  * one. Throws a StartFailure if the options are invalid.
  */
-export function initialVotersOf(config: NodeConfig, options: InitialControllers): InitialVoters | null {
+export function resolveInitialVoters(config: NodeConfig, options: InitialControllers): InitialVoters | null {
   const { standalone, initialControllers } = options;
   const hasInitialVoters = standalone === true || typeof initialControllers === "string";
   const isStatic = config.quorumVoters.length > 0;
@@ -79,7 +79,7 @@ function parseInitialVoters(text: string): InitialVoter[] {
     const directoryId = entry.slice(last + 1);
     if (
       !/^\d+@/.test(entry) ||
-      id > NODE_ID_MAX ||
+      id > MAX_NODE_ID ||
       (endpoint?.host ?? "") === "" ||
       endpoint === null ||
       !isUuid(directoryId)

@@ -6,13 +6,13 @@ import { clearTimeout, setTimeout } from "../time/real-time.js";
  * Maximum length of the buffered lines, in characters. Further lines are dropped, and their number
  * is logged.
  */
-const WAITING_CHARS_MAX = 1024 * 1024;
+const MAX_WAITING_CHARS = 1024 * 1024;
 const RETRY_MS = 20;
 /**
  * Time that a process waits for the reader of its log when it must stop immediately, in ms. A paused
  * reader would otherwise keep it running forever.
  */
-const BLOCK_MS_MAX = 1_000;
+const MAX_BLOCK_MS = 1_000;
 
 /**
  * Writes log lines to a descriptor without blocking, so that a slow reader of the log does not slow
@@ -58,7 +58,7 @@ export class LogSink {
    * full.
    */
   write(line: string, isImportant: boolean): void {
-    if (this.waiting.length > WAITING_CHARS_MAX && !isImportant) {
+    if (this.waiting.length > MAX_WAITING_CHARS && !isImportant) {
       this.dropped++;
       return;
     }
@@ -74,7 +74,7 @@ export class LogSink {
     const rest = this.writing === null ? "" : this.writing.subarray(this.writtenBytes);
     // The bytes being written may appear twice, which is better than losing them.
     this.writing = null;
-    this.writeAllSync(Buffer.concat([Buffer.from(rest), Buffer.from(this.takeWaiting())]));
+    this.writeAllSync(Buffer.concat([Buffer.from(rest), Buffer.from(this.takeBuffered())]));
   }
 
   private writeAllSync(bytes: Buffer): void {
@@ -85,14 +85,14 @@ export class LogSink {
         waitedMs = 0;
       } catch (error) {
         // Retry while the pipe is full. Stop after any other error, because the process must exit.
-        if ((error as NodeJS.ErrnoException).code !== "EAGAIN" || waitedMs >= BLOCK_MS_MAX) return;
+        if ((error as NodeJS.ErrnoException).code !== "EAGAIN" || waitedMs >= MAX_BLOCK_MS) return;
         block(RETRY_MS);
         waitedMs += RETRY_MS;
       }
     }
   }
 
-  private takeWaiting(): string {
+  private takeBuffered(): string {
     const text =
       this.dropped === 0
         ? this.waiting
@@ -103,7 +103,7 @@ export class LogSink {
   }
 
   private startWrite(): void {
-    this.writing = Buffer.from(this.takeWaiting());
+    this.writing = Buffer.from(this.takeBuffered());
     this.writtenBytes = 0;
     this.continueWrite();
   }

@@ -6,8 +6,8 @@ import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
-import { descriptorsOfProcess } from "../disk/descriptors.js";
-import { OPEN_FILES_MIN, openFilesAdvice } from "../disk/open-file-limit.js";
+import { processDescriptors } from "../disk/descriptors.js";
+import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
 import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.js";
 import type { HttpServer } from "../http/http-server.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
@@ -23,7 +23,7 @@ import { checkFormatOnServe } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
 import { type ConfigOptions, type LoadedConfig, loadConfig } from "./properties-file.js";
-import { stackOfSources } from "./source-positions.js";
+import { mapStackTrace } from "./source-positions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 import { followSupervisor } from "./supervisor-messages.js";
 
@@ -60,9 +60,9 @@ export class NodeProcess {
    */
   constructor(options: ServeOptions, onReady: () => void) {
     this.onReady = onReady;
-    const { limit: openFiles } = descriptorsOfProcess();
+    const { limit: openFiles } = processDescriptors();
     const advice = openFilesAdvice(openFiles);
-    if (advice !== null && openFiles < OPEN_FILES_MIN) throw new StartFailure(advice, ExitCode.failure);
+    if (advice !== null && openFiles < MIN_OPEN_FILES) throw new StartFailure(advice, ExitCode.failure);
     if (options.clusterId !== undefined) checkClusterId(options.clusterId);
     const loaded = loadConfig(options);
     this.config = loaded.config;
@@ -154,7 +154,7 @@ export class NodeProcess {
     this.ports.logger.info("The node is ready.", {
       component: "process",
       startMs: Math.round(performance.now()),
-      megabytes: Math.round(descriptorsOfProcess().open(() => process.memoryUsage.rss()) / 1048576),
+      megabytes: Math.round(processDescriptors().open(() => process.memoryUsage.rss()) / 1048576),
     });
     this.onReady();
   }
@@ -198,7 +198,7 @@ export class NodeProcess {
     this.ports.logger.error("Stopping the node because of a bug in Holdfast. Please report it.", {
       component: "process",
       error: `${name}: ${message}`,
-      stack: stackOfSources(stack ?? ""),
+      stack: mapStackTrace(stack ?? ""),
     });
     reportEnd(`This is a bug in Holdfast (${name}: ${message}). Please report it with the broker's log.`, false);
     this.exit(ExitCode.failure);

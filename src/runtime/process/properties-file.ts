@@ -32,7 +32,7 @@ export interface LoadedConfig {
  * all errors.
  */
 export function loadConfig(options: ConfigOptions): LoadedConfig {
-  const overrides = overridesOf(options.set);
+  const overrides = parseOverrides(options.set);
   const environment = environmentProperties(process.env);
   if (options.config === undefined && environment.size === 0 && overrides.size === 0) {
     const what = "use --config FILE, or environment variables such as KAFKA_NODE_ID and KAFKA_PROCESS_ROLES";
@@ -76,7 +76,7 @@ function propertiesWithoutFile(environment: ReadonlyMap<string, EnvironmentPrope
   return properties.set("listeners", { value: listenersOfAdvertised(advertised.value), line: 0 });
 }
 
-function overridesOf(pairs: readonly string[]): Map<string, string> {
+function parseOverrides(pairs: readonly string[]): Map<string, string> {
   const overrides = new Map<string, string>();
   for (const pair of pairs) {
     const equals = pair.indexOf("=");

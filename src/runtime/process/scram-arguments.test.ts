@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { pbkdf2Sync } from "node:crypto";
 import { test } from "node:test";
 import { scramKeysOf } from "../../core/protocol/sasl/scram-mechanisms.js";
-import { scramRecordsOf } from "./scram-arguments.js";
+import { parseScramArguments } from "./scram-arguments.js";
 import { NodeSecrets } from "./secrets.js";
 import { StartFailure } from "./start-failure.js";
 
 test("--add-scram derives the keys from the password", () => {
-  const [record] = scramRecordsOf(['SCRAM-SHA-512=[name=alice,password="a b=c",iterations=8192]']);
+  const [record] = parseScramArguments(['SCRAM-SHA-512=[name=alice,password="a b=c",iterations=8192]']);
   assert.ok(record.kind === "UserScramCredentialRecord");
   const { name, mechanism, iterations, salt, storedKey, serverKey } = record.value;
   assert.deepEqual([name, mechanism, iterations], ["alice", 2, 8192]);
@@ -19,7 +19,7 @@ test("--add-scram accepts a salted password", () => {
   const salt = Buffer.from("salt");
   const salted = pbkdf2Sync("secret", salt, 4096, 32, "sha256");
   const text = `SCRAM-SHA-256=[name=bob,salt=${salt.toString("base64")},saltedpassword=${salted.toString("base64")}]`;
-  const [{ value }] = scramRecordsOf([text]) as unknown as [{ value: object }];
+  const [{ value }] = parseScramArguments([text]) as unknown as [{ value: object }];
   assert.deepEqual(value, {
     name: "bob",
     mechanism: 1,
@@ -41,11 +41,11 @@ test("a malformed --add-scram is rejected without revealing its password", () =>
   ];
   for (const [text, reason] of wrong) {
     assert.throws(
-      () => scramRecordsOf([text]),
+      () => parseScramArguments([text]),
       (error) => error instanceof StartFailure && reason.test(error.message) && !/canary|Y2Fu/.test(error.message),
       text,
     );
   }
   const alice = "SCRAM-SHA-256=[name=a,password=canary]";
-  assert.throws(() => scramRecordsOf([alice, alice]), /number 2: a has two passwords/);
+  assert.throws(() => parseScramArguments([alice, alice]), /number 2: a has two passwords/);
 });

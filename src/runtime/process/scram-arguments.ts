@@ -22,7 +22,7 @@ const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$
  * format as in Apache Kafka's storage tool. If an argument is invalid, throws a StartFailure that
  * does not quote the argument, because it may contain a password.
  */
-export function scramRecordsOf(texts: readonly string[]): MetadataRecord[] {
+export function parseScramArguments(texts: readonly string[]): MetadataRecord[] {
   const seen = new Set<string>();
   return texts.map((text, index) => {
     const invalidArgument = (reason: string): StartFailure =>

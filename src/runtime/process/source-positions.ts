@@ -9,13 +9,13 @@ const POSITION = /((?:file:\/\/)?\/?[^\s()]+\.[cm]?js):(\d+):(\d+)/;
  * Returns a stack trace with source positions. `--enable-source-maps` would have the same effect,
  * but would slow down every start, because it reads the source map of each module when loading it.
  */
-export function stackOfSources(stack: string): string {
+export function mapStackTrace(stack: string): string {
   const maps = new Map<string, SourceMap | null>();
   return stack
     .split("\n")
     .map((line) =>
       line.replace(POSITION, (whole, file: string, row: string, column: string) => {
-        if (!maps.has(file)) maps.set(file, mapOf(file));
+        if (!maps.has(file)) maps.set(file, readSourceMap(file));
         const entry = maps.get(file)?.findEntry(Number(row) - 1, Number(column) - 1);
         if (entry === undefined || !("originalSource" in entry)) return whole;
         const source = entry.originalSource.replace(/^(file:\/\/)?(\.\.?\/)*/, "");
@@ -26,7 +26,7 @@ export function stackOfSources(stack: string): string {
 }
 
 /** Returns the source map of a compiled file, or null if it has none. */
-function mapOf(file: string): SourceMap | null {
+function readSourceMap(file: string): SourceMap | null {
   try {
     const path = file.startsWith("file:") ? fileURLToPath(file) : file;
     return new SourceMap(JSON.parse(readFileSync(`${path}.map`, "utf8")));

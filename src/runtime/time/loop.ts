@@ -8,7 +8,7 @@ import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.j
  * tasks to the next. After these rounds, the remaining tasks wait for the next turn, so that
  * sockets are processed.
  */
-const ROUNDS_MAX = 4;
+const MAX_ROUNDS = 4;
 /**
  * Interval between probes after a late probe, in ms. Each probe that is on time doubles the
  * interval, up to the maximum, so that an idle process can sleep.
@@ -38,7 +38,7 @@ export class NodeLoop implements Loop {
   private readonly onCheck: () => void;
   private probe: NodeJS.Timeout | null;
   private probeMs: number;
-  private probedMs: number;
+  private lastProbeMs: number;
   private stalledTotalMs: number;
   private longStallsTotalMs: number;
   private turnCount: number;
@@ -55,7 +55,7 @@ export class NodeLoop implements Loop {
     this.onCheck = () => this.endTurn();
     this.probe = null;
     this.probeMs = PROBE_MS;
-    this.probedMs = clock.monotonicMs();
+    this.lastProbeMs = clock.monotonicMs();
     this.stalledTotalMs = 0;
     this.longStallsTotalMs = 0;
     this.turnCount = 0;
@@ -107,7 +107,7 @@ export class NodeLoop implements Loop {
   }
 
   private scheduleProbe(): void {
-    this.probedMs = this.clock.monotonicMs();
+    this.lastProbeMs = this.clock.monotonicMs();
     this.probe = setTimeout(() => {
       const lateness = this.latenessMs();
       this.stalledTotalMs += lateness;
@@ -127,7 +127,7 @@ export class NodeLoop implements Loop {
   }
 
   private latenessMs(): number {
-    return Math.max(0, this.clock.monotonicMs() - this.probedMs - this.probeMs - TOLERANCE_MS);
+    return Math.max(0, this.clock.monotonicMs() - this.lastProbeMs - this.probeMs - TOLERANCE_MS);
   }
 
   private arm(): void {
@@ -138,7 +138,7 @@ export class NodeLoop implements Loop {
 
   private endTurn(): void {
     this.turnCount++;
-    for (let round = 0; round < ROUNDS_MAX && this.tasks.length > 0; round++) {
+    for (let round = 0; round < MAX_ROUNDS && this.tasks.length > 0; round++) {
       const tasks = this.tasks;
       this.tasks = this.spareTasks;
       this.spareTasks = tasks;

@@ -6,7 +6,7 @@ import type { LoopUsage } from "./turn-watch.js";
  * Linux file that reports this thread's run time, followed by its time waiting for a core, in ns.
  */
 const SCHEDSTAT = "/proc/thread-self/schedstat";
-const SCHEDSTAT_BYTES_MAX = 128;
+const MAX_SCHEDSTAT_BYTES = 128;
 
 /** Available in Node 23.9 and later. */
 interface ThreadCpu {
@@ -23,7 +23,7 @@ export class ThreadUsage implements LoopUsage {
   private descriptor: number;
 
   constructor() {
-    this.text = Buffer.alloc(SCHEDSTAT_BYTES_MAX);
+    this.text = Buffer.alloc(MAX_SCHEDSTAT_BYTES);
     this.descriptor = -1;
   }
 
@@ -35,7 +35,7 @@ export class ThreadUsage implements LoopUsage {
     const usage = (process as ThreadCpu).threadCpuUsage?.();
     if (usage !== undefined) return (usage.user + usage.system) / 1e3;
     if (this.descriptor < 0) return null;
-    const length = readSync(this.descriptor, this.text, 0, SCHEDSTAT_BYTES_MAX, 0);
+    const length = readSync(this.descriptor, this.text, 0, MAX_SCHEDSTAT_BYTES, 0);
     return Number.parseInt(this.text.toString("latin1", 0, length), 10) / 1e6;
   }
 

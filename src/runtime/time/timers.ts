@@ -6,7 +6,7 @@ import { clearTimeout, setImmediate, setTimeout } from "./real-time.js";
  * Maximum time between wake-ups, in ms. Node's timers are limited to 2^31 − 1 ms, so longer delays
  * are split into several sleeps.
  */
-const SLEEP_MS_MAX = 1_000_000_000;
+const MAX_SLEEP_MS = 1_000_000_000;
 
 /**
  * Runs all timers with a single Node timer, using an indexed binary heap. Cancelling a timer, which
@@ -22,7 +22,7 @@ export class NodeTimers implements Timers {
   private timeout: NodeJS.Timeout | null;
   /** Monotonic time of the next wake-up, in ms; infinite if there is none. */
   private wakeMs: number;
-  private isRunPlanned: boolean;
+  private isRunScheduled: boolean;
   private readonly onWake: () => void;
   private readonly onRun: () => void;
 
@@ -34,7 +34,7 @@ export class NodeTimers implements Timers {
     this.sequence = 0;
     this.timeout = null;
     this.wakeMs = Number.POSITIVE_INFINITY;
-    this.isRunPlanned = false;
+    this.isRunScheduled = false;
     this.onWake = () => this.wake();
     this.onRun = () => this.runDue();
   }
@@ -68,7 +68,7 @@ export class NodeTimers implements Timers {
   }
 
   private arm(): void {
-    if (this.isRunPlanned || this.heap.length === 0) return;
+    if (this.isRunScheduled || this.heap.length === 0) return;
     const { deadlineMs } = this.heap[0];
     // The scheduled wake-up is earlier, so leave it unchanged. It will simply find that nothing is
     // due yet.
@@ -76,7 +76,7 @@ export class NodeTimers implements Timers {
     if (this.timeout !== null) clearTimeout(this.timeout);
     this.wakeMs = deadlineMs;
     const delay = Math.ceil(deadlineMs - this.clock.monotonicMs());
-    this.timeout = setTimeout(this.onWake, Math.min(SLEEP_MS_MAX, Math.max(1, delay)));
+    this.timeout = setTimeout(this.onWake, Math.min(MAX_SLEEP_MS, Math.max(1, delay)));
   }
 
   private disarm(): void {
@@ -89,7 +89,7 @@ export class NodeTimers implements Timers {
   private wake(): void {
     this.timeout = null;
     this.wakeMs = Number.POSITIVE_INFINITY;
-    this.isRunPlanned = true;
+    this.isRunScheduled = true;
     setImmediate(this.onRun);
   }
 
@@ -109,7 +109,7 @@ export class NodeTimers implements Timers {
       task.onTimer();
     }
     if (isLast) watch?.endTurn();
-    this.isRunPlanned = false;
+    this.isRunScheduled = false;
     this.arm();
   }
 

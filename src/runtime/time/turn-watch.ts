@@ -69,15 +69,15 @@ export class TurnWatch {
   private readonly clock: MonotonicClock;
   private readonly usage: LoopUsage;
   /** Busy time when the last turn ended. */
-  private endedBusyMs: number;
+  private busyMsAtTurnEnd: number;
   /** Busy time at the last probe. */
-  private probedBusyMs: number;
-  private probedCpuMs: number | null;
+  private busyMsAtProbe: number;
+  private cpuMsAtProbe: number | null;
   /** The current piece of work. Objects are named by their class. Null between turns. */
   private subject: string | object | null;
   private kind: string;
   private clientId: string | null;
-  private beganMs: number;
+  private workStartMs: number;
   private pieces: number;
   private longestSubject: string | object | null;
   private longestKind: string;
@@ -92,13 +92,13 @@ export class TurnWatch {
     this.state = "off";
     this.clock = clock;
     this.usage = usage;
-    this.endedBusyMs = 0;
-    this.probedBusyMs = 0;
-    this.probedCpuMs = null;
+    this.busyMsAtTurnEnd = 0;
+    this.busyMsAtProbe = 0;
+    this.cpuMsAtProbe = null;
     this.subject = null;
     this.kind = "";
     this.clientId = null;
-    this.beganMs = 0;
+    this.workStartMs = 0;
     this.pieces = 0;
     this.longestSubject = null;
     this.longestKind = "";
@@ -110,8 +110,8 @@ export class TurnWatch {
   start(observer: LongTurnObserver): void {
     this.observer = observer;
     this.state = "starting";
-    this.probedBusyMs = this.usage.busyMs();
-    this.probedCpuMs = this.usage.cpuMs();
+    this.busyMsAtProbe = this.usage.busyMs();
+    this.cpuMsAtProbe = this.usage.cpuMs();
   }
 
   stop(): void {
@@ -126,7 +126,7 @@ export class TurnWatch {
     this.subject = subject;
     this.kind = kind;
     this.clientId = clientId;
-    this.beganMs = now;
+    this.workStartMs = now;
   }
 
   /** Ends the turn, which includes everything since the last call. */
@@ -135,16 +135,16 @@ export class TurnWatch {
     const busyMs = this.usage.busyMs();
     if (this.state === "starting") {
       this.state = "on";
-      this.endedBusyMs = busyMs;
+      this.busyMsAtTurnEnd = busyMs;
       return;
     }
-    const ms = busyMs - this.endedBusyMs;
+    const ms = busyMs - this.busyMsAtTurnEnd;
     if (ms > this.longestMs) this.longestMs = ms;
     if (ms >= NOTABLE_TURN_MS) {
       this.endWork(this.clock.monotonicMs());
       this.recordTurn(ms);
     }
-    this.endedBusyMs = busyMs;
+    this.busyMsAtTurnEnd = busyMs;
     this.subject = null;
     this.longestSubject = null;
     this.longestWorkMs = -1;
@@ -156,19 +156,19 @@ export class TurnWatch {
     if (this.state !== "on") return;
     const busyMs = this.usage.busyMs();
     // If the loop was not busy during the delay, the process was paused while it waited for events.
-    const pausedMs = latenessMs - (busyMs - this.probedBusyMs);
+    const pausedMs = latenessMs - (busyMs - this.busyMsAtProbe);
     if (pausedMs > this.longestMs) this.longestMs = pausedMs;
     if (pausedMs >= LONG_TURN_MS) {
       this.report({ ms: pausedMs, cause: "pause", cpuMs: 0, work: null, clientId: null, workMs: 0, pieces: 0 });
     }
-    this.probedBusyMs = busyMs;
-    this.probedCpuMs = this.usage.cpuMs();
+    this.busyMsAtProbe = busyMs;
+    this.cpuMsAtProbe = this.usage.cpuMs();
   }
 
   private endWork(now: number): void {
     if (this.subject === null) return;
     this.pieces++;
-    const ms = now - this.beganMs;
+    const ms = now - this.workStartMs;
     if (ms <= this.longestWorkMs) return;
     this.longestSubject = this.subject;
     this.longestKind = this.kind;
@@ -177,7 +177,7 @@ export class TurnWatch {
   }
 
   private recordTurn(ms: number): void {
-    const cpuMs = this.cpuOfTurn(ms);
+    const cpuMs = this.turnCpuMs(ms);
     if (cpuMs !== null && cpuMs > this.longestCpuMs) this.longestCpuMs = cpuMs;
     if (ms < LONG_TURN_MS) return;
     this.report({
@@ -192,11 +192,11 @@ export class TurnWatch {
   }
 
   /** Returns the thread's CPU time since the last probe, minus what earlier turns may have used. */
-  private cpuOfTurn(ms: number): number | null {
+  private turnCpuMs(ms: number): number | null {
     const cpuMs = this.usage.cpuMs();
-    if (cpuMs === null || this.probedCpuMs === null) return null;
-    const earlierMs = Math.max(0, this.endedBusyMs - this.probedBusyMs);
-    return Math.min(ms, Math.max(0, cpuMs - this.probedCpuMs - earlierMs));
+    if (cpuMs === null || this.cpuMsAtProbe === null) return null;
+    const earlierMs = Math.max(0, this.busyMsAtTurnEnd - this.busyMsAtProbe);
+    return Math.min(ms, Math.max(0, cpuMs - this.cpuMsAtProbe - earlierMs));
   }
 
   private report(turn: LongTurn): void {
@@ -206,9 +206,9 @@ export class TurnWatch {
 }
 
 /** Matches the number that bundlers append to classes with the same name. */
-const BUNDLERS_NUMBER = /\$\d+$/;
+const BUNDLER_SUFFIX = /\$\d+$/;
 
 function describe(kind: string, subject: string | object): string {
-  const name = typeof subject === "string" ? subject : subject.constructor.name.replace(BUNDLERS_NUMBER, "");
+  const name = typeof subject === "string" ? subject : subject.constructor.name.replace(BUNDLER_SUFFIX, "");
   return kind === "" ? name : `${kind} ${name}`;
 }
