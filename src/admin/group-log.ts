@@ -24,8 +24,8 @@ export interface GroupBatch {
   readonly changes: readonly Change[];
 }
 
-/** Maximum number of members that a cause names. */
-const NAMES_MAX = 3;
+/** Maximum number of members listed by name in the cause of a rebalance. */
+const MAX_NAMES = 3;
 
 const EPOCH_RECORDS = [
   GroupRecords.ConsumerGroupMetadata,
@@ -37,7 +37,7 @@ const EPOCH_RECORDS = [
  * Returns the change that a record makes to a group, or null if it makes none. Throws a
  * `ProtocolError` if the record is malformed.
  */
-export function changeOf(group: string, { key, value, offset, timestamp: at }: FetchedRecord): Change | null {
+export function parseGroupChange(group: string, { key, value, offset, timestamp: at }: FetchedRecord): Change | null {
   if (key === null) return null;
   const type = recordTypeOf(key);
   const exists = value !== null;
@@ -79,10 +79,10 @@ export function changeOf(group: string, { key, value, offset, timestamp: at }: F
 }
 
 /**
- * Returns the last rebalance in `batches`, which are the end of a group's log, or null if they have
- * none. `isFinal` says that older batches cannot change the result.
+ * Returns the last rebalance in `batches`, which are the tail of a group's log, or null if they
+ * contain no rebalance. `isFinal` is true if older batches cannot change the result.
  */
-export function lastRebalanceIn(batches: readonly GroupBatch[]): { last: Rebalance | null; isFinal: boolean } {
+export function findLastRebalance(batches: readonly GroupBatch[]): { last: Rebalance | null; isFinal: boolean } {
   const marks = batches.flatMap((batch) =>
     batch.changes.flatMap((change) =>
       change.what === "epoch" || change.what === "generation" ? [{ batch, change }] : [],
@@ -113,8 +113,8 @@ export function lastRebalanceIn(batches: readonly GroupBatch[]): { last: Rebalan
 }
 
 /**
- * Returns why a consumer group got the epoch in the record at `offset`. The operation that raises
- * the epoch writes its cause directly before that record.
+ * Returns the reason for the group epoch bump in the record at `offset`. The operation that bumps
+ * the epoch writes the records that show its cause immediately before that record.
  */
 function epochCause({ changes }: GroupBatch, offset: number): string {
   const byOffset = new Map(changes.map((change) => [change.offset, change]));
@@ -124,7 +124,7 @@ function epochCause({ changes }: GroupBatch, offset: number): string {
     if (change === undefined || change.what === "epoch" || change.what === "generation") break;
     if (change.what === "member" && !change.exists) removed.unshift(change.memberId);
     else if (removed.length > 0) {
-      // The other tombstones of a removed member come before that of its member record.
+      // A removed member's other tombstones precede the tombstone of its member record.
       if (change.what === "member" || change.what === "regex") break;
     } else if (change.what === "member") {
       const next = changes.find(
@@ -161,6 +161,6 @@ function departureText(memberIds: readonly string[]): string {
 }
 
 function namesText(memberIds: readonly string[]): string {
-  const more = memberIds.length - NAMES_MAX;
-  return memberIds.slice(0, NAMES_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const more = memberIds.length - MAX_NAMES;
+  return memberIds.slice(0, MAX_NAMES).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

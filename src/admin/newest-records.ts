@@ -14,11 +14,11 @@ export interface NewestRecords {
   readonly next: ReadonlyMap<number, number>;
 }
 
-/** State of reading one partition backwards, from its end to its start. */
+/** A cursor that reads one partition backwards, from end to start. */
 interface BackwardCursor {
   readonly partition: number;
   readonly start: number;
-  /** Lowest offset that was read so far. */
+  /** Lowest offset read so far. */
   readFrom: number;
   /**
    * Number of offsets to read next. It grows with each read, because many offsets may have no
@@ -83,14 +83,14 @@ export async function newestRecords(
   };
   const newest: ReadRecord[] = [];
   while (newest.length < count) {
-    // The newest remaining record is only known once every partition has a record to compare, or is
-    // read completely.
+    // The newest remaining record is only known once every partition has a record to compare, or
+    // has been read to its start.
     const incomplete = cursors.filter(({ records, readFrom, start }) => records.length === 0 && readFrom > start);
     if (incomplete.length > 0) {
       await read(incomplete);
       continue;
     }
-    const record = withNewestRecord(cursors)?.records.pop();
+    const record = cursorWithNewestRecord(cursors)?.records.pop();
     if (record === undefined) break;
     newest.push(record);
   }
@@ -101,7 +101,7 @@ export async function newestRecords(
  * Returns the partition whose last record has the highest timestamp; null if no partition has a
  * record.
  */
-function withNewestRecord(cursors: readonly BackwardCursor[]): BackwardCursor | null {
+function cursorWithNewestRecord(cursors: readonly BackwardCursor[]): BackwardCursor | null {
   let found: BackwardCursor | null = null;
   let timestamp = Number.NEGATIVE_INFINITY;
   for (const cursor of cursors) {

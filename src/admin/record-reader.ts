@@ -84,8 +84,8 @@ export async function existingTopic(admin: Admin, name: string) {
 }
 
 /**
- * Reads a topic without a consumer group. If a leader fails, it continues with the next leader. A
- * reader that follows the log also reads new partitions from their oldest record. If the topic is
+ * Reads a topic without a consumer group. If a leader fails, the reader switches to the new leader.
+ * A reader that follows the log also reads new partitions from their oldest record. If the topic is
  * deleted and recreated, it continues with the new topic.
  */
 export class RecordReader {
@@ -97,9 +97,12 @@ export class RecordReader {
   /** Whether `positions` is initialized. */
   private isOpen = false;
   private topicId = "";
-  /** Topic ids of deleted topics with this name. An outdated broker may still return them. */
-  private readonly formerIds = new Set<string>();
-  private refreshedNs = 0;
+  /**
+   * Ids of deleted topics that had this name. A broker with outdated metadata may still return
+   * them.
+   */
+  private readonly deletedTopicIds = new Set<string>();
+  private lastRefreshNs = 0;
   private failingSinceMs = 0;
 
   constructor(admin: Admin, topic: string, ports: RecordPorts, options: ReadOptions) {
@@ -118,15 +121,15 @@ export class RecordReader {
   }
 
   /**
-   * Calls `onRecord` for each record, in the order of offsets within a partition. Stops when
-   * `onRecord` returns false or, unless the reader follows the log, at the end offsets.
+   * Calls `onRecord` for each record, in offset order within each partition. Stops when `onRecord`
+   * returns false or, unless the reader follows the log, at the end offsets.
    */
   async read(onRecord: (record: ReadRecord) => boolean): Promise<void> {
     const { follow, stop, metadataRefreshMs = METADATA_REFRESH_MS } = this.options;
     await this.open();
     while (follow || this.positions.some((each) => each.offset < each.end)) {
       if (stop?.() === true) return;
-      if (this.admin.runtime.monotonicNs() - this.refreshedNs >= metadataRefreshMs * 1e6) await this.refresh();
+      if (this.admin.runtime.monotonicNs() - this.lastRefreshNs >= metadataRefreshMs * 1e6) await this.refresh();
       const wanted = follow ? this.positions : this.positions.filter((each) => each.offset < each.end);
       const leaders = [...new Set(wanted.map((each) => each.leader))];
       const results = await Promise.all(
@@ -141,7 +144,7 @@ export class RecordReader {
       for (const result of results) {
         if (result === null) hasFailed = true;
         else if (!this.deliver(result, onRecord)) return;
-        else if (!follow && result.every(({ records }) => records.length === 0)) await this.lowerEnds(result);
+        else if (!follow && result.every(({ records }) => records.length === 0)) await this.clampEndOffsets(result);
       }
       if (hasFailed) await this.recover();
       else this.failingSinceMs = 0;
@@ -152,7 +155,7 @@ export class RecordReader {
    * Lowers the end offsets of partitions whose log became shorter in an unclean leader election.
    * Otherwise the reader would wait for lost records.
    */
-  private async lowerEnds(result: readonly FetchedBatches[]): Promise<void> {
+  private async clampEndOffsets(result: readonly FetchedBatches[]): Promise<void> {
     for (const { position } of result) {
       if (position.offset < position.end)
         position.end = Math.min(position.end, await this.logBoundary(position, LATEST));
@@ -168,7 +171,7 @@ export class RecordReader {
         `Topic ${this.topic} has no partition ${partitions?.join(" or ")}; its last partition is ${topic.partitions.length - 1}.`,
       );
     this.topicId = topic.topicId;
-    this.refreshedNs = this.admin.runtime.monotonicNs();
+    this.lastRefreshNs = this.admin.runtime.monotonicNs();
     const found = chosen.map(({ partitionIndex, leaderId }) => {
       return { partition: partitionIndex, offset: 0, end: 0, leader: leaderId };
     });
@@ -196,9 +199,9 @@ export class RecordReader {
   }
 
   /**
-   * Returns the offset in the log that is nearest to the reader's offset. The reader's offset is
-   * outside the log after retention deleted old records, or an unclean leader election truncated
-   * new ones.
+   * Returns the offset in the log that is nearest to the reader's offset. The reader's offset can
+   * fall outside the log when retention deletes old records, or an unclean leader election
+   * truncates new ones.
    */
   private async nearestOffset(position: ReadPosition): Promise<number> {
     const start = await this.logBoundary(position, EARLIEST);
@@ -295,13 +298,13 @@ export class RecordReader {
   }
 
   /**
-   * Refreshes leaders and partitions, and detects if the topic was recreated. Changes nothing if no
-   * broker responds.
+   * Refreshes leaders and partitions, and detects whether the topic was recreated. Changes nothing
+   * if no broker responds.
    */
   private async refresh(): Promise<void> {
-    this.refreshedNs = this.admin.runtime.monotonicNs();
+    this.lastRefreshNs = this.admin.runtime.monotonicNs();
     const topic = await this.currentTopic();
-    if (topic === null || topic.errorCode !== ErrorCode.NONE || this.formerIds.has(topic.topicId)) return;
+    if (topic === null || topic.errorCode !== ErrorCode.NONE || this.deletedTopicIds.has(topic.topicId)) return;
     if (topic.topicId !== this.topicId) this.restart(topic.topicId);
     const { follow, partitions } = this.options;
     for (const { partitionIndex: partition, leaderId: leader } of topic.partitions) {
@@ -330,7 +333,7 @@ export class RecordReader {
   private restart(topicId: string): void {
     if (!this.options.follow)
       throw new Failure(`Topic ${this.topic} was deleted and recreated while it was being read.`);
-    this.formerIds.add(this.topicId);
+    this.deletedTopicIds.add(this.topicId);
     this.topicId = topicId;
     for (const position of this.positions) position.offset = 0;
   }

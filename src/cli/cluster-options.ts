@@ -5,13 +5,12 @@ import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { brokerPropertiesFrom } from "./broker-properties.js";
 import type { IsExplicit, UpOptions } from "./up.js";
 
-const PORT_MAX = 65_535;
+const MAX_PORT = 65_535;
 
 export type ClusterShape = Omit<UpOptions, "console" | "consolePort">;
 
 /**
- * Converts the command's options to those of a cluster. Throws a usage `Failure` if they are
- * invalid.
+ * Converts the command's options to cluster options. Throws a usage `Failure` if they are invalid.
  */
 export async function clusterOptionsFrom(
   options: ClusterShape,
@@ -31,14 +30,14 @@ export async function clusterOptionsFrom(
   }
   if (options.dataDir === "") {
     // An empty value is an error. It usually comes from an unset variable in a script, and without
-    // a data directory, the data would be deleted at the end.
+    // a data directory, the data would be deleted on exit.
     const what = process.env.HOLDFAST_DATA_DIR === "" ? "--data-dir (HOLDFAST_DATA_DIR)" : "--data-dir";
     throw new Failure(`${what} is empty.`, "Use the path of a directory.", ExitCode.usage);
   }
   const lastPort = options.port + options.brokers - 1;
-  if (lastPort > PORT_MAX && options.anyPort !== true) {
+  if (lastPort > MAX_PORT && options.anyPort !== true) {
     const sentence = `--port ${options.port}: the last of ${options.brokers} brokers would have port ${lastPort}.`;
-    throw new Failure(sentence, `Use at most ${PORT_MAX - options.brokers + 1}.`, ExitCode.usage);
+    throw new Failure(sentence, `Use at most ${MAX_PORT - options.brokers + 1}.`, ExitCode.usage);
   }
   if (options.from !== undefined && options.dataDir !== undefined) {
     const advice = "Omit --data-dir. A snapshot is restored into a temporary directory.";

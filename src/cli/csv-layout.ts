@@ -5,9 +5,9 @@ import { Failure } from "../admin/failure.js";
 export interface CsvLayout {
   readonly separator: string;
   /** Byte position and line number of the header row. */
-  readonly headerAt: number;
+  readonly headerOffset: number;
   readonly headerLine: number;
-  /** Whether each separator is followed by a space, as in lists that people type. */
+  /** Whether each separator is followed by a space, as in lists that are typed by hand. */
   readonly isSpaced: boolean;
 }
 
@@ -15,15 +15,15 @@ export interface CsvLayout {
 export const LINE_ENDS = ["\r\n", "\n", "\r"];
 const SEPARATORS = [",", ";", "\t", "|"];
 /** Number of rows to search for a table. If there is none, the file has a single column. */
-const ROWS_MAX = 100;
+const MAX_ROWS = 100;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
 /**
- * Finds the table at the beginning of a file. Rows with a single filled cell are titles. The first
- * row with more filled cells is the header, if the next row has the same number of cells. Returns
- * null if more bytes are needed, or if the file ends without a row. Throws a `Failure` if two
- * separators are possible.
+ * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
+ * first row with several non-empty cells is the header, provided that the next row has the same
+ * number of cells. Returns null if more bytes are needed, or if the file ends without a row. Throws
+ * a `Failure` if the separator is ambiguous.
  */
 export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | null): CsvLayout | null {
   const end = isEnd ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
@@ -40,7 +40,7 @@ export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | 
   const { header } = found;
   return {
     separator: found.separator,
-    headerAt: named.length + header.at,
+    headerOffset: named.length + header.at,
     headerLine: header.line + (named === "" ? 0 : 1),
     isSpaced: header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" ")),
   };
@@ -52,10 +52,10 @@ interface Row {
   readonly line: number;
 }
 
-/** The table that results from splitting the first rows at one separator. */
+/** The table that results from splitting the first rows with one candidate separator. */
 interface Table {
   readonly separator: string;
-  /** Header row; null if no row has two filled cells. */
+  /** Header row; null if no row has two non-empty cells. */
   readonly header: Row | null;
   /** First row that is not empty. */
   readonly first: Row | null;
@@ -76,7 +76,7 @@ function tableFor(separator: string, rows: readonly Row[], isEnd: boolean): Tabl
     header,
     first: filled[0] ?? null,
     fits: header !== null && (nextRow === undefined || nextRow.cells.length === header.cells.length),
-    isOpen: nextRow === undefined && !isEnd && rows.length < ROWS_MAX,
+    isOpen: nextRow === undefined && !isEnd && rows.length < MAX_ROWS,
     lastLine: rows.at(-1)?.line ?? 0,
   };
 }
@@ -99,7 +99,7 @@ function chooseTable(tables: readonly Table[]): { readonly separator: string; re
 }
 
 /**
- * Returns up to `ROWS_MAX` complete rows. Ignores misplaced quotation marks, because they are
+ * Returns up to `MAX_ROWS` complete rows. Ignores misplaced quotation marks, because they are
  * reported when the table is read.
  */
 function firstRows(lines: Buffer, separator: string): Row[] {
@@ -112,7 +112,7 @@ function firstRows(lines: Buffer, separator: string): Row[] {
       record_delimiter: LINE_ENDS,
       relax_column_count: true,
       relax_quotes: true,
-      to: ROWS_MAX,
+      to: MAX_ROWS,
       on_record: (cells: string[], { bytes }) => {
         rows.push({ cells, at, line });
         at = bytes;

@@ -11,16 +11,17 @@ import {
   scenarioFromSeed,
   shrink,
 } from "../sim/index.js";
-import { endWithReader } from "./closed-pipe.js";
+import { exitOnClosedPipe } from "./closed-pipe.js";
 import { describeViolation, SeedRecording } from "./seed-recording.js";
 
 /**
  * Arguments of the simulator, `npm run sim -- …`. With `--seed N [--transcript] [--shrink]
- * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With `--seeds
- * COUNT [--from N]`, it runs a batch and prints a summary. With `--planted NAME [--seeds COUNT]
- * [--open]`, it plants a bug and looks for a seed that finds it. `--planted list` prints the names
- * of these bugs. The exit code is 0 if all seeds are clean or the planted bug was found, 1 if there
- * was a violation or the planted bug was not found, and 2 for invalid arguments.
+ * [--open]`, it runs one seed, and `--open` writes a file that the console can play. With
+ * `--seeds COUNT [--from N]`, it runs a batch and prints a summary. With
+ * `--planted NAME [--seeds COUNT] [--open]`, it plants a bug and looks for a seed that exposes it.
+ * `--planted list` prints the names of the available bugs. The exit code is 0 if all seeds are
+ * clean or the planted bug was found, 1 if there was a violation or the planted bug was not found,
+ * and 2 for invalid arguments.
  */
 interface Arguments {
   seed: number | null;
@@ -172,7 +173,7 @@ function runPlanted(args: Arguments, name: string): number {
   }
 }
 
-endWithReader();
+exitOnClosedPipe();
 const args = parseArguments(process.argv.slice(2));
 if (typeof args === "string") {
   process.stderr.write(

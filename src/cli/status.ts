@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/admin.js";
 import type { ProcessReport } from "../cluster/faults.js";
-import { asTyped } from "./invocation.js";
+import { withCommandPrefix } from "./invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 
 export function define(): Command {
@@ -17,14 +17,14 @@ export function define(): Command {
     ]);
     const admin = await connectToChosen(options);
     try {
-      const processes = await processesOf(admin);
+      const processes = await fetchProcessStates(admin);
       const down = processes.filter(({ state }) => state !== "running");
       const ends = new Map(down.map(({ broker, state }) => [broker, state]));
       const lost = processes.flatMap((each) => each.lost ?? []);
       const status = await clusterStatus(admin, ends, lost);
       if (options.json) return output.printJson(status);
       output.print(status.health);
-      if (down.length > 0) output.print(asTyped(remedyFor(down)));
+      if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
       output.print(`\nCluster ${status.clusterId}, controller ${status.controller ?? "none"}\n`);
       output.print(
         output.table(
@@ -53,7 +53,7 @@ export function define(): Command {
   });
 }
 
-/** Returns the command that repairs brokers whose processes are down or paused. */
+/** Returns the command that restarts or resumes brokers whose processes are down or paused. */
 function remedyFor(down: readonly ProcessReport[]): string {
   if (down.length > 1) return "Repair them with `holdfast fault heal all`.";
   const [{ broker, state }] = down;
@@ -64,17 +64,17 @@ function remedyFor(down: readonly ProcessReport[]): string {
 
 /**
  * Returns the states of the broker processes if `holdfast up` runs the cluster on this machine;
- * empty otherwise. The supervisor notices immediately that a broker has ended, but the other
- * brokers notice it only later.
+ * empty otherwise. The supervisor notices immediately that a broker has exited, whereas the other
+ * brokers take a while.
  */
-async function processesOf(admin: Admin): Promise<readonly ProcessReport[]> {
+async function fetchProcessStates(admin: Admin): Promise<readonly ProcessReport[]> {
   const [{ runningClusters }, { sendControl }] = await Promise.all([
     import("../cluster/runtime-directory.js"),
     import("../cluster/control.js"),
   ]);
   const { clusterId, brokers } = await admin.metadata([]);
-  // The cluster's id is not enough, because clusters with copies of a data directory have the same
-  // id.
+  // The cluster's id is not enough, because clusters started from copies of one data directory have
+  // the same id.
   const ports = new Set(brokers.map(({ port }) => port));
   const record = (await runningClusters()).find(
     (each) => each.clusterId === clusterId && each.brokers.some(({ port }) => ports.has(port)),

@@ -47,7 +47,7 @@ interface TraceOptions extends CommonOptions {
 }
 
 async function run(given: string, options: TraceOptions): Promise<void> {
-  const where = parseWhere(given);
+  const where = parseLocation(given);
   if (options.send !== undefined && where.offset !== null) {
     throw new Failure(
       `${given} is an existing record, but --send ${JSON.stringify(options.send)} writes a new one.`,
@@ -126,7 +126,7 @@ async function runSend(
   }
 }
 
-function parseWhere(text: string): { topic: string; partition: number | null; offset: number | null } {
+function parseLocation(text: string): { topic: string; partition: number | null; offset: number | null } {
   const match = /^([a-zA-Z0-9._-]{1,249})(?::(\d{1,6})(?:@(\d{1,16}))?)?$/.exec(text);
   if (match === null) {
     throw new Failure(
@@ -176,11 +176,11 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   }
   if (record !== null) {
     lines.push(
-      `Record of ${record.exactTimestamp ?? momentIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
+      `Record timestamped ${record.exactTimestamp ?? momentIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
     );
   }
   if (trace.groups === null)
-    lines.push("Which groups have read it is unknown, because a broker that may coordinate groups does not respond.");
+    lines.push("Cannot tell which groups have read the record, because a possible coordinator does not respond.");
   for (const { group, committed, read } of trace.groups ?? []) {
     const what = read === null ? "" : read ? " and has read the record" : " and has not read the record yet";
     lines.push(`Group ${group} committed ${committed}${what}.`);
@@ -188,9 +188,9 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   return `${lines.join("\n").trimEnd()}\n`;
 }
 
-const VALUE_LENGTH_MAX = 200;
+const MAX_VALUE_LENGTH = 200;
 
 function abbreviated(bytes: Uint8Array | null): string {
   const text = JSON.stringify(textOf(bytes));
-  return text.length > VALUE_LENGTH_MAX ? `${text.slice(0, VALUE_LENGTH_MAX)}… (${bytes?.length} bytes)` : text;
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}… (${bytes?.length} bytes)` : text;
 }

@@ -4,13 +4,13 @@ import type { BrokerProcess } from "../cluster/broker-process.js";
 import type { LocalCluster } from "../cluster/local-cluster.js";
 import { note } from "./output.js";
 
-/** Prints why brokers ended. Reports a failure if no broker can run any longer. */
+/** Prints why brokers exited, and reports a failure when all brokers are permanently down. */
 export class BrokerEndReporter {
   /** Rejects with a `Failure` when all brokers are down and restarting them would not help. */
   readonly allDown: Promise<never>;
   /**
    * The cluster; null until it is ready. Until then, nothing is printed, because startup fails if a
-   * broker ends.
+   * broker exits.
    */
   cluster: LocalCluster | null = null;
   private rejectAllDown: (failure: Failure) => void = () => undefined;
@@ -26,8 +26,8 @@ export class BrokerEndReporter {
   add(broker: BrokerProcess, end: BrokerEnd, startsAgain: boolean): void {
     const { cluster } = this;
     if (cluster === null) return;
-    note(`${describeEnd(broker, end)} ${nextStepOf(broker, end, startsAgain)}`);
-    if (!cluster.areAllDownForGood) return;
+    note(`${describeEnd(broker, end)} ${nextStepAdvice(broker, end, startsAgain)}`);
+    if (!cluster.areAllPermanentlyDown) return;
     const { ephemeral, directory } = cluster.plan;
     const advice = ephemeral
       ? "Then start the cluster again."
@@ -36,12 +36,12 @@ export class BrokerEndReporter {
   }
 }
 
-/** Describes how and why a broker ended. */
+/** Describes how and why a broker exited. */
 export function describeEnd({ plan: { id }, lastEnd }: BrokerProcess, { reason }: BrokerEnd): string {
   return `Broker ${id} died (${lastEnd}).${reason === "" ? "" : ` ${reason}`}`;
 }
 
-function nextStepOf({ plan: { id } }: BrokerProcess, { isPermanent }: BrokerEnd, startsAgain: boolean): string {
+function nextStepAdvice({ plan: { id } }: BrokerProcess, { isPermanent }: BrokerEnd, startsAgain: boolean): string {
   if (startsAgain) return "Restarting it (--restart).";
   return `${isPermanent ? "After that, " : ""}\`holdfast fault restart ${id}\` restarts it.`;
 }

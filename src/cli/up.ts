@@ -70,14 +70,14 @@ log.retention.hours, and so on. Options override the environment, which override
     )
     .action(async (options: UpOptions, command: Command) => {
       const { runUp } = await import("./up-run.js");
-      await runUp(options, explicitOptionsOf(command));
+      await runUp(options, explicitOptionChecker(command));
     });
 }
 
 /** Returns whether the user set an option, even to its default. */
 export type IsExplicit = (option: keyof UpOptions) => boolean;
 
-export function explicitOptionsOf(command: Command): IsExplicit {
+export function explicitOptionChecker(command: Command): IsExplicit {
   return (option) => !["default", undefined].includes(command.getOptionValueSource(option));
 }
 
@@ -141,7 +141,7 @@ function topicSpec(value: string): string {
 }
 
 /**
- * Properties for directories. They are ignored, because the cluster gives each broker its own
+ * Properties that set directories. They are ignored, because the cluster gives each broker its own
  * directories.
  */
 export const DIRECTORY_PROPERTIES = new Set(["log.dir", "log.dirs", "metadata.log.dir"]);

@@ -1,18 +1,18 @@
 import type { Address } from "../admin/broker-link.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
-import type { ReadinessWatch } from "../admin/readiness.js";
+import type { ReadinessOptions } from "../admin/readiness.js";
 import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.js";
 
 const SETTINGS_SOURCE = "The settings of the secured cluster";
 
 /**
  * Waits until all brokers are ready, and then logs in as a broker to create the user for clients.
- * Returns access to the brokers as the new user.
+ * Returns a client runtime that logs in as the new user.
  */
 export async function createClusterUser(
   security: ClusterSecurity,
   addresses: readonly Address[],
-  watch: ReadinessWatch,
+  watch: ReadinessOptions,
 ): Promise<ClientRuntime> {
   const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }] = await Promise.all([
     import("../admin/readiness.js"),

@@ -14,7 +14,7 @@ export interface ClusterPorts {
 export interface PortPreferences {
   readonly brokers: number;
   readonly host: string;
-  /** A second address on which the client ports should be free too. Ignored with `strict`. */
+  /** A second address on which the client ports should also be free. Ignored if `strict` is set. */
   readonly secondHost?: string | null;
   /** Port of the first broker; the other brokers use the ports after it. */
   readonly port: number;
@@ -30,12 +30,12 @@ const CONTROLLER_PORT_OFFSET = 10_000;
 const HTTP_PORT_OFFSET = 20_000;
 const ADVERTISED_PORT_OFFSET = 100;
 const SHIFT_STEP = 10;
-const SHIFTS_MAX = 50;
+const MAX_SHIFTS = 50;
 
 export interface ChosenPorts {
   readonly ports: ClusterPorts;
-  /** The taken port that made the brokers use other ports; null if there is none. */
-  readonly shiftedBecauseOf: number | null;
+  /** The occupied port that forced the brokers onto other ports; null if there is none. */
+  readonly conflictingPort: number | null;
   /**
    * The console's preferred port, if it was taken and the console uses another port; null
    * otherwise.
@@ -45,24 +45,24 @@ export interface ChosenPorts {
 
 /**
  * Returns the preferred ports if all of them are free. If a broker's port is taken, all ports are
- * raised together by the smallest multiple of ten at which all are free. If only the console's port
+ * shifted up by the smallest multiple of ten that makes them all free. If only the console's port
  * is taken, only the console gets another port.
  */
 export async function choosePorts(preferences: PortPreferences): Promise<ChosenPorts> {
   const isConsoleFixed = preferences.isConsolePortExplicit === true && preferences.consolePort !== null;
   if (preferences.any && !isConsoleFixed) {
-    return { ports: await reserveAnyPorts(preferences), shiftedBecauseOf: null, consoleMovedFrom: null };
+    return { ports: await reserveAnyPorts(preferences), conflictingPort: null, consoleMovedFrom: null };
   }
-  const { ports, shiftedBecauseOf } = preferences.any
+  const { ports, conflictingPort } = preferences.any
     ? {
         ports: await reserveAnyPorts({ ...preferences, consolePort: null }, [preferences.consolePort]),
-        shiftedBecauseOf: null,
+        conflictingPort: null,
       }
     : await chooseBrokerPorts(preferences);
   try {
     const preferred = isConsoleFixed ? preferences.consolePort : ports.console;
     const { port, movedFrom } = await chooseConsolePort(preferences, preferred, ports);
-    return { ports: { ...ports, console: port }, shiftedBecauseOf, consoleMovedFrom: movedFrom };
+    return { ports: { ...ports, console: port }, conflictingPort, consoleMovedFrom: movedFrom };
   } catch (error) {
     releasePorts({ ...ports, console: null });
     throw error;
@@ -70,17 +70,18 @@ export async function choosePorts(preferences: PortPreferences): Promise<ChosenP
 }
 
 /**
- * Chooses the brokers' ports. If they are raised, the console's preferred port is raised with them.
+ * Chooses the brokers' ports. If they are shifted, the console's preferred port is shifted with
+ * them.
  */
 async function chooseBrokerPorts(
   preferences: PortPreferences,
-): Promise<{ ports: ClusterPorts; shiftedBecauseOf: number | null }> {
-  let shiftedBecauseOf: number | null = null;
-  for (let shift = 0; shift < SHIFTS_MAX; shift++) {
+): Promise<{ ports: ClusterPorts; conflictingPort: number | null }> {
+  let conflictingPort: number | null = null;
+  for (let shift = 0; shift < MAX_SHIFTS; shift++) {
     const ports = layOut(preferences, shift * SHIFT_STEP);
     if (shift === 0) requireDistinct(ports);
     const brokerPorts = { ...ports, console: null };
-    // A console port that the user set is never raised, so the brokers must not use it.
+    // A console port that the user set is never shifted, so the brokers must not use it.
     if (preferences.isConsolePortExplicit === true && allPorts(brokerPorts).includes(preferences.consolePort ?? 0))
       continue;
     const taken =
@@ -88,9 +89,9 @@ async function chooseBrokerPorts(
       (preferences.strict ? null : await findTakenOnSecondHost(preferences, ports.brokers));
     if (taken === null) {
       await reservePorts(allPorts(brokerPorts));
-      return { ports, shiftedBecauseOf };
+      return { ports, conflictingPort };
     }
-    shiftedBecauseOf ??= taken;
+    conflictingPort ??= taken;
     if (preferences.strict)
       throw portTakenFailure(
         taken,
@@ -98,15 +99,15 @@ async function chooseBrokerPorts(
       );
   }
   throw portTakenFailure(
-    shiftedBecauseOf ?? preferences.port,
+    conflictingPort ?? preferences.port,
     "Choose other ports with --port and --console-port, or let the system choose with --any-port.",
   );
 }
 
 /**
- * Reserves and returns the console's preferred port if it is free, or else the next free port.
- * Throws if the preferred port is taken and the user set it, or `strict` is set. `others` are the
- * ports of the same cluster.
+ * Reserves and returns the console's preferred port if it is free, and otherwise the next free
+ * port. Throws if the preferred port is taken and the user set it, or `strict` is set. `others` are
+ * the cluster's other ports.
  */
 export async function chooseConsolePort(
   { host, strict, isConsolePortExplicit }: Pick<PortPreferences, "host" | "strict" | "isConsolePortExplicit">,
@@ -115,7 +116,7 @@ export async function chooseConsolePort(
 ): Promise<{ port: number | null; movedFrom: number | null }> {
   if (preferred === null) return { port: null, movedFrom: null };
   const own = allPorts({ ...others, console: null });
-  for (let shift = 0; shift < SHIFTS_MAX; shift++) {
+  for (let shift = 0; shift < MAX_SHIFTS; shift++) {
     const port = wrappedPort(preferred + shift * SHIFT_STEP);
     if (!own.includes(port) && (await isFree(host, port))) {
       await reservePorts([port]);
@@ -153,7 +154,7 @@ export function releasePorts(ports: ClusterPorts): void {
 }
 
 /** Returns a cluster's ports with these client ports, and any free ports for everything else. */
-export async function portsWith(brokers: readonly number[], host: string): Promise<ClusterPorts> {
+export async function portsForBrokers(brokers: readonly number[], host: string): Promise<ClusterPorts> {
   const rest = { controllers: [], http: [], advertised: [], console: null };
   await requirePorts(host, { ...rest, brokers }, null, "Stop the program that uses it, or choose other ports.");
   const preferences = {
@@ -197,8 +198,8 @@ function wrappedPort(port: number): number {
 }
 
 /**
- * Throws a `Failure` if a port is used twice. All ports are raised together, so raising them would
- * never make them distinct.
+ * Throws a `Failure` if a port is used twice. All ports are shifted by the same amount, so shifting
+ * would never make them distinct.
  */
 function requireDistinct(ports: ClusterPorts): void {
   const all = allPorts(ports);

@@ -14,7 +14,7 @@ const POLL_MS = 5;
 
 /**
  * Changes the users and ACLs of a secured cluster. Each change resolves when it is in effect on all
- * running brokers, so that a test can rely on it with its next request.
+ * running brokers, so that a test can rely on it in its next request.
  */
 export class AccessControl {
   private readonly plan: ClusterPlan;
@@ -59,7 +59,9 @@ export class AccessControl {
   private async waitForAcl(acl: Acl, exists: boolean): Promise<void> {
     const deadline = wallMs() + this.timeoutMs;
     for (;;) {
-      const reasons = await Promise.all(this.views.runningBrokers().map((id) => this.whyOutdated(id, acl, exists)));
+      const reasons = await Promise.all(
+        this.views.runningBrokers().map((id) => this.aclPendingReason(id, acl, exists)),
+      );
       const reason = reasons.find((each) => each !== null);
       if (reason === undefined) return;
       if (wallMs() > deadline) throw this.notReady("The change of the ACL", reason);
@@ -67,8 +69,11 @@ export class AccessControl {
     }
   }
 
-  /** Returns why a broker is not known to have applied the change of an entry, or null. */
-  private async whyOutdated(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
+  /**
+   * Returns null if a broker has applied the ACL change, or otherwise the reason why this is not
+   * confirmed.
+   */
+  private async aclPendingReason(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
     try {
       const found = await describeAcls({ any: () => this.views.link(broker) }, acl);
       return found.length > 0 === exists ? null : `broker ${broker} has not received it`;

@@ -10,8 +10,8 @@ export type ApiName = keyof typeof Apis;
 export type ErrorName = Exclude<keyof typeof ErrorCode, "NONE">;
 
 /**
- * Selects the requests that a fault affects. Requests between brokers and requests of this API are
- * never affected.
+ * Selects the requests that a fault affects. Requests between brokers and requests sent by the
+ * embedded API itself are never affected.
  */
 export interface RequestMatch {
   readonly api: ApiName | readonly ApiName[];
@@ -188,8 +188,8 @@ function apisOf({ api }: RequestMatch): readonly ApiName[] {
   return typeof api === "string" || !Array.isArray(api) ? [api as ApiName] : api;
 }
 
-/** Converts a fault of this API to faults of the cluster. */
-export function clusterFaultsOf(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
+/** Converts a `FaultSpec` to the corresponding cluster faults. */
+export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFault[] {
   switch (spec.type) {
     case "partition":
       return [{ kind: "partition", a: spec.a, b: spec.b, oneWay: spec.oneWay ?? false }];
@@ -215,7 +215,7 @@ export function clusterFaultsOf(spec: Exclude<FaultSpec, PauseFault>): ClusterFa
  * Returns the object that represents an active fault. The first call to `heal` calls `end`, which
  * must end the fault.
  */
-export function faultOf(spec: FaultSpec, end: () => Promise<void>): Fault {
+export function createFaultHandle(spec: FaultSpec, end: () => Promise<void>): Fault {
   let healing: Promise<void> | null = null;
   const heal = (): Promise<void> => {
     healing ??= end();

@@ -16,7 +16,7 @@ function runWith(openFiles: number, script: string): string {
     const at = ${JSON.stringify(new URL(".", import.meta.url).href)};
     const root = ${JSON.stringify(root)};
     const { NodeDisk } = await import(at + "disk.js");
-    const { descriptorsOfProcess } = await import(at + "descriptors.js");
+    const { processDescriptors } = await import(at + "descriptors.js");
     const { openFileLimit } = await import(at + "open-file-limit.js");
     const { FilePool, PooledFile } = await import(at + "../../core/storage/file-pool.js");
     const { NodeLoop } = await import(at + "../time/loop.js");
@@ -40,7 +40,7 @@ function runWith(openFiles: number, script: string): string {
   return stdout.trim();
 }
 
-test("the reported limit of open files is that of this process", { skip }, () => {
+test("the reported open file limit matches the process's actual limit", { skip }, () => {
   assert.equal(runWith(123, "console.log(openFileLimit())"), "123");
 });
 
@@ -57,7 +57,7 @@ test("doctor reports a limit that is too low, and a broker refuses to start with
     config,
     `node.id=1\nprocess.roles=controller\ncontroller.quorum.voters=1@127.0.0.1:1\nlog.dirs=${root}/none\n`,
   );
-  // With even fewer files, Node may fail to load the program.
+  // With an even lower limit, Node may fail to load the program.
   const { status, stderr } = run(63, "serve", "--config", config);
   assert.equal(status, 1);
   assert.match(

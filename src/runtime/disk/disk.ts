@@ -4,7 +4,7 @@ import { bootId } from "../time/boot-id.js";
 import type { NodeLoop } from "../time/loop.js";
 import { setImmediate } from "../time/real-time.js";
 import { AtomicWrite } from "./atomic-write.js";
-import { type Descriptors, descriptorsOfProcess } from "./descriptors.js";
+import { type Descriptors, processDescriptors } from "./descriptors.js";
 import { lockDirectory } from "./directory-lock.js";
 import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from "./directory-sync.js";
 import { diskError, withDiskErrors } from "./disk-error.js";
@@ -25,14 +25,14 @@ export class NodeDisk implements Disk {
   private readonly needsSync: () => boolean;
 
   /**
-   * With a loop, small writes complete within the turn; without one, all writes use the thread
-   * pool. While `needsSync` returns false, data need not survive a machine crash, so syncs complete
-   * immediately.
+   * If `loop` is given, small writes complete within the current event loop turn. Otherwise all
+   * writes use the thread pool. While `needsSync` returns false, data need not survive a machine
+   * crash, so syncs complete immediately.
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
     this.atomicWrites = new Map();
     this.promptWrites = loop === null ? null : new PromptWrites(loop);
-    this.descriptors = descriptorsOfProcess();
+    this.descriptors = processDescriptors();
     this.shortageHandlers = [];
     this.needsSync = needsSync;
     this.closeAnother = () => this.shortageHandlers.some((closeOne) => closeOne());
@@ -86,8 +86,8 @@ export class NodeDisk implements Disk {
   }
 
   writeFileAtomicallySync(path: string, bytes: Uint8Array): void {
-    // The two kinds of atomic write never overlap for one file, because the synchronous kind runs
-    // only during startup and shutdown.
+    // Synchronous and asynchronous atomic writes never overlap for one file, because synchronous
+    // ones run only during startup and shutdown.
     const temporary = `${path}.tmp`;
     const needsSync = this.needsSync();
     withDiskErrors(path, () => {

@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import type { DiskCompletion } from "../../core/ports/index.js";
-import { descriptorsOfProcess } from "./descriptors.js";
+import { processDescriptors } from "./descriptors.js";
 import { diskError } from "./disk-error.js";
 import { retryWhileHeldAsync } from "./held-files.js";
 
@@ -8,9 +8,8 @@ import { retryWhileHeldAsync } from "./held-files.js";
 const queue: TreeRemover[] = [];
 
 /**
- * Removes a directory tree in the thread pool, one file at a time, and one tree after the other.
- * Deleting a large file can occupy a thread for a long time, and writes and syncs need the other
- * threads.
+ * Removes a directory tree in the thread pool, one file and one tree at a time. Deleting a large
+ * file can occupy a thread for a long time, and writes and syncs need the other threads.
  */
 export class TreeRemover {
   private readonly root: string;
@@ -35,7 +34,7 @@ export class TreeRemover {
 
   private enter(directory: string): void {
     fs.readdir(directory, { withFileTypes: true }, (error, names) => {
-      if (descriptorsOfProcess().retryOnShortage(error, () => this.enter(directory))) return;
+      if (processDescriptors().retryOnShortage(error, () => this.enter(directory))) return;
       if (error === null) {
         this.path.push({ directory, names });
         this.removeNext();

@@ -22,12 +22,13 @@ const SEQUENCE = 0x30;
 export class WrongPassword extends Error {}
 
 /**
- * Returns the certificates of a PKCS#12 file in DER, for trust stores, which Node cannot read.
- * Throws WrongPassword, or ProtocolError if the file is damaged or its encryption is outdated.
+ * Returns the DER-encoded certificates in a PKCS#12 file. This is needed because Node cannot read
+ * trust stores. Throws WrongPassword, or ProtocolError if the file is damaged or its encryption is
+ * outdated.
  */
-export function certificatesOf(file: Uint8Array, password: string): Uint8Array[] {
-  const [, safe] = derValues(onlyContent(file));
-  return derValues(onlyContent(contentOf(derValues(safe.content)[1]))).flatMap((part) => {
+export function readPkcs12Certificates(file: Uint8Array, password: string): Uint8Array[] {
+  const [, safe] = derValues(singleValueContent(file));
+  return derValues(singleValueContent(contentOf(derValues(safe.content)[1]))).flatMap((part) => {
     const [type, value] = derValues(part.content);
     const id = objectIdText(type.content);
     if (id === DATA) return certificatesIn(contentOf(value));
@@ -36,18 +37,18 @@ export function certificatesOf(file: Uint8Array, password: string): Uint8Array[]
   });
 }
 
-/** Returns the content of the first DER value, which is the only one. */
-function onlyContent(bytes: Uint8Array): Uint8Array {
+/** Returns the content of the only DER value in `bytes`. */
+function singleValueContent(bytes: Uint8Array): Uint8Array {
   return derValues(bytes)[0].content;
 }
 
 /** Returns the content of the octet string in an explicitly tagged value. */
 function contentOf(value: DerValue): Uint8Array {
-  return onlyContent(value.content);
+  return singleValueContent(value.content);
 }
 
 function certificatesIn(contents: Uint8Array): Uint8Array[] {
-  return derValues(onlyContent(contents)).flatMap((bag) => {
+  return derValues(singleValueContent(contents)).flatMap((bag) => {
     const [type, value] = derValues(bag.content);
     if (objectIdText(type.content) !== CERTIFICATE_BAG) return [];
     const [, certificate] = derValues(contentOf(value));

@@ -16,13 +16,13 @@ import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buff
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;
-/** Number of waiting bytes above which `onDrain` is called when they have been sent. */
+/** Number of queued bytes above which `onDrain` is called once they have been sent. */
 const DRAIN_MARK_BYTES = 256 * 1024;
 /**
- * Chunks of a turn up to this total size are joined, which is cheaper than passing each to the
- * kernel.
+ * Maximum total size of the chunks from one event loop turn that are joined, in bytes. Joining is
+ * cheaper than passing each chunk to the kernel.
  */
-const JOIN_BYTES_MAX = 8 * 1024;
+const MAX_JOIN_BYTES = 8 * 1024;
 const JOIN_SLAB_BYTES = 64 * 1024;
 
 let joinSlab = allocate(JOIN_SLAB_BYTES);
@@ -32,8 +32,8 @@ let joinAt = 0;
 type State = "connecting" | "open" | "closed";
 
 /**
- * A TCP connection. Data sent in one turn is passed to the kernel in one system call at its end.
- * Socket events after `onClose` or `end` are dropped.
+ * A TCP connection. Data sent during an event loop turn is passed to the kernel in one system call
+ * at the end of that turn. Socket events after `onClose` or `end` are dropped.
  */
 export class SocketConnection implements Connection, TurnTask, TimerTask {
   remoteAddress: string;
@@ -48,7 +48,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   private state: State;
   private outbox: Uint8Array[];
   private outboxBytes: number;
-  private isFlushPlanned: boolean;
+  private isFlushScheduled: boolean;
   private isEnding: boolean;
   private isPaused: boolean;
   private isReceiving: boolean;
@@ -70,7 +70,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.state = "connecting";
     this.outbox = [];
     this.outboxBytes = 0;
-    this.isFlushPlanned = false;
+    this.isFlushScheduled = false;
     this.isEnding = false;
     this.isPaused = false;
     this.isReceiving = false;
@@ -90,7 +90,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
       this.outbox.push(chunks[i]);
       this.outboxBytes += chunks[i].length;
     }
-    if (this.state === "open") this.planFlush();
+    if (this.state === "open") this.scheduleFlush();
   }
 
   pause(): void {
@@ -104,7 +104,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   recycle(isUnused: boolean): void {
-    // If a wrapper has delivered the data later, do not recycle the memory, because it may already
+    // If a wrapper delayed delivery of the data, do not recycle the memory, because it may already
     // be in use for the next read.
     this.reader.recycle(isUnused && this.isReceiving);
   }
@@ -116,7 +116,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   end(): void {
     if (this.isEnding || this.state === "closed") return;
     this.isEnding = true;
-    if (this.state === "open") this.planFlush();
+    if (this.state === "open") this.scheduleFlush();
     else this.socket?.destroy();
   }
 
@@ -127,7 +127,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.socket?.destroy();
   }
 
-  /** Called when connecting timed out. */
+  /** Called when the connection attempt times out. */
   onTimer(): void {
     this.deadline = null;
     if (this.state !== "connecting") return;
@@ -136,7 +136,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   onTurnEnd(): void {
-    this.isFlushPlanned = false;
+    this.isFlushScheduled = false;
     if (this.state !== "open" || this.socket === null) return;
     if (this.outboxBytes > 0) this.flush(this.socket);
     if (this.isEnding) this.socket.destroySoon();
@@ -228,7 +228,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.localPort = socket.localPort ?? 0;
     this.remoteAddress = plainAddress(socket.remoteAddress ?? this.remoteAddress);
     if (this.isPaused) socket.pause();
-    if (this.outboxBytes > 0) this.planFlush();
+    if (this.outboxBytes > 0) this.scheduleFlush();
   }
 
   private onSocketData(bytes: Uint8Array): void {
@@ -252,9 +252,9 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.handler.onClose(error);
   }
 
-  private planFlush(): void {
-    if (this.isFlushPlanned) return;
-    this.isFlushPlanned = true;
+  private scheduleFlush(): void {
+    if (this.isFlushScheduled) return;
+    this.isFlushScheduled = true;
     this.loop.atFlush(this);
   }
 
@@ -264,7 +264,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.outbox = [];
     this.outboxBytes = 0;
     if (chunks.length === 1) socket.write(chunks[0], this.onWritten);
-    else if (bytes <= JOIN_BYTES_MAX) socket.write(joinChunks(chunks, bytes), this.onWritten);
+    else if (bytes <= MAX_JOIN_BYTES) socket.write(joinChunks(chunks, bytes), this.onWritten);
     else {
       socket.cork();
       const last = chunks.length - 1;
@@ -272,8 +272,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
       socket.write(chunks[last], this.onWritten);
       socket.uncork();
     }
-    // Set even if the kernel accepted everything immediately, because a caller that saw the data
-    // waiting expects `onDrain`.
+    // Set the flag even if the kernel accepted everything immediately, because a caller that saw
+    // the data queued expects `onDrain`.
     if (bytes > DRAIN_MARK_BYTES || socket.writableLength > DRAIN_MARK_BYTES) this.hasPassedDrainMark = true;
   }
 
@@ -337,8 +337,8 @@ function plainAddress(address: string): string {
 }
 
 /**
- * Returns a NetworkError with the system's error code. If several addresses were tried, the first
- * error counts.
+ * Returns a NetworkError with the system's error code. If several addresses were tried, uses the
+ * first error.
  */
 export function networkError(error: NodeJS.ErrnoException): NetworkError {
   const inner = (error as unknown as { errors?: NodeJS.ErrnoException[] }).errors?.[0];

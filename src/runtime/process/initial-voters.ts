@@ -7,8 +7,8 @@ import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /**
- * Initial voters of a dynamic quorum, in the options of Apache Kafka's storage tool (KIP-853). At
- * most one of the two may be set.
+ * Initial voters of a dynamic quorum, specified with the options of Apache Kafka's storage tool
+ * (KIP-853). At most one of the two may be set.
  */
 export interface InitialControllers {
   /** Whether this node is the only voter. */
@@ -18,13 +18,13 @@ export interface InitialControllers {
 }
 
 const VOTERS = "controller.quorum.voters";
-const NODE_ID_MAX = 2147483647;
+const MAX_NODE_ID = 2147483647;
 
 /**
  * Returns the voters to record when formatting, or null for a static quorum and for nodes that join
- * one. Throws a StartFailure.
+ * one. Throws a StartFailure if the options are invalid.
  */
-export function initialVotersOf(config: NodeConfig, options: InitialControllers): InitialVoters | null {
+export function resolveInitialVoters(config: NodeConfig, options: InitialControllers): InitialVoters | null {
   const { standalone, initialControllers } = options;
   const hasInitialVoters = standalone === true || typeof initialControllers === "string";
   const isStatic = config.quorumVoters.length > 0;
@@ -64,7 +64,10 @@ export function checkFormatOnServe(config: NodeConfig, isFormatted: (directory: 
   );
 }
 
-/** Parses `ID@HOST:PORT:DIRECTORY,…` and sorts the voters by id. Throws a StartFailure. */
+/**
+ * Parses `ID@HOST:PORT:DIRECTORY,…` and sorts the voters by id. Throws a StartFailure if `text` is
+ * invalid.
+ */
 function parseInitialVoters(text: string): InitialVoter[] {
   const byId = new Map<number, InitialVoter>();
   for (const entry of text.split(",").map((each) => each.trim())) {
@@ -76,7 +79,7 @@ function parseInitialVoters(text: string): InitialVoter[] {
     const directoryId = entry.slice(last + 1);
     if (
       !/^\d+@/.test(entry) ||
-      id > NODE_ID_MAX ||
+      id > MAX_NODE_ID ||
       (endpoint?.host ?? "") === "" ||
       endpoint === null ||
       !isUuid(directoryId)

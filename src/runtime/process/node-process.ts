@@ -6,8 +6,8 @@ import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
-import { descriptorsOfProcess } from "../disk/descriptors.js";
-import { OPEN_FILES_MIN, openFilesAdvice } from "../disk/open-file-limit.js";
+import { processDescriptors } from "../disk/descriptors.js";
+import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
 import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.js";
 import type { HttpServer } from "../http/http-server.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
@@ -23,25 +23,25 @@ import { checkFormatOnServe } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
 import { type ConfigOptions, type LoadedConfig, loadConfig } from "./properties-file.js";
-import { stackOfSources } from "./source-positions.js";
+import { mapStackTrace } from "./source-positions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 import { followSupervisor } from "./supervisor-messages.js";
 
 export interface ServeOptions extends ConfigOptions {
-  /** Cluster id for empty directories, which are then formatted. */
+  /** Cluster id with which to format empty directories. */
   readonly clusterId?: string;
 }
 
-/** Time limit of a controlled shutdown, in ms. */
+/** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
 /** Maximum time by which a slow reader of the log may delay the exit of the process, in ms. */
 const LOG_DRAIN_TIMEOUT_MS = 500;
 const LOG_DESCRIPTOR = 2;
 
 /**
- * Runs one node as a process: handles signals, shutdown and the exit code. Any uncaught error ends
- * the process, because the state of the core can no longer be trusted and the other replicas have
- * the data.
+ * Runs one node as a process: handles signals, shutdown and the exit code. Any uncaught error
+ * terminates the process, because the state of the core can no longer be trusted and the other
+ * replicas have the data.
  */
 export class NodeProcess {
   private readonly ports: NodePorts;
@@ -60,9 +60,9 @@ export class NodeProcess {
    */
   constructor(options: ServeOptions, onReady: () => void) {
     this.onReady = onReady;
-    const { limit: openFiles } = descriptorsOfProcess();
+    const { limit: openFiles } = processDescriptors();
     const advice = openFilesAdvice(openFiles);
-    if (advice !== null && openFiles < OPEN_FILES_MIN) throw new StartFailure(advice, ExitCode.failure);
+    if (advice !== null && openFiles < MIN_OPEN_FILES) throw new StartFailure(advice, ExitCode.failure);
     if (options.clusterId !== undefined) checkClusterId(options.clusterId);
     const loaded = loadConfig(options);
     this.config = loaded.config;
@@ -154,7 +154,7 @@ export class NodeProcess {
     this.ports.logger.info("The node is ready.", {
       component: "process",
       startMs: Math.round(performance.now()),
-      megabytes: Math.round(descriptorsOfProcess().open(() => process.memoryUsage.rss()) / 1048576),
+      megabytes: Math.round(processDescriptors().open(() => process.memoryUsage.rss()) / 1048576),
     });
     this.onReady();
   }
@@ -198,7 +198,7 @@ export class NodeProcess {
     this.ports.logger.error("Stopping the node because of a bug in Holdfast. Please report it.", {
       component: "process",
       error: `${name}: ${message}`,
-      stack: stackOfSources(stack ?? ""),
+      stack: mapStackTrace(stack ?? ""),
     });
     reportEnd(`This is a bug in Holdfast (${name}: ${message}). Please report it with the broker's log.`, false);
     this.exit(ExitCode.failure);
@@ -219,7 +219,7 @@ export class NodeProcess {
   }
 }
 
-/** Returns HOLDFAST_LOG_LEVEL, or else holdfast.log.level. */
+/** Returns the log level from HOLDFAST_LOG_LEVEL, falling back to holdfast.log.level. */
 function logLevelOf(config: NodeConfig): LogLevelName {
   const configured = process.env.HOLDFAST_LOG_LEVEL ?? config.text("holdfast.log.level");
   const level = LOG_LEVELS.find((each) => each === configured.toLowerCase());

@@ -4,19 +4,20 @@ import { ThreadUsage } from "./thread-usage.js";
 import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.js";
 
 /**
- * Maximum number of rounds at the end of one turn in which tasks can add further tasks. After these
- * rounds, the remaining tasks wait for the next turn, so that sockets are processed.
+ * Maximum number of rounds of tasks at the end of an event loop turn. Tasks in one round may add
+ * tasks to the next. After these rounds, the remaining tasks wait for the next turn, so that
+ * sockets are processed.
  */
-const ROUNDS_MAX = 4;
+const MAX_ROUNDS = 4;
 /**
- * Interval between probes after a late one. Each probe that is on time doubles the interval, up to
- * the maximum, so that an idle process can sleep.
+ * Interval between probes after a late probe, in ms. Each probe that is on time doubles the
+ * interval, up to the maximum, so that an idle process can sleep.
  */
 const PROBE_MS = 50;
 const PROBE_MAX_MS = 200;
 /**
- * Maximum lateness of a probe that does not count as a stall, because a normal turn can take this
- * long.
+ * Maximum lateness of a probe that does not count as a stall, in ms. A normal event loop turn can
+ * take this long.
  */
 const TOLERANCE_MS = 10;
 
@@ -37,7 +38,7 @@ export class NodeLoop implements Loop {
   private readonly onCheck: () => void;
   private probe: NodeJS.Timeout | null;
   private probeMs: number;
-  private probedMs: number;
+  private lastProbeMs: number;
   private stalledTotalMs: number;
   private longStallsTotalMs: number;
   private turnCount: number;
@@ -54,7 +55,7 @@ export class NodeLoop implements Loop {
     this.onCheck = () => this.endTurn();
     this.probe = null;
     this.probeMs = PROBE_MS;
-    this.probedMs = clock.monotonicMs();
+    this.lastProbeMs = clock.monotonicMs();
     this.stalledTotalMs = 0;
     this.longStallsTotalMs = 0;
     this.turnCount = 0;
@@ -87,7 +88,8 @@ export class NodeLoop implements Loop {
   }
 
   stalledMs(): number {
-    // Includes a stall that the probe has not measured yet, because the caller may run before it.
+    // Include a stall that the probe has not measured yet, because the caller may run before the
+    // probe.
     return this.stalledTotalMs + (this.probe === null ? 0 : this.latenessMs());
   }
 
@@ -95,7 +97,7 @@ export class NodeLoop implements Loop {
     return this.longStallsTotalMs + (this.probe === null ? 0 : countLongStall(this.latenessMs()));
   }
 
-  /** Starts measuring stalls, and turns if there is an observer. */
+  /** Starts measuring stalls. With an `observer`, also measures the duration of each turn. */
   startProbe(observer: LongTurnObserver | null = null): void {
     if (observer !== null) {
       this.usage.open();
@@ -105,7 +107,7 @@ export class NodeLoop implements Loop {
   }
 
   private scheduleProbe(): void {
-    this.probedMs = this.clock.monotonicMs();
+    this.lastProbeMs = this.clock.monotonicMs();
     this.probe = setTimeout(() => {
       const lateness = this.latenessMs();
       this.stalledTotalMs += lateness;
@@ -125,7 +127,7 @@ export class NodeLoop implements Loop {
   }
 
   private latenessMs(): number {
-    return Math.max(0, this.clock.monotonicMs() - this.probedMs - this.probeMs - TOLERANCE_MS);
+    return Math.max(0, this.clock.monotonicMs() - this.lastProbeMs - this.probeMs - TOLERANCE_MS);
   }
 
   private arm(): void {
@@ -136,7 +138,7 @@ export class NodeLoop implements Loop {
 
   private endTurn(): void {
     this.turnCount++;
-    for (let round = 0; round < ROUNDS_MAX && this.tasks.length > 0; round++) {
+    for (let round = 0; round < MAX_ROUNDS && this.tasks.length > 0; round++) {
       const tasks = this.tasks;
       this.tasks = this.spareTasks;
       this.spareTasks = tasks;

@@ -1,18 +1,21 @@
 import type { MonotonicClock } from "../../core/ports/index.js";
 
 /**
- * Duration above which a turn is reported, in ms. A broker whose loop stalls for little more than a
- * second is fenced.
+ * Duration above which an event loop turn is reported, in ms. A broker whose loop stalls for little
+ * more than a second is fenced.
  */
 export const LONG_TURN_MS = 200;
 /**
- * Minimum duration of a turn whose CPU time is read, in ms, because reading it takes a system call.
+ * Turn duration from which CPU time is measured, in ms. Shorter turns are skipped, because
+ * measuring takes a system call.
  */
 const NOTABLE_TURN_MS = 20;
 
 /** Time spent so far by the event loop and its thread. */
 export interface LoopUsage {
-  /** Time in which the event loop did not wait for events, in ms. */
+  /**
+   * Returns the time that the event loop has spent working rather than waiting for events, in ms.
+   */
   busyMs(): number;
   /**
    * Returns the CPU time of the event loop's thread in ms, or null if the system does not report
@@ -66,15 +69,15 @@ export class TurnWatch {
   private readonly clock: MonotonicClock;
   private readonly usage: LoopUsage;
   /** Busy time when the last turn ended. */
-  private endedBusyMs: number;
+  private busyMsAtTurnEnd: number;
   /** Busy time at the last probe. */
-  private probedBusyMs: number;
-  private probedCpuMs: number | null;
+  private busyMsAtProbe: number;
+  private cpuMsAtProbe: number | null;
   /** The current piece of work. Objects are named by their class. Null between turns. */
   private subject: string | object | null;
   private kind: string;
   private clientId: string | null;
-  private beganMs: number;
+  private workStartMs: number;
   private pieces: number;
   private longestSubject: string | object | null;
   private longestKind: string;
@@ -89,13 +92,13 @@ export class TurnWatch {
     this.state = "off";
     this.clock = clock;
     this.usage = usage;
-    this.endedBusyMs = 0;
-    this.probedBusyMs = 0;
-    this.probedCpuMs = null;
+    this.busyMsAtTurnEnd = 0;
+    this.busyMsAtProbe = 0;
+    this.cpuMsAtProbe = null;
     this.subject = null;
     this.kind = "";
     this.clientId = null;
-    this.beganMs = 0;
+    this.workStartMs = 0;
     this.pieces = 0;
     this.longestSubject = null;
     this.longestKind = "";
@@ -103,14 +106,12 @@ export class TurnWatch {
     this.longestWorkMs = -1;
   }
 
-  /**
-   * Starts measuring with the next turn, because no client waits yet during the program's start.
-   */
+  /** Starts measuring with the next turn, because no client is waiting during startup. */
   start(observer: LongTurnObserver): void {
     this.observer = observer;
     this.state = "starting";
-    this.probedBusyMs = this.usage.busyMs();
-    this.probedCpuMs = this.usage.cpuMs();
+    this.busyMsAtProbe = this.usage.busyMs();
+    this.cpuMsAtProbe = this.usage.cpuMs();
   }
 
   stop(): void {
@@ -125,7 +126,7 @@ export class TurnWatch {
     this.subject = subject;
     this.kind = kind;
     this.clientId = clientId;
-    this.beganMs = now;
+    this.workStartMs = now;
   }
 
   /** Ends the turn, which includes everything since the last call. */
@@ -134,16 +135,16 @@ export class TurnWatch {
     const busyMs = this.usage.busyMs();
     if (this.state === "starting") {
       this.state = "on";
-      this.endedBusyMs = busyMs;
+      this.busyMsAtTurnEnd = busyMs;
       return;
     }
-    const ms = busyMs - this.endedBusyMs;
+    const ms = busyMs - this.busyMsAtTurnEnd;
     if (ms > this.longestMs) this.longestMs = ms;
     if (ms >= NOTABLE_TURN_MS) {
       this.endWork(this.clock.monotonicMs());
       this.recordTurn(ms);
     }
-    this.endedBusyMs = busyMs;
+    this.busyMsAtTurnEnd = busyMs;
     this.subject = null;
     this.longestSubject = null;
     this.longestWorkMs = -1;
@@ -155,19 +156,19 @@ export class TurnWatch {
     if (this.state !== "on") return;
     const busyMs = this.usage.busyMs();
     // If the loop was not busy during the delay, the process was paused while it waited for events.
-    const pausedMs = latenessMs - (busyMs - this.probedBusyMs);
+    const pausedMs = latenessMs - (busyMs - this.busyMsAtProbe);
     if (pausedMs > this.longestMs) this.longestMs = pausedMs;
     if (pausedMs >= LONG_TURN_MS) {
       this.report({ ms: pausedMs, cause: "pause", cpuMs: 0, work: null, clientId: null, workMs: 0, pieces: 0 });
     }
-    this.probedBusyMs = busyMs;
-    this.probedCpuMs = this.usage.cpuMs();
+    this.busyMsAtProbe = busyMs;
+    this.cpuMsAtProbe = this.usage.cpuMs();
   }
 
   private endWork(now: number): void {
     if (this.subject === null) return;
     this.pieces++;
-    const ms = now - this.beganMs;
+    const ms = now - this.workStartMs;
     if (ms <= this.longestWorkMs) return;
     this.longestSubject = this.subject;
     this.longestKind = this.kind;
@@ -176,7 +177,7 @@ export class TurnWatch {
   }
 
   private recordTurn(ms: number): void {
-    const cpuMs = this.cpuOfTurn(ms);
+    const cpuMs = this.turnCpuMs(ms);
     if (cpuMs !== null && cpuMs > this.longestCpuMs) this.longestCpuMs = cpuMs;
     if (ms < LONG_TURN_MS) return;
     this.report({
@@ -191,11 +192,11 @@ export class TurnWatch {
   }
 
   /** Returns the thread's CPU time since the last probe, minus what earlier turns may have used. */
-  private cpuOfTurn(ms: number): number | null {
+  private turnCpuMs(ms: number): number | null {
     const cpuMs = this.usage.cpuMs();
-    if (cpuMs === null || this.probedCpuMs === null) return null;
-    const earlierMs = Math.max(0, this.endedBusyMs - this.probedBusyMs);
-    return Math.min(ms, Math.max(0, cpuMs - this.probedCpuMs - earlierMs));
+    if (cpuMs === null || this.cpuMsAtProbe === null) return null;
+    const earlierMs = Math.max(0, this.busyMsAtTurnEnd - this.busyMsAtProbe);
+    return Math.min(ms, Math.max(0, cpuMs - this.cpuMsAtProbe - earlierMs));
   }
 
   private report(turn: LongTurn): void {
@@ -204,10 +205,10 @@ export class TurnWatch {
   }
 }
 
-/** Matches the number that bundlers append to classes with equal names. */
-const BUNDLERS_NUMBER = /\$\d+$/;
+/** Matches the number that bundlers append to classes with the same name. */
+const BUNDLER_SUFFIX = /\$\d+$/;
 
 function describe(kind: string, subject: string | object): string {
-  const name = typeof subject === "string" ? subject : subject.constructor.name.replace(BUNDLERS_NUMBER, "");
+  const name = typeof subject === "string" ? subject : subject.constructor.name.replace(BUNDLER_SUFFIX, "");
   return kind === "" ? name : `${kind} ${name}`;
 }
