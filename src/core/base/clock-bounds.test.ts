@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { combineSamples, observedAt } from "./clock-bounds.js";
 
-test("a remote time lies between the request and the response, and the bounds widen with the distance from the sample", () => {
+test("a remote time is bounded by the request and response times, more loosely further from the sample", () => {
   const sample = { tNs: 1_000_000, fromNs: 50_000, toNs: 60_000 };
   assert.deepEqual(observedAt([sample], 1_000_000), { low: 50_000, high: 60_000 });
   assert.deepEqual(observedAt([sample], 1_100_000), { low: 149_900, high: 160_100 });

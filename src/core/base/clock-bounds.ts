@@ -25,9 +25,10 @@ export const UNBOUNDED: Bounds = { low: Number.NEGATIVE_INFINITY, high: Number.P
 const DRIFT_MAX = 1e-3;
 
 /**
- * Returns the interval of the observer's clock in which the remote clock showed `tNs`. `samples`
- * starts with the oldest. Every sample narrows the interval, older ones less because clocks drift.
- * Samples that contradict newer ones are ignored, because the machine was suspended in between.
+ * Returns the interval of the observer's clock in which the remote clock showed `tNs`. `samples` is
+ * ordered oldest first. Every sample narrows the interval, but older samples narrow it less because
+ * clocks drift. Samples that contradict newer ones are ignored, because the machine was suspended
+ * in between.
  */
 export function observedAt(samples: readonly ClockSample[], tNs: number): Bounds {
   let { low, high } = UNBOUNDED;

@@ -50,7 +50,10 @@ export class IdPattern {
   private at: number;
   private depth: number;
 
-  /** Like the constructor, but returns the error message if the pattern is invalid. */
+  /**
+   * Compiles a pattern. Unlike the constructor, returns the error message if the pattern is
+   * invalid.
+   */
   static compile(text: string): IdPattern | string {
     try {
       return new IdPattern(text);

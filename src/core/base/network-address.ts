@@ -12,7 +12,7 @@ export function addressToBytes(text: string): Uint8Array | null {
   return bytes.slice(12);
 }
 
-/** Returns the address as a string, or null if no address has this length. */
+/** Formats the bytes of an IP address as a string. Returns null unless there are 4 or 16 bytes. */
 export function addressFromBytes(bytes: Uint8Array): string | null {
   if (bytes.length === 4) return bytes.join(".");
   if (bytes.length !== 16) return null;

@@ -42,7 +42,10 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
     return this.get(key) !== undefined;
   }
 
-  /** Returns this map itself if the key already has that value. `value` must not be undefined. */
+  /**
+   * Returns a map in which `key` has `value`, which must not be undefined. Returns this map itself
+   * if nothing changes.
+   */
   set(key: K, value: V): PersistentMap<K, V> {
     const before = this.get(key);
     if (before === value) return this;
@@ -132,7 +135,7 @@ function insert<K extends string | number, V>(
   return { bitmap: node.bitmap | bit, children, keys: NONE, values: NONE };
 }
 
-/** Removes `key`, which the node contains. Returns null if the node becomes empty. */
+/** Removes `key`, which must be in the node. Returns null if the node becomes empty. */
 function remove<K extends string | number, V>(node: Node<K, V>, key: K, hash: number): Node<K, V> | null {
   if (node.children === null) {
     if (node.keys.length === 1) return null;

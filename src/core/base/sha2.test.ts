@@ -13,7 +13,7 @@ test("SHA-256 and SHA-512 return the same hashes as Node", () => {
   }
 });
 
-test("HMAC returns the same codes as Node, with short and long keys", () => {
+test("HMAC matches Node's result for short and long keys", () => {
   const bytes = bytesOf(40);
   for (const key of lengths.map(bytesOf)) {
     assert.deepEqual(Buffer.from(hmacWith(sha256, 64, key, bytes)), createHmac("sha256", key).update(bytes).digest());

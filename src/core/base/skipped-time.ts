@@ -39,8 +39,8 @@ export class SkippedTime {
   /**
    * Converts a timestamp to cluster time by adding the time that was skipped before it. `realMs` is
    * the current real time. If cluster time is ahead of real time, a timestamp ahead of real time is
-   * returned unchanged, because it is already in cluster time. It comes from a broker, or from a
-   * client whose clock the test moved.
+   * returned unchanged, because it is already in cluster time. Such a timestamp comes from a
+   * broker, or from a client whose clock the test moved.
    */
   clusterTimeOf(timestamp: number, realMs: number): number {
     if (this.skipList.length === 0 || (this.totalMs > 0 && timestamp > realMs + CLOCK_SKEW_MS)) return timestamp;

@@ -20,7 +20,7 @@ const EXPLANATIONS: Readonly<Record<string, Explain>> = {
   }),
   EDQUOT: (path) => ({
     problem: `This user's quota on the disk that holds ${path} is used up`,
-    remedy: "Remove some files of this user, or keep the data on another disk.",
+    remedy: "Remove some of this user's files, or keep the data on another disk.",
   }),
   EROFS: (path) => ({
     problem: `The disk that holds ${path} is read-only`,
@@ -48,8 +48,8 @@ const EXPLANATIONS: Readonly<Record<string, Explain>> = {
 };
 
 /**
- * Explains an error's code to the person who runs the program. Returns null if the code does not
- * indicate a problem with the machine or its setup.
+ * Returns an explanation of an error code for users. Returns null if the code does not indicate a
+ * problem with the machine or its setup.
  */
 export function explainSystemError(code: string | undefined, path: string): ExplainedError | null {
   return code !== undefined && Object.hasOwn(EXPLANATIONS, code) ? EXPLANATIONS[code](path) : null;

@@ -3,7 +3,7 @@ export function counted(count: number, noun = "record"): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Names a client in a sentence. Its id may be empty. */
+/** Returns a phrase that refers to a client in a sentence. The client id may be empty. */
 export function clientText(clientId: unknown): string {
   return clientId ? `client ${clientId}` : "a client without a name";
 }

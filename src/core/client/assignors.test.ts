@@ -22,7 +22,7 @@ test("range: each member gets a range of each topic's partitions, in order of me
   assert.deepEqual(assign("range", members, { t: 3, u: 2 }), { a: ["t-0", "t-1"], b: ["t-2", "u-0", "u-1"] });
 });
 
-test("roundrobin: members get partitions in turn, if they subscribe to the topic", () => {
+test("roundrobin: partitions are assigned in turn to the members that subscribe to their topic", () => {
   const members = [member("a", ["t"]), member("b", ["t", "u"])];
   assert.deepEqual(assign("roundrobin", members, { t: 3, u: 2 }), { a: ["t-0", "t-2"], b: ["t-1", "u-0", "u-1"] });
 });

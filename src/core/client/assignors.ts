@@ -13,8 +13,8 @@ export interface Subscriber extends Subscription {
 }
 
 /**
- * Returns the partitions of each member, by member id. `counts` has the number of partitions of
- * each existing topic.
+ * Returns the partitions of each member, by member id. `counts` maps each existing topic to its
+ * partition count.
  */
 export function assignPartitions(
   assignor: Assignor,

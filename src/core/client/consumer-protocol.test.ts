@@ -10,7 +10,7 @@ const OWNED = [
   { topic: "payments", partition: 1 },
 ];
 
-test("subscriptions and assignments are decoded as they were encoded", () => {
+test("subscriptions and assignments survive an encode and decode round trip", () => {
   const subscription = { topics: ["orders", "payments"], owned: OWNED, generation: 7 };
   assert.deepEqual(decodeSubscription(encodeSubscription(subscription)), subscription);
   assert.deepEqual(decodeAssignment(encodeAssignment(OWNED, Uint8Array.of(1, 2))), OWNED);
@@ -30,7 +30,7 @@ test("a subscription of a newer, unknown version is decoded", () => {
   assert.deepEqual(decodeSubscription(newer), { topics: ["orders"], owned: [], generation: 4 });
 });
 
-test("a member without metadata has no subscription, and a member without an assignment has no partitions", () => {
+test("missing member metadata and assignments are decoded as empty", () => {
   const none = new Uint8Array(0);
   assert.deepEqual(decodeSubscription(none), { topics: [], owned: [], generation: -1 });
   assert.deepEqual(decodeAssignment(none), []);

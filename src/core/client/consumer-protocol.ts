@@ -36,7 +36,7 @@ export function decodeSubscription(bytes: Uint8Array): Subscription {
   return { topics, owned: partitionsIn(ownedPartitions), generation: generationId };
 }
 
-/** `userData` can hold any bytes, because members ignore it. */
+/** Encodes an assignment. `userData` can be any bytes, because members ignore it. */
 export function encodeAssignment(partitions: Iterable<TopicPartition>, userData: Uint8Array | null = null): Uint8Array {
   return encodePrefixed(ASSIGNMENT_VERSION, ConsumerProtocolAssignment, ASSIGNMENT_VERSION, {
     assignedPartitions: byTopic(partitions),

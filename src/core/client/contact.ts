@@ -15,8 +15,8 @@ export function currentMoment(clock: Clock): Moment {
 }
 
 /**
- * Returns the real time since `moment`, including pauses of this process. It is the larger of the
- * two clocks' differences.
+ * Returns the real time since `moment`, including pauses of this process. Uses whichever of the two
+ * clocks has advanced more.
  */
 export function elapsedMs(clock: Clock, moment: Moment): number {
   return Math.max(clock.monotonicMs() - moment.monotonicMs, clock.wallMs() - clock.skippedMs() - moment.wallMs);
@@ -24,14 +24,14 @@ export function elapsedMs(clock: Clock, moment: Moment): number {
 
 /**
  * Tracks contact with a peer that sends requests repeatedly, each after the response to the
- * previous one. A request proves that the peer can send, and that it received the previous
+ * previous request. A request proves that the peer can send, and that it received the previous
  * response. The time at which a request is read proves nothing, because after a pause the socket
  * holds old requests.
  */
 export class Contact {
   /** Time of the last response that the peer is known to have received. */
   confirmedAt: Moment;
-  /** Time of the last response, by `AwakeClock`; infinite while a response is pending. */
+  /** Time of the last response, measured by `AwakeClock`; infinite while a response is pending. */
   respondedMs: number;
   private respondedAt: Moment;
 

@@ -14,8 +14,8 @@ export interface ControllerCallOptions {
 
 /**
  * How long forwarded requests wait for responses on the old connection before they are resent on a
- * new one, in ms. If it was this broker that paused, the controller has already executed them, and
- * creating a topic a second time would fail.
+ * new one, in ms. If this broker was merely paused, the controller has already executed the
+ * requests, and creating a topic a second time would fail.
  */
 const FORWARDED_PATIENCE_MS = 1000;
 

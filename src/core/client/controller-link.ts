@@ -35,13 +35,13 @@ export class ControllerLink implements TimerTask {
   private timer: Timer | null;
   private retryMs: number;
   private isClosed: boolean;
-  /** Whether the quorum has lost its leader since `onLeaderChanged` last saw one. */
+  /** Whether the quorum has lost its leader since `onLeaderChanged` last reported a leader. */
   private hasLostLeader: boolean;
 
   /**
-   * After a reconnection to the same controller, calls in flight are resent unless their responses
-   * arrive on the old connection within `patienceMs`. It should not be 0 for calls that must not
-   * take effect twice.
+   * Creates a link. After a reconnection to the same controller, calls in flight are resent unless
+   * their responses arrive on the old connection within `patienceMs`. Pass more than 0 if calls
+   * must not take effect twice.
    */
   constructor(ports: Ports, location: ControllerLocation, clientId: string, patienceMs = 0) {
     this.ports = ports;
@@ -86,8 +86,8 @@ export class ControllerLink implements TimerTask {
     this.retryMs = RETRY_MIN_MS;
     const peer = this.peer ?? this.previous;
     const isElsewhere = peer !== null && (peer.host !== endpoint.host || peer.port !== endpoint.port);
-    // If the same node leads again after a power failure, it no longer knows the old connection and
-    // never responds on it.
+    // If the same node is the leader again after a power failure, it has forgotten the old
+    // connection and will never respond on it.
     const mayBeDead = peer !== null && peer.pendingCount > 0 && this.hasLostLeader;
     this.hasLostLeader = false;
     if (isElsewhere) this.dropPeer();
@@ -104,7 +104,10 @@ export class ControllerLink implements TimerTask {
     this.renewPeer();
   }
 
-  /** Closes the link. Pending calls fail with `disconnected`, either now or in a later turn. */
+  /**
+   * Closes the link. Pending calls fail with `disconnected`, either now or in a later turn of the
+   * event loop.
+   */
   close(): void {
     this.isClosed = true;
     this.dropPeer();

@@ -10,7 +10,7 @@ const REQUEST_TIMEOUT_MS = 60_000;
 /**
  * Probes whether a broker is alive by sending ApiVersions on a persistent connection, because that
  * request needs neither the broker's disk nor other nodes. A response proves that the broker can
- * receive and send. Times exclude stalls of this event loop. The caller decides when a silent
+ * receive and send. All times exclude stalls of this event loop. The caller decides when a silent
  * broker counts as dead.
  */
 export class LivenessProbe implements PeerLinkListener {
@@ -25,7 +25,7 @@ export class LivenessProbe implements PeerLinkListener {
   features: readonly string[];
   private readonly ports: Ports;
   private readonly clientId: string;
-  /** Open connections. The first one delivered the latest response. */
+  /** Open connections, starting with the connection that delivered the latest response. */
   private links: PeerLink[];
 
   constructor(ports: Ports, clientId: string, host: string, port: number) {
@@ -55,8 +55,8 @@ export class LivenessProbe implements PeerLinkListener {
     const { sentMs } = this;
     if (sentMs === null) return Number.POSITIVE_INFINITY;
     if (nowMs < sentMs + REPEAT_MS) return sentMs + REPEAT_MS;
-    // The second attempt uses a new connection, because TCP may retransmit lost data too late on
-    // the first.
+    // The second attempt uses a new connection, because TCP may be too slow to retransmit data lost
+    // on the first connection.
     if (this.links.length < 2) {
       const link = this.newLink();
       this.links.push(link);
@@ -65,7 +65,7 @@ export class LivenessProbe implements PeerLinkListener {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Records a proof that the broker is alive: a response to a probe, or another request. */
+  /** Records that the broker is alive, because it responded to a probe or sent a request. */
   confirmAlive(nowMs: number): void {
     if (this.sentMs !== null) this.slowestResponse.add(nowMs - this.sentMs, nowMs);
     this.sentMs = null;

@@ -18,7 +18,7 @@ export function memberRecovery(errorCode: number): MemberRecovery {
     case ErrorCode.REQUEST_TIMED_OUT:
       return "find-coordinator";
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
-    // The coordinator's metadata can lag behind, so the topic may exist.
+    // The coordinator's metadata can lag behind, so the topic may exist after all.
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
       return "retry";
     case ErrorCode.REBALANCE_IN_PROGRESS:

@@ -17,9 +17,9 @@ import { type SentRequest, Session, type SessionOwner } from "./session.js";
 export type NoResponse = "refused" | "disconnected" | "timeout" | "unsupported" | "malformed";
 
 /**
- * Receives the outcome of a call. Exactly one of the two methods is called, once. `onNoResponse`
- * may be called before `callNewest` or `close` returns. This is an interface rather than a callback
- * so that pooled operations can implement it.
+ * Receives the outcome of a call. Only one of the two methods is called, and only once.
+ * `onNoResponse` may be called before `callNewest` or `close` returns. This is an interface rather
+ * than a callback so that pooled operations can implement it.
  */
 export interface CallHandler<A extends Api = Api> {
   onResponse(response: ResponseOf<A>, version: number): void;
@@ -74,7 +74,10 @@ interface QueuedCall {
 }
 
 const RESPONSE_BYTES_MAX = 104857600;
-/** Timeout on urgent links for connecting and for a pause within a response, in ms. */
+/**
+ * Timeout for connecting and for a pause within a response, in ms. Applies only to links with
+ * `isUrgent`.
+ */
 const URGENT_TIMEOUT_MS = 1000;
 /** Extra time to read responses that arrived during a stall of this event loop, in ms. */
 const STALL_GRACE_MS = 50;
@@ -92,7 +95,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   private readonly options: PeerLinkOptions;
   private session: Session<PendingCall> | null;
   private queued: QueuedCall[];
-  /** Time at which connecting began or data last arrived. Only used on urgent links. */
+  /** Time at which connecting began or data last arrived. Only used on links with `isUrgent`. */
   private receivedMs: number;
   private timer: Timer | null;
   /** Time at which the timer is due, and the value of `loop.stalledMs()` when it was set. */
@@ -138,7 +141,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     }
   }
 
-  /** Sends a request in exactly this version. */
+  /** Sends a request in exactly the given version. */
   call<A extends Api>(
     api: A,
     version: number,
@@ -168,7 +171,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     else this.queued.push(queued);
   }
 
-  /** Calls `Connection.recycle`. Only for links with a single caller. */
+  /** Calls `Connection.recycle`. Use it only on links with a single caller. */
   recycle(isUnused: boolean): void {
     this.session?.recycle(isUnused);
   }
@@ -250,8 +253,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   }
 
   /**
-   * The session calls this method and the following ones. Events of a session that was dropped are
-   * ignored.
+   * This method and those below implement `SessionOwner`. They ignore events of a dropped session.
    */
   onSessionOpen(session: Session<PendingCall>): void {
     if (session === this.session) this.listener?.onLinkOpen(this);

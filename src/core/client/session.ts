@@ -15,7 +15,10 @@ export interface SentRequest {
   readonly version: number;
 }
 
-/** The owner of a session. Its methods are never called within a call to the session. */
+/**
+ * The owner of a session. The session never calls these methods synchronously from one of its own
+ * methods.
+ */
 export interface SessionOwner<R extends SentRequest> {
   onSessionOpen(session: Session<R>): void;
   /** Called when some bytes have arrived, whether or not they complete a response. */
@@ -27,7 +30,8 @@ export interface SessionOwner<R extends SentRequest> {
    */
   onMalformed(session: Session<R>, reason: string): void;
   /**
-   * Always called last, even after `close`. `error` is null if the connection was closed cleanly.
+   * Called when the connection has closed, even after `close`. It is always the last callback.
+   * `error` is null if the connection was closed cleanly.
    */
   onSessionClosed(session: Session<R>, error: NetworkError | null): void;
 }
@@ -87,7 +91,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
     return id;
   }
 
-  /** Number of bytes received of an incomplete response. */
+  /** Number of bytes received so far for an incomplete response. */
   get partialBytes(): number {
     return this.reader.bufferedBytes;
   }
@@ -124,7 +128,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
     this.connection.recycle?.(isUnused);
   }
 
-  /** Closes immediately; `onSessionClosed` follows. */
+  /** Closes the connection immediately. `onSessionClosed` is called afterwards. */
   close(): void {
     this.isClosed = true;
     this.connection.destroy();

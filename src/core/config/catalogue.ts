@@ -17,7 +17,7 @@ import { topicConfigs } from "./definitions/topic.js";
 
 export type Definitions = ReadonlyMap<string, ConfigDefinition>;
 
-/** A section of the generated documentation, with the configs of one subject. */
+/** A section of the generated documentation, with the configs for one subject. */
 export interface ConfigSection {
   readonly scope: ConfigScope;
   readonly title: string;

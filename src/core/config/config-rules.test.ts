@@ -49,7 +49,7 @@ test("an invalid topic config is rejected with an error that states the reason",
   assert.match(rejectionReason(topic, "t", { "leader.replication.throttled.replicas": "*,0:1" })!, /PARTITION:BROKER/);
 });
 
-test("a broker config can be altered only where its update mode allows it, and only to a valid value", () => {
+test("altering a broker config requires a suitable update mode and a valid value", () => {
   assert.equal(rejectionReason(broker, "", { "log.retention.ms": "5", "min.insync.replicas": "2" }), null);
   assert.equal(rejectionReason(broker, "1", { "leader.replication.throttled.rate": "5", "somebodys.own": "x" }), null);
   assert.match(rejectionReason(broker, "", { "log.roll.ms": "0" })!, /Invalid value 0 for configuration log\.roll\.ms/);
@@ -143,7 +143,7 @@ test("group configs outside the broker's limits are rejected", () => {
   assert.equal(rejectionReason(group, "g", { "share.auto.offset.reset": "by_duration:P1DT2H" }), null);
 });
 
-test("an unknown client metrics config or an interval out of range fails with INVALID_REQUEST, and other errors with INVALID_CONFIG", () => {
+test("an invalid client metrics config fails with INVALID_REQUEST or INVALID_CONFIG, depending on the problem", () => {
   const code = (name: string, value: string) =>
     createRules().validate(clientMetrics, "m", new Map([[name, value]]))?.code;
   assert.equal(code("interval.ms", "5"), ErrorCode.INVALID_REQUEST);
@@ -162,7 +162,7 @@ test("client metrics configs are validated", () => {
   assert.match(rejectionReason(clientMetrics, "m", { match: "client_id=(" })!, /Illegal client matching pattern/);
 });
 
-test("`isList` is true only for configs that clients can append to, and `defaultValue` returns the default", () => {
+test("the rules report whether a config is an appendable list and what its default is", () => {
   assert.equal(createRules().isList(topic, "cleanup.policy"), true);
   assert.equal(createRules().isList(topic, "retention.ms"), false);
   assert.equal(createRules().isList(topic, "unknown"), false);

@@ -113,8 +113,7 @@ export class ConfigRules {
   }
 
   isList(type: number, key: string): boolean {
-    // The configs of client metrics are lists too, but Apache Kafka does not let clients append to
-    // them.
+    // Client metrics configs are lists, but Apache Kafka does not let clients append to them.
     if (type === CLIENT_METRICS) return false;
     return definitionOf(type, key)?.type === "list";
   }
@@ -242,8 +241,9 @@ function valuesReason(definitions: Definitions, scope: string, overrides: Overri
 }
 
 /**
- * Checks each config by itself. As in Apache Kafka, unknown names are allowed, because they may
- * belong to a plug-in.
+ * Returns the reason to reject a broker's overrides, checking each config separately, or null if
+ * all are valid. As in Apache Kafka, unknown names are allowed, because they may belong to a
+ * plug-in.
  */
 function brokerReason(resource: string, overrides: Overrides): string | null {
   for (const [name, text] of overrides) {

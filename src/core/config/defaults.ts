@@ -20,8 +20,8 @@ function majorityOf(replicas: number): number {
 
 /**
  * Returns the default of `min.insync.replicas`: a majority of the default replication factor, or
- * two if that factor depends on the number of brokers. For a topic with fewer replicas, its number
- * of replicas applies instead, so two is a majority of up to three replicas.
+ * two if that factor depends on the number of brokers. The value is capped at a topic's replica
+ * count, so two gives a majority for topics with up to three replicas.
  */
 function defaultMinInsyncReplicas(replicationFactor: number | null): number {
   return majorityOf(replicationFactor ?? REPLICATION_FACTOR_MAX);

@@ -63,7 +63,7 @@ interface Extras extends ConfigLimits {
   readonly synonyms?: readonly string[];
 }
 
-/** `required` means that there is no default and null is not a valid value. */
+/** Marks a config that has no default and must not be null. */
 export const required = Symbol("required");
 type Default<T> = T | null | typeof required;
 

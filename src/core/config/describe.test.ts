@@ -45,7 +45,7 @@ test("a described topic config lists all sources of its value, in order of prece
   });
 });
 
-test("a topic shows the broker's log.retention.hours in milliseconds and as a default, as in Kafka", () => {
+test("a topic reports the broker's log.retention.hours as a default in milliseconds, as in Kafka", () => {
   const [entry] = describeTopic(NO_OVERRIDES, NO_BROKER_OVERRIDES, node, optionsFor("retention.ms"));
   assert.deepEqual([entry.value, entry.configSource, entry.synonyms], ["7200000", 5, []]);
   const [hours] = describeBroker(NO_BROKER_OVERRIDES, node, optionsFor("log.retention.hours"));

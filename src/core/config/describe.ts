@@ -62,8 +62,8 @@ export interface DescribeOptions {
   readonly includeSynonyms: boolean;
   readonly includeDocumentation: boolean;
   /**
-   * Number of registered brokers, on which the default of `default.replication.factor` depends.
-   * Default: one.
+   * Number of registered brokers, which determines the default of `default.replication.factor`; 1
+   * if omitted.
    */
   readonly brokers?: number;
 }
@@ -213,7 +213,7 @@ function brokerEntry(
 
 /**
  * Describes a config that is not a regular broker config: a listener's override, a config that only
- * a running broker can have, or an unknown config, whose value stays hidden.
+ * a running broker can have, or an unknown config, whose value is hidden.
  */
 function otherEntry(
   name: string,

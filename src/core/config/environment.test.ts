@@ -19,7 +19,7 @@ test("KAFKA_ variables set properties, except those for the JVM and Kafka's tool
   assert.equal(environmentProperties(environment).get("node.id")?.variable, "KAFKA_NODE_ID");
 });
 
-test("KAFKA_CFG_ variables apply if the KAFKA_ variable for the same property is not set", () => {
+test("a KAFKA_CFG_ variable applies only if the KAFKA_ variable for the same property is not set", () => {
   const environment = {
     KAFKA_CFG_NODE_ID: "3",
     KAFKA_CFG_NUM_PARTITIONS: "5",

@@ -56,8 +56,8 @@ export function environmentProperties(
 }
 
 /**
- * Returns the listeners of a broker for which only advertised listeners are set. They listen on all
- * addresses and have the advertised ports, as in the apache/kafka image.
+ * Derives a broker's listeners from its advertised listeners. As in the apache/kafka image, the
+ * listeners bind to all addresses and use the advertised ports.
  */
 export function listenersOfAdvertised(advertised: string): string {
   return advertised.replace(/:\/\/(?:\[[^\]]*\]|[^:,]*):/g, "://0.0.0.0:");

@@ -17,7 +17,7 @@ test("`parseJaas` returns the login module and its options", () => {
   });
 });
 
-test("a malformed JAAS line is rejected without repeating its secrets", () => {
+test("a malformed JAAS line is rejected without revealing its secrets", () => {
   const lines: readonly [string, RegExp][] = [
     ["", /empty/],
     [`${PLAIN} required password="canary"`, /semicolon/],

@@ -57,7 +57,7 @@ export function parseJaas(line: string): JaasEntry | string {
   return { module, options };
 }
 
-/** Returns a value in quotes, as Java and `parseJaas` read it in a JAAS line. */
+/** Quotes a value for a JAAS line, so that Java and `parseJaas` can read it. */
 export function jaasValue(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
 }
@@ -74,7 +74,7 @@ function tokenize(line: string): Token[] | null {
     else if (word !== undefined) tokens.push({ text: word, kind: "word" });
     else if (sign !== undefined) tokens.push({ text: sign, kind: "sign" });
     else {
-      // Padding, because the parser looks up to two tokens ahead.
+      // Pad the list, because the parser looks up to two tokens ahead.
       for (let i = 0; i < 3; i++) tokens.push({ text: "", kind: "end" });
       return tokens;
     }

@@ -6,8 +6,8 @@ import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 /** Config values that know which property they come from, so that errors can name it. */
 export interface NamedValues extends ConfigValues {
   /**
-   * Returns the name of the property that sets this config. If none does, returns the most specific
-   * name that could.
+   * Returns the name of the property that sets this config. If the config is not set, returns the
+   * most specific property name for it.
    */
   nameOf(name: string): string;
 }

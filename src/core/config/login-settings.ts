@@ -84,7 +84,8 @@ export function listenerMechanisms(
 }
 
 /**
- * Returns this node's credentials for a listener of other nodes, or null if the JAAS line has none.
+ * Returns the credentials with which this node logs in to a listener of other nodes, or null if the
+ * JAAS line has none.
  */
 export function peerLogin(
   config: Pick<NodeConfig, "properties">,

@@ -133,7 +133,7 @@ test("unknown config names cause warnings, not errors", () => {
   );
 });
 
-test("thousands of unknown config names cause only a few warnings, and the last warning counts the remaining names", () => {
+test("thousands of unknown config names are summarized in a few warnings", () => {
   const text = Array.from({ length: 100_000 }, (_, index) => `some.name.${index}=1\n`).join("");
   const { problems, warnings } = read(COMBINED + text);
   assert.deepEqual(problems, []);
@@ -239,7 +239,7 @@ test("a listener with SASL needs supported mechanisms and valid JAAS lines", () 
   assert.deepEqual(problemsOf("sasl.enabled.mechanisms=SCRAM-SHA-512"), []);
 });
 
-test("super users must have a type, and controllers need them to elect a leader", () => {
+test("super.users must list typed principals, including those of dedicated controllers", () => {
   const authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n";
   assert.deepEqual(problemMessages(`${COMBINED}${authorizer}`), []);
   assert.match(problemMessages(`${CONTROLLER}${authorizer}`)[0], /^super\.users.* must contain the controllers' users/);

@@ -21,7 +21,7 @@ export interface ConfigSources {
    * apache/kafka image.
    */
   readonly environment?: Readonly<Record<string, string | undefined>>;
-  /** Absolute path that relative directories are based on. */
+  /** Absolute path against which relative directories are resolved. */
   readonly workingDirectory: string;
   /** Name of this machine, which is advertised for listeners without a host. Default: localhost. */
   readonly hostName?: string;
@@ -34,7 +34,7 @@ export type NodeConfigResult =
 const REQUIRED = ["process.roles", "node.id", "controller.listener.names"];
 const ANY_ADDRESS = "0.0.0.0";
 
-/** Returns the configuration of one node, or every error in it. */
+/** Builds the configuration of one node. If it is invalid, returns all errors instead. */
 export function nodeConfigFrom(sources: ConfigSources): NodeConfigResult {
   const given = mergeSources(sources);
   const problems = new Problems(given);

@@ -17,8 +17,8 @@ export interface VoterConfig extends HostPort {
 }
 
 /**
- * Typed and validated config values by Kafka's names. Reading an unknown name, or a value as
- * another type, fails an assertion.
+ * Typed and validated config values by their Kafka names. Reading an unknown name, or reading a
+ * value as the wrong type, fails an assertion.
  */
 export interface ConfigValues {
   /**
@@ -26,7 +26,7 @@ export interface ConfigValues {
    * Long.MAX_VALUE.
    */
   number(name: string): number;
-  /** Like `number`, but returns null if the config has no value. */
+  /** Returns the same as `number`, or null if the config has no value. */
   optionalNumber(name: string): number | null;
   boolean(name: string): boolean;
   text(name: string): string;

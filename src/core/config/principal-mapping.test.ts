@@ -12,7 +12,7 @@ function mapSubject(rules: string, subject: string): string | null {
 const RULES =
   "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),C=(.*?)$/$1@$2/L, RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/L, DEFAULT";
 
-test("the first rule that matches the whole subject names the user", () => {
+test("the first rule that matches the whole subject determines the user name", () => {
   assert.equal(
     mapSubject(RULES, "CN=serviceuser,OU=ServiceUsers,O=Unknown,L=Unknown,ST=Unknown,C=Unknown"),
     "serviceuser",
@@ -24,11 +24,11 @@ test("the first rule that matches the whole subject names the user", () => {
   assert.equal(mapSubject("RULE:(?i)cn=(.*)/$1/", "CN=alice"), "alice");
 });
 
-test("a subject that matches no rule has no user", () => {
+test("a subject that matches no rule gets no user name", () => {
   assert.equal(mapSubject("RULE:^CN=(.*?),OU=x$/$1/", "CN=alice"), null);
 });
 
-test("invalid rules are rejected with the expected form", () => {
+test("an invalid rule is rejected with a message that shows the expected syntax", () => {
   for (const rules of ["DEFAULT2", "RULE:a", "RULE:a/b/X", "CN=(.*)"]) {
     assert.match(String(PrincipalMapping.parse(rules)), /RULE:PATTERN/, rules);
   }

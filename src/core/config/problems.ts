@@ -36,8 +36,8 @@ export class Problems {
   }
 
   /**
-   * Returns whether the property has an error. If so, do not report errors that merely follow from
-   * it.
+   * Returns whether the property has an error. Callers use this to avoid reporting follow-on
+   * errors.
    */
   has(name: string): boolean {
     return this.errors.some((error) => error.name === name);

@@ -75,7 +75,7 @@ test("any file content can be parsed, in time proportional to its size", () => {
   assert.equal(read(`a=${long}`).a.length, 200_000);
 });
 
-test("files can have the encodings of common editors and of Java", () => {
+test("files in the encodings of common editors and of Java are decoded", () => {
   const text = "# Zähler\r\nbroker.rack=München\r\n";
   const utf16 = (isBig: boolean) => {
     const bytes = Buffer.from(text, "utf16le");

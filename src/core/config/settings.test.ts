@@ -19,7 +19,7 @@ function topic(properties: Record<string, string>, overrides: Record<string, str
   return topicSettings(new Map(Object.entries(overrides)), NO_BROKER_OVERRIDES, node(properties));
 }
 
-test("a topic without configs on a broker without configs has the default values", () => {
+test("a topic has the default values if neither the topic nor the broker sets any config", () => {
   assert.deepEqual(topic({}).log, DEFAULT_LOG_CONFIG);
   assert.equal(topic({}).minInsyncReplicas, 2);
   assert.equal(topic({}).uncleanLeaderElection, false);

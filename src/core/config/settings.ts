@@ -94,7 +94,7 @@ interface CachedSettings {
 }
 
 /**
- * The latest settings by node. They remain valid while the maps with the overrides are the same
+ * Cache of the latest settings by node. An entry is valid as long as the override maps are the same
  * objects, because such maps are replaced, never modified.
  */
 const latestOfNodes: WeakMap<NodeConfig, CachedSettings> = new WeakMap();
@@ -135,10 +135,10 @@ export class EffectiveBroker extends DefinedValues {
     const synonyms = brokerSynonyms(name);
     for (const layer of [this.overrides.broker, this.overrides.cluster]) {
       const text = layer.get(name);
-      // Ignore an invalid value, which another release may have accepted.
+      // Ignore an invalid value, which another version of the broker may have accepted.
       if (text !== undefined && parseValue(definition, text).reason === null) return text;
-      // A dynamic config in another unit, such as hours, also overrides the file's value in this
-      // unit.
+      // A dynamic config overrides the file's value even if it is a synonym in another unit, such
+      // as hours.
       if (text === undefined && synonyms.some((synonym) => layer.has(synonym)))
         return defaultText(definition, this.node);
     }
@@ -146,8 +146,8 @@ export class EffectiveBroker extends DefinedValues {
   }
 
   /**
-   * Returns the value of the first of these broker configs that has one. A topic's or group's
-   * config inherits this value.
+   * Returns the value of the first config in `names` that has a value. Topics and groups inherit
+   * this value.
    */
   textOfSynonyms(names: readonly string[]): string | null {
     for (const name of names) {
@@ -196,7 +196,7 @@ export class EffectiveResource extends DefinedValues {
 /** Returns the value that a topic or group inherits if it does not set the config. */
 function inheritedText(definition: ConfigDefinition, broker: EffectiveBroker): string | null {
   const text = broker.textOfSynonyms(definition.synonyms) ?? definition.defaultValue;
-  // In a file, any negative number means "for ever", but the topic config only allows −1.
+  // In a file, any negative number means "forever", but the topic config only allows −1.
   return definition.name === "retention.ms" && text !== null && Number(text) < 0 ? "-1" : text;
 }
 
@@ -213,7 +213,7 @@ export function findInvalidTopicDefault(
     const text = inheritedText(definition, broker);
     if (text === null) continue;
     const { reason } = parseValue(definition, text);
-    // A single topic may delete its records immediately, but a default for all topics may not.
+    // A single topic may have a retention of 0, but the default for all topics may not be 0.
     const isNothingKept = definition.name === "retention.ms" && Number(text) === 0;
     // In a broker config, any negative number means "never flush by time".
     const isNeverFlushed = definition.name === "flush.ms" && Number(text) < 0;

@@ -20,8 +20,8 @@ const THREAD_COUNTS = [
 ];
 
 /**
- * Returns the reason why a running broker rejects a change of overrides, or null if it accepts it.
- * A change may at most double a thread count or halve it.
+ * Returns the reason why a running broker rejects a change of overrides, or null if the change is
+ * allowed. A change may at most double a thread count or halve it.
  */
 export function threadCountReason(before: BrokerOverrides, after: BrokerOverrides, node: NodeConfig): string | null {
   const current = new EffectiveBroker(before, node);

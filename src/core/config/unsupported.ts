@@ -50,7 +50,10 @@ const FOREIGN_PREFIXES = [
   "sasl.jaas.",
 ];
 
-/** Reports configured features that this release does not support, if users would miss them. */
+/**
+ * Reports configured features that this release does not support, if users would notice their
+ * absence.
+ */
 export function checkSupported(config: NodeConfig, problems: Problems): void {
   checkListenerSettings(config, problems);
   const authorizer = config.text("authorizer.class.name");
@@ -62,7 +65,7 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
   }
   for (const name of POLICY_CLASSES) {
     if (config.optionalText(name) !== null)
-      problems.error(name, "Java classes are not supported, so it would not be enforced");
+      problems.error(name, "Java classes are not supported, so this policy would not be enforced");
   }
   if (config.properties.has("principal.builder.class")) {
     const builder = config.text("principal.builder.class");
@@ -80,11 +83,13 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
     problems.error("remote.log.storage.system.enable", "tiered storage is not supported");
   }
   if (config.list("config.providers").length > 0) {
-    problems.error("config.providers", "Java classes are not supported; write the values themselves");
+    problems.error("config.providers", "Java classes are not supported; set the values directly instead");
   }
 }
 
-/** Maximum number of warnings about individual unknown names. The rest share one warning. */
+/**
+ * Maximum number of unknown names that get a warning of their own. Further names share one warning.
+ */
 const UNKNOWN_MAX = 20;
 
 /** Warns about names that are neither Kafka configs nor Holdfast configs. */
@@ -103,10 +108,7 @@ export function warnAboutUnknown(names: readonly string[], problems: Problems): 
   problems.warn(unreported[0], `unknown config${others}; all are ignored`);
 }
 
-/**
- * Returns a sentence that lists the given configs that have no effect, or null if all of them have
- * an effect.
- */
+/** Returns a sentence that lists the ignored configs among `names`, or null if there are none. */
 export function ignoredSentence(names: Iterable<string>): string | null {
   const ignored = [...names].filter((name) => brokerDefinitions.get(name)?.isIgnored === true);
   return ignored.length === 0 ? null : `Accepted for compatibility, without effect: ${ignored.join(", ")}.`;

@@ -84,7 +84,7 @@ function invalid(reason: string): ParsedValue {
 }
 
 /**
- * Limits a 64-bit number to the range of safe integers. Larger numbers all mean "for ever" or "no
+ * Limits a 64-bit number to the range of safe integers. Larger numbers all mean "forever" or "no
  * limit".
  */
 function clamp(value: bigint): number {

@@ -22,17 +22,18 @@ export function tombstone<K extends Schema>(type: CoordinatorRecordType<K>, key:
 }
 
 /**
- * Receives the outcome of a handler's records: they and all earlier records were committed, or they
- * failed.
+ * Receives the outcome of writing a handler's records: either they and all earlier records were
+ * committed, or the write failed.
  */
 export interface Completion {
   /** Time to wait for the commit, in ms; the coordinator's commit timeout by default. */
   readonly timeoutMs?: number;
   onCommitted(): void;
   /**
-   * `error` is an ErrorCode for the coordinator's client. If `isLogged` is true, the records are in
-   * the log and may still be committed, because the wait timed out or another broker became
-   * coordinator. In that case, do not revert state that is derived from the log.
+   * Called when the write has failed. `error` is an ErrorCode for the coordinator's client. If
+   * `isLogged` is true, the records are in the log and may still be committed, because the wait
+   * timed out or another broker became coordinator. In that case, do not revert state that is
+   * derived from the log.
    */
   onFailed(error: number, isLogged: boolean): void;
 }

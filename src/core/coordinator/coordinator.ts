@@ -8,6 +8,6 @@ import type { MetadataPublisher } from "../metadata/loader.js";
 export interface Coordinator extends MetadataPublisher {
   /** Called when the broker has opened its replicas. Earlier requests fail with NOT_COORDINATOR. */
   start(image: MetadataImage): void;
-  /** Always called last. Fails pending requests with NOT_COORDINATOR. */
+  /** Stops the coordinator and fails pending requests with NOT_COORDINATOR. Always called last. */
   stop(): void;
 }

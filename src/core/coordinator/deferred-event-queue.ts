@@ -1,7 +1,7 @@
 import type { Completion } from "./coordinator-result.js";
 
 interface DeferredEvent {
-  /** The operation is committed when the high watermark reaches this offset. */
+  /** Offset that the high watermark must reach for the operation to be committed. */
   readonly endOffset: number;
   readonly deadlineMs: number;
   readonly completion: Completion;
@@ -12,7 +12,7 @@ interface DeferredEvent {
  * each has its own deadline (Kafka: DeferredEventQueue).
  */
 export class DeferredEventQueue {
-  /** Lower bound of the earliest deadline, by the monotonic clock. */
+  /** Lower bound of the earliest deadline, in ms on the monotonic clock. */
   nextDeadlineMs: number;
   private waiting: DeferredEvent[];
   private head: number;

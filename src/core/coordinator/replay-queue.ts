@@ -12,14 +12,14 @@ interface Replay {
 }
 
 /**
- * Divides the time for replaying among the shards that load their logs, so that a broker that takes
- * over many partitions at the same time continues to serve its clients.
+ * Shares replay time among the shards that are loading, so that a broker continues to serve its
+ * clients while it takes over many partitions.
  */
 export class ReplayQueue implements TimerTask, TurnTask {
   private readonly ports: Ports;
   private readonly waiting: Replay[];
   private isScheduled: boolean;
-  /** Time already spent on replaying in this turn, in ms. */
+  /** Time already spent replaying in this turn of the event loop, in ms. */
   private spentMs: number;
 
   constructor(ports: Ports) {
@@ -29,7 +29,10 @@ export class ReplayQueue implements TimerTask, TurnTask {
     this.spentMs = 0;
   }
 
-  /** Starts the replay now if this turn has time left. The rest is replayed in later turns. */
+  /**
+   * Starts the replay immediately if this turn of the event loop has time left. The remaining
+   * records are replayed in later turns.
+   */
   add(replay: Replay): void {
     if (this.waiting.length === 0 && this.spentMs < TURN_MS) {
       this.run(replay);

@@ -100,7 +100,7 @@ class Lab {
 
   /**
    * Writes `result`. Returns a list that receives the outcome once it is known: "committed" or the
-   * error. Does not end the turn.
+   * error. Does not end the turn of the event loop.
    */
   write(result: CoordinatorResult, partition = 0): (string | number)[] {
     const outcome: (string | number)[] = [];
@@ -123,7 +123,7 @@ test("writes in the same turn of the event loop share a batch, and each sees the
   assert.equal(lab.logs.batches.length, 1);
 });
 
-test("a batch never exceeds the topic's limit, and an atomic write that does not fit is rejected", () => {
+test("writes are split at the topic's batch size limit, and an oversized atomic write is rejected", () => {
   const lab = new Lab();
   lab.logs.batchBytesMax = 1_000;
   const outcomes = [1, 2, 3, 4].map((value) => lab.write(resultOf([entry(value, 300)])));
@@ -169,7 +169,7 @@ test("a shard that is loaded from the log in several slices has the same state a
   assert.deepEqual({ entries: lab.shard.entries, offsets: lab.shard.offsets }, before);
 });
 
-test("shards that load at the same time share a few milliseconds per turn", () => {
+test("shards that load at the same time share one time budget per turn of the event loop", () => {
   const lab = new Lab();
   const { ports } = lab.logs;
   const partitions = [0, 1, 2, 3];
@@ -231,7 +231,7 @@ test("a transaction marker in the log is replayed after a restart", () => {
   assert.deepEqual(lab.shard.offsets, [0, 2]);
 });
 
-test("a broker rejects requests for a partition that it does not lead, and fails pending requests when it loses the partition", () => {
+test("new and pending requests fail if the broker does not lead the partition", () => {
   const lab = new Lab();
   assert.deepEqual(lab.write(resultOf([entry(1)]), 3), [ErrorCode.NOT_COORDINATOR]);
   lab.logs.autoCommits = false;
@@ -287,7 +287,7 @@ test("a rescheduled timer fires at the new time, even if that is earlier", () =>
   assert.deepEqual(lab.shard.entries, [1, 2]);
 });
 
-test("a shard is notified of metadata changes once it is loaded, and always sees the latest metadata", () => {
+test("a loaded shard is notified of metadata changes and sees the latest metadata", () => {
   const lab = new Lab();
   const publish = (name: string) => {
     const delta = new MetadataDelta(lab.runtime.image);
@@ -312,7 +312,7 @@ test("a shard that is kept when the leader epoch increases gets the new epoch", 
   assert.equal(shard.context.leaderEpoch, 2);
 });
 
-test("long work runs in slices between requests, and stops when its shard is unloaded", () => {
+test("a long task runs in slices between requests until its shard is unloaded", () => {
   const lab = new Lab();
   const { shard } = lab;
   function* count(): Generator<CoordinatorResult, void> {

@@ -17,9 +17,9 @@ import { SlicedWork } from "./sliced-work.js";
  * the log when leadership begins and discarded when it ends.
  */
 export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinator, CoordinatorObserver {
-  /** Latest metadata. All shards use it. */
+  /** Latest metadata, shared by all shards. */
   image: MetadataImage;
-  /** Runs long work of all shards in slices. */
+  /** Scheduler that runs the shards' long tasks in time slices. */
   readonly slicedWork: SlicedWork;
   readonly replayQueue: ReplayQueue;
   private readonly ports: Ports;
@@ -64,7 +64,10 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
     else host.write(operation);
   }
 
-  /** Like `write`, but within the producer's transaction (see `ShardHost.writeTransactional`). */
+  /**
+   * Runs the operation like `write`, but within the producer's transaction (see
+   * `ShardHost.writeTransactional`).
+   */
   writeTransactional(partition: number, writer: TransactionalWriter, operation: ShardOperation<S>): void {
     const host = this.hosts.get(partition);
     if (host === undefined) operation.onFailed(ErrorCode.NOT_COORDINATOR, false);

@@ -16,7 +16,7 @@ import { ShardTimers, type TimedOperation } from "./shard-timers.js";
 import type { SlicedWork, SliceOwner } from "./sliced-work.js";
 
 const RELOAD_MS = 1000;
-/** Space reserved in each batch for its header and for varints that are longer than estimated. */
+/** Bytes reserved in each batch for its header and for varints that are longer than estimated. */
 const BATCH_RESERVE_BYTES = 128;
 
 /** The outcome of a producer's transaction in one partition. */
@@ -159,9 +159,10 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Like `write`, but within the producer's transaction, so the records take effect when the
-   * transaction ends (see `endTransaction`). They are appended immediately in a batch of their own.
-   * If the log rejects the batch, the operation fails and the state does not change.
+   * Runs the operation like `write`, but within the producer's transaction, so the records take
+   * effect when the transaction ends (see `endTransaction`). They are appended immediately in a
+   * batch of their own. If the log rejects the batch, the operation fails and the state does not
+   * change.
    */
   writeTransactional({ producerId, producerEpoch, guard }: TransactionalWriter, operation: ShardOperation<S>): void {
     this.flush();
@@ -219,8 +220,8 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Appends a batch immediately. The caller must flush the turn's batch first. Returns an ErrorCode
-   * for the client.
+   * Appends a batch immediately. The caller must flush the pending batch first. Returns an
+   * ErrorCode for the client.
    */
   private appendNow(batch: Uint8Array, terms: TransactionOptions): number {
     const appended = this.logs.append(this.options.topic, this.partition, this.leaderEpoch, batch, terms);
@@ -243,8 +244,8 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Continues with the shard in a later epoch in which this broker leads. Returns false if the
-   * shard must be reloaded, because another broker may have led in between.
+   * Keeps the shard for a later leader epoch of this broker. Returns false if the shard must be
+   * reloaded, because another broker may have led in between.
    */
   continueIn(epoch: number, log: Log): boolean {
     const continues =
@@ -292,7 +293,7 @@ export class ShardHost<S extends CoordinatorShard>
     this.scheduleReload();
   }
 
-  /** Appends the turn's batch. */
+  /** Appends the records that were collected in this turn of the event loop. */
   onTurnEnd(): void {
     this.isFlushScheduled = false;
     if (this.state === "active") this.flush();
@@ -312,8 +313,8 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Adds the result's records to the turn's batch. Returns an ErrorCode; if it is not 0, the result
-   * has no effect.
+   * Adds the result's records to the pending batch. Returns an ErrorCode; if it is not 0, the
+   * result has no effect.
    */
   private addResult(result: CoordinatorResult): number {
     const { records, completion } = result;
@@ -401,7 +402,7 @@ export class ShardHost<S extends CoordinatorShard>
     this.reload(appended.error || ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
-  /** Reloads the shard from the log, because its state differs from the log. */
+  /** Reloads the shard from the log, because its state no longer matches the log. */
   private reload(error: number): void {
     this.ports.logger.warn("A coordinator's state differs from its log; reloading the partition.", {
       topic: this.options.topic,

@@ -16,7 +16,7 @@ import { LogRead } from "../storage/log-read.js";
 import type { ReplayQueue } from "./replay-queue.js";
 import type { CoordinatorShard, ReplayedRecord } from "./shard.js";
 
-/** Maximum size of one read. It holds a few thousand records. */
+/** Maximum size of one read, in bytes. This is enough for a few thousand records. */
 const SLICE_BYTES = 256 * 1024;
 const RETRY_MS = 500;
 
@@ -93,8 +93,8 @@ export class ShardLoader extends LogRead implements TimerTask {
   }
 
   /**
-   * Replays records that were read, until the monotonic time `untilMs`. Returns false if some are
-   * left.
+   * Replays the records read so far, until the monotonic time `untilMs`. Returns false if records
+   * remain.
    */
   replayUntil(untilMs: number): boolean {
     if (this.isStopped) return true;

@@ -5,9 +5,9 @@ import type { CoordinatorResult } from "./coordinator-result.js";
 export type TimedOperation = () => CoordinatorResult;
 
 /**
- * The timers of one shard, by key. They decide whether members are alive, so stalls of this broker
- * extend their deadlines. A deadline is checked at the end of a turn, after the requests that have
- * arrived, because one of them may be a heartbeat that extends it.
+ * The timers of one shard, by key. The timers decide whether members are alive, so stalls of this
+ * broker extend their deadlines. A deadline is checked at the end of a turn of the event loop,
+ * after pending requests are handled, because a heartbeat among them may extend the deadline.
  */
 export class ShardTimers {
   private readonly ports: Ports;
@@ -20,7 +20,7 @@ export class ShardTimers {
     this.byKey = new Map();
   }
 
-  /** Sets the timer of this key, replacing the previous one. */
+  /** Sets the timer for `key`, replacing any previous timer. */
   schedule(key: string, delayMs: number, decide: TimedOperation): void {
     let timer = this.byKey.get(key);
     if (timer === undefined) {
@@ -59,8 +59,8 @@ class ShardTimer implements TimerTask, TurnTask {
   private deadlineMs: number;
   private longStallsMs: number;
   /**
-   * Fires at the deadline or earlier, and is then rescheduled if time is left. Extending the
-   * deadline therefore does not need a new timer.
+   * Underlying timer, which fires at or before the deadline and is rescheduled if time is left.
+   * Extending the deadline therefore does not need a new timer.
    */
   private timer: Timer | null;
   private timerDueMs: number;

@@ -25,8 +25,8 @@ export interface ReplayedRecord {
  */
 export interface CoordinatorShard {
   /**
-   * Applies a record to the state. Throws ProtocolError if the record is unreadable. The record is
-   * then skipped.
+   * Applies a record to the state. Throws ProtocolError if the record is unreadable, in which case
+   * the record is skipped.
    */
   replay(record: ReplayedRecord): void;
   /** Applies the end of the producer's transaction in this partition to the state. */
@@ -39,8 +39,8 @@ export interface CoordinatorShard {
    */
   onMetadata(delta: MetadataDelta): void;
   /**
-   * Always called last. This broker no longer coordinates the partition, so pending requests must
-   * fail with NOT_COORDINATOR.
+   * Called when this broker no longer coordinates the partition, always as the last callback.
+   * Pending requests must fail with NOT_COORDINATOR.
    */
   onUnloaded(): void;
 }
@@ -49,7 +49,7 @@ export interface CoordinatorShard {
 export interface ShardContext {
   readonly ports: Ports;
   readonly partition: number;
-  /** Epoch in which this broker leads the partition. It may increase while the shard exists. */
+  /** Leader epoch of the partition. The epoch may increase while the shard exists. */
   readonly leaderEpoch: number;
   /** The latest metadata of the cluster. */
   readonly image: MetadataImage;
@@ -62,14 +62,17 @@ export interface ShardContext {
   /**
    * Runs long work in slices, one per turn of the event loop, starting with the next turn. Each
    * result that `slices` yields is passed to `commit`. Requests can change the state between
-   * slices, so each slice must check it again. The work stops when the shard is unloaded.
+   * slices, so each slice must check the state again. The work stops when the shard is unloaded.
    */
   commitInSlices(slices: Iterator<CoordinatorResult, void>): void;
 }
 
 /** A request, or another operation, that a shard handles. */
 export interface ShardOperation<S> {
-  /** Timeout as in `Completion.timeoutMs`. It is read after the call to `decide`. */
+  /**
+   * Commit timeout, in ms (see `Completion.timeoutMs`). The runtime reads it after calling
+   * `decide`.
+   */
   readonly timeoutMs?: number;
   /**
    * Handles the request. Must not throw except for failed assertions, and must not change durable
@@ -77,7 +80,7 @@ export interface ShardOperation<S> {
    */
   decide(shard: S): CoordinatorResult;
   /**
-   * Called when the operation's records and all earlier ones are committed. Any state that the
+   * Called when the operation's records and all earlier records are committed. Any state that the
    * operation read is then committed as well.
    */
   onCommitted(): void;

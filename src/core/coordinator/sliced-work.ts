@@ -1,7 +1,7 @@
 import type { Ports, TimerTask } from "../ports/index.js";
 import type { CoordinatorResult } from "./coordinator-result.js";
 
-/** The shard that long work belongs to. */
+/** The shard that owns a long-running task. */
 export interface SliceOwner {
   /** Whether the shard is still loaded. If it is not, its remaining slices are dropped. */
   readonly isActive: boolean;
@@ -14,8 +14,8 @@ interface PendingWork {
 }
 
 /**
- * Runs long work of a coordinator's shards, one slice per turn of the event loop. The shards
- * alternate, and requests are handled between slices. Each slice must therefore use the current
+ * Runs the long-running tasks of a coordinator's shards, one slice per turn of the event loop. The
+ * shards take turns, and requests are handled between slices, so each slice must use the current
  * state.
  */
 export class SlicedWork implements TimerTask {
@@ -29,7 +29,7 @@ export class SlicedWork implements TimerTask {
     this.isScheduled = false;
   }
 
-  /** Starts the work in a later turn. */
+  /** Schedules a task to start in a later turn of the event loop. */
   add(owner: SliceOwner, slices: Iterator<CoordinatorResult, void>): void {
     this.pending.push({ owner, slices });
     this.schedule();

@@ -6,7 +6,7 @@ import { ImageConfigs } from "../metadata/image-configs.js";
 export interface ConsumerGroupConfig {
   readonly sessionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
-  /** Minimum time between two target assignments. */
+  /** Minimum time between two target assignments, in ms. */
   readonly assignmentIntervalMs: number;
 }
 
@@ -22,7 +22,8 @@ export class GroupConfigs {
 
   consumerConfig(groupId: string, image: MetadataImage): ConsumerGroupConfig {
     const values = this.configs.groupValues(groupId, image);
-    // The broker's limits may have changed after the group's config was set, so apply them again.
+    // The broker's limits may have changed after the group's config was set, so apply the limits
+    // again.
     const limited = (name: string, min: string, max: string) =>
       Math.min(Math.max(values.number(name), this.node.number(min)), this.node.number(max));
     return {

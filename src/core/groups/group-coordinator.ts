@@ -80,7 +80,7 @@ export class GroupCoordinator implements Coordinator {
   private readonly random: Random;
   private readonly runtime: CoordinatorRuntime<GroupShard>;
 
-  /** `events` receives an event for each new state or generation of a group. */
+  /** Creates the coordinator. It publishes each new state or generation of a group to `events`. */
   constructor(ports: Ports, config: NodeConfig, logs: CoordinatorPort, events: EventFeed = new EventFeed()) {
     const settings = coordinatorSettings(config);
     const configs = new GroupConfigs(config);
@@ -184,8 +184,8 @@ export class GroupCoordinator implements Coordinator {
   }
 
   /**
-   * Handles OffsetCommit. `error` applies to all partitions. If it is 0, each partition has its own
-   * result.
+   * Handles OffsetCommit. A non-zero `error` applies to all partitions. Otherwise, each partition
+   * has its own result.
    */
   commitOffsets(
     version: number,
@@ -206,8 +206,8 @@ export class GroupCoordinator implements Coordinator {
   }
 
   /**
-   * Handles TxnOffsetCommit (KIP-447). Like `commitOffsets`, but the offsets take effect only when
-   * the producer's transaction commits.
+   * Handles TxnOffsetCommit (KIP-447). Works like `commitOffsets`, but the offsets take effect only
+   * when the producer's transaction commits.
    */
   commitTransactionalOffsets(
     writer: TransactionalWriter,
@@ -257,7 +257,7 @@ export class GroupCoordinator implements Coordinator {
     );
   }
 
-  /** Handles OffsetDelete. The request's handler has checked that the partitions exist. */
+  /** Handles OffsetDelete. The request's handler has already checked that the partitions exist. */
   deleteOffsets(groupId: string, topics: readonly OffsetDeleteTopic[], reply: Reply<OffsetDeleteResult>): void {
     if (groupId === "") {
       reply({ errorCode: ErrorCode.INVALID_GROUP_ID, topics: [] });

@@ -8,7 +8,10 @@ import { ClassicMember } from "./classic/member.js";
 import type { CommittedOffset } from "./offsets/table.js";
 
 const GROUP_METADATA_VERSION = 3;
-/** Version of offset records without an expiry time, which only version 1 contains. */
+/**
+ * Version used for offset records that have no expiry time. Only version 1 can store an expiry
+ * time.
+ */
 const OFFSET_VERSION = 4;
 const EXPIRING_OFFSET_VERSION = 1;
 

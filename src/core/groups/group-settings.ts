@@ -22,7 +22,7 @@ export interface GroupSettings {
    * protocol (`group.consumer.migration.policy`).
    */
   readonly migrationPolicy: "disabled" | "upgrade" | "downgrade" | "bidirectional";
-  /** Interval at which regular expressions are matched against topic names again. */
+  /** Interval at which regular expressions are matched against topic names again, in ms. */
   readonly regexRefreshMs: number;
 }
 

@@ -160,7 +160,7 @@ export class GroupShard implements CoordinatorShard {
     const group = this.createGroup(request.groupId);
     const result = this.joins.join(group, client, request, reply);
     if (result !== EMPTY_RESULT) return result;
-    // Write the new group to the log even if this member does not join yet.
+    // Write the new group to the log even if the member has not completed its join.
     const completion = {
       onCommitted: () => {},
       onFailed: (errorCode: number, isLogged: boolean) => {
@@ -233,8 +233,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Like `commitError`, but for TxnOffsetCommit, which has the same error code for an unknown group
-   * in all versions.
+   * Returns an ErrorCode for a whole TxnOffsetCommit request. Unlike in `commitError`, the code for
+   * an unknown group is the same in all versions.
    */
   transactionalCommitError(request: CommitRequest): number {
     const group = this.groups.get(request.groupId);
@@ -247,8 +247,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Returns an ErrorCode for a whole OffsetFetch request, or 0 if there is no error. For an unknown
-   * group, there is no error and there are no offsets.
+   * Returns an ErrorCode for a whole OffsetFetch request, or 0 if there is no error. An unknown
+   * group is not an error and simply has no offsets.
    */
   fetchError(request: FetchRequest): number {
     return this.groups.get(request.groupId)?.fetchError(request) ?? 0;

@@ -14,7 +14,7 @@ export interface Group {
   readonly type: GroupType;
   readonly groupId: string;
   readonly state: string;
-  /** Protocol type of the members; null if the group never had any. */
+  /** Protocol type of the members; null if the group never had members. */
   readonly protocolType: string | null;
   /** Members by id. */
   readonly members: ReadonlyMap<string, object>;
@@ -34,8 +34,8 @@ export interface Group {
   /** Returns an ErrorCode for a whole OffsetDelete request, or 0 if there is no error. */
   offsetDeleteError(): number;
   /**
-   * Returns the time at which an offset started to age, in ms since 1970, or null if it does not
-   * age yet (KIP-211). Offsets expire at a certain age.
+   * Returns the start of an offset's retention period, in ms since 1970, or null if that period has
+   * not started yet (KIP-211).
    */
   ageStartMs(committed: CommittedOffset): number | null;
   /** Returns the records that delete the group, but not its offsets. */

@@ -11,7 +11,7 @@ interface SyncResult {
   readonly response: PendingResponse<never>;
 }
 
-test("despite failovers and failed writes, each generation has one assignment, and the last accepted offset is committed", () => {
+test("assignments and committed offsets stay consistent despite failovers and failed writes", () => {
   let generations = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const random = new SeededRandom(seed);

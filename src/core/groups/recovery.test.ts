@@ -4,7 +4,7 @@ import { SeededRandom } from "../base/random.js";
 import { ErrorCode } from "../protocol/errors.js";
 import { assignmentOf, errorOf, GroupLab, type LabMember } from "./testing/group-lab.js";
 
-/** Returns two members in the first generation of a group. Member a is the leader. */
+/** Returns two members in the first generation of a group. Member "a" is the leader. */
 function createPair(lab: GroupLab, sessionMs = 10_000): [LabMember, LabMember] {
   const [a, b] = [lab.member("a", { sessionMs }), lab.member("b", { sessionMs })];
   a.join();
@@ -44,7 +44,7 @@ test("pending requests fail with NOT_COORDINATOR when the broker loses the parti
   assert.deepEqual(lab.coordinator.list([], []).groups, []);
 });
 
-test("a pending SyncGroup fails when the partition moves, and the next coordinator does not know the generation", () => {
+test("a pending SyncGroup fails and its generation is lost when the coordinator moves", () => {
   const lab = new GroupLab();
   const [a, b] = [lab.member("a"), lab.member("b")];
   a.join();
@@ -226,7 +226,7 @@ test("a static member's new id remains valid if it was written to the log but no
   assert.equal(assignmentOf(again.sync()), "0");
 });
 
-test("if a new group's first record is committed too late, the join fails, but the group exists without members", () => {
+test("a join that times out on a new group's first record leaves an empty group", () => {
   const lab = new GroupLab({ "group.initial.rebalance.delay.ms": "10000" });
   lab.logs.autoCommits = false;
   const a = lab.member("a", { version: 3 });

@@ -9,15 +9,15 @@ export type QuotaName =
   | "controller_mutation_rate"
   | "connection_creation_rate";
 
-/** Entity types of quotas. Quotas for an IP address cannot be combined with the others. */
+/** Entity types of quotas. Quotas for an IP address cannot be combined with other entity types. */
 export type QuotaEntityType = "user" | "client-id" | "ip";
 
 /** A quota that applies to a client. */
 export interface ClientQuota {
   readonly limit: number;
   /**
-   * Identifies the clients that share the limit. A quota for a user, for example, applies to all of
-   * that user's clients together.
+   * Key that identifies the clients that share the limit. A quota for a user, for example, applies
+   * to all of that user's clients together.
    */
   readonly sharedBy: string;
 }
@@ -30,7 +30,7 @@ export function clientQuotaKey(entity: ClientQuotaImage["entity"]): string {
     .join();
 }
 
-/** Returns an entity's quotas after the record, or null if none is left. */
+/** Returns an entity's quotas after applying the record, or null if no quota remains. */
 export function changedQuotas(
   before: ClientQuotaImage | undefined,
   record: ClientQuotaRecord,
@@ -42,8 +42,8 @@ export function changedQuotas(
 }
 
 /**
- * Returns the most specific quota for a client, or null if there is none. A quota for its user takes
- * precedence over one for its client id. A default applies to each user or client id on its own.
+ * Returns the most specific quota for a client, or null if there is none. A user quota takes
+ * precedence over a client id quota. A default quota applies to each user or client id separately.
  */
 export function clientQuotaOf(
   quotas: MetadataImage["clientQuotas"],

@@ -4,7 +4,10 @@ import type { BrokerRegistration, ClusterImage, ControllerRegistration } from ".
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
 import { brokerOf, changedBroker, controllerOf } from "./registration.js";
 
-/** Registrations of brokers and controllers that changed since an image (Kafka: ClusterDelta). */
+/**
+ * Registrations of brokers and controllers that changed since the previous image (Kafka:
+ * ClusterDelta).
+ */
 export class ClusterDelta {
   readonly image: ClusterImage;
   readonly brokersChanged: Set<number>;
@@ -49,8 +52,8 @@ export class ClusterDelta {
   }
 
   /**
-   * Removes a controller that a snapshot no longer contains. No record exists for this, because
-   * controllers do not unregister.
+   * Removes a controller that a snapshot no longer contains. There is no record type for this
+   * removal, because controllers do not unregister.
    */
   removeController(id: number): void {
     this.controllers = this.controllers.delete(id);

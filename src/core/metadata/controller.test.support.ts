@@ -44,7 +44,7 @@ export class TestPorts {
   readonly loop = { stalledMs: () => this.stalled, atTurnEnd: () => {} };
   readonly logger = quietLogger();
   private due: TimerTask[] = [];
-  /** Runs timers in the next turn, whatever their delay. */
+  /** Timers that fire in the next turn of the event loop, regardless of their delay. */
   readonly timers = {
     schedule: (_delayMs: number, task: TimerTask) => {
       this.due.push(task);
@@ -57,7 +57,7 @@ export class TestPorts {
     this.random = new SeededRandom(seed);
   }
 
-  /** Runs the timers that are due in this turn. Returns their number. */
+  /** Runs one turn of the event loop. Returns the number of timers that fired. */
   turn(): number {
     const { due } = this;
     this.due = [];
@@ -260,8 +260,8 @@ export class TestCluster {
   }
 
   /**
-   * Creates a topic. Returns its result. Without `autoCommit`, there is no response yet, and the
-   * result has error code −1.
+   * Creates a topic and returns its entry in the response. Without `autoCommit`, there is no
+   * response yet, and the result has error code −1.
    */
   createTopic(name: string, topic: Partial<CreatableTopic> = {}): TopicReply {
     const request = {
@@ -274,8 +274,8 @@ export class TestCluster {
   }
 
   /**
-   * Creates a topic whose partitions have these replicas. The first replica of each partition
-   * leads.
+   * Creates a topic whose partitions have these replicas. The first replica of each partition is
+   * the leader.
    */
   createTopicWithReplicas(name: string, ...assignments: number[][]): Uuid {
     const reply = this.createTopic(name, {

@@ -15,7 +15,7 @@ export interface InternalTopicSpec {
 export interface CoordinatorType {
   /** Id of the type in FindCoordinator (Kafka: CoordinatorType). */
   readonly keyType: number;
-  /** The coordinator's area of responsibility, for error messages. */
+  /** Name of what the coordinator manages, for error messages. */
   readonly subject: string;
   readonly topic: string;
   /** Whether brokers support this coordinator. If not, FindCoordinator fails. */

@@ -56,8 +56,8 @@ export class MetadataDelta {
   }
 
   /**
-   * Applies a record. If the record does not fit the current state, the log is damaged. An
-   * assertion then fails, which stops the node.
+   * Applies a record. A record that contradicts the current state means that the log is damaged, so
+   * it fails an assertion and stops the node.
    */
   replay(record: MetadataRecord): void {
     switch (record.kind) {

@@ -25,8 +25,8 @@ export class ImageConfigs {
   }
 
   /**
-   * Returns a topic's overrides. A coordinator's topic without a cleanup policy, which a user may
-   * have created, gets the configs of an internal topic. Otherwise, retention would delete the
+   * Returns a topic's overrides. If a user created a coordinator's topic without a cleanup policy,
+   * the topic gets the configs of an internal topic. Otherwise, retention would delete the
    * coordinator's state.
    */
   private ofTopic(topic: string, image: MetadataImage): ReadonlyMap<string, string> {

@@ -11,7 +11,10 @@ import { deltaToSnapshot } from "./snapshot-delta.js";
 const BROKERS = [1, 2, 3, 4, 5];
 const TOPICS = ["a", "b.c", "d_e", "f", "g"];
 
-/** Runs one random request or event. Rejected requests are just as useful for the test. */
+/**
+ * Runs one random request or event. The controller may reject the request, which is also worth
+ * testing.
+ */
 function step(c: TestCluster, random: SeededRandom): void {
   const broker = random.pick(BROKERS);
   const name = random.pick(TOPICS);
@@ -122,7 +125,7 @@ function assertStateIs(c: TestCluster, image: MetadataImage): void {
   assert.ok(deepEqual(state.configs, image.configs.byResource), "configs");
   assert.ok(deepEqual(state.features, image.features.finalized), "features");
   assert.equal(state.nextProducerId, image.producerIds.nextProducerId);
-  // The indexes must match an iteration over all partitions.
+  // The indexes must match a scan of all partitions.
   let leaderless = 0;
   for (const topic of image.topics.byId.values()) {
     for (const { index, isr, elr, leader } of topic.partitions) {

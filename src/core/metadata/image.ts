@@ -96,8 +96,8 @@ export interface TopicsImage {
 }
 
 /**
- * Returns the topic that a request refers to. Newer request versions contain the topic's id, and
- * older ones its name and an empty id.
+ * Returns the topic that a request refers to. Newer request versions contain the topic's id, while
+ * older versions contain its name and an empty id.
  */
 export function findTopic(topics: TopicsImage, name: string, id: Uuid): TopicImage | undefined {
   return id === "" ? topics.byName.get(name) : topics.byId.get(id);

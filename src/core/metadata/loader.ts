@@ -25,7 +25,7 @@ export interface LoadedSnapshot {
 export interface MetadataPublisher {
   /**
    * Called when the metadata has changed. `delta.image` is the previous image, and `image` is the
-   * new one. If a snapshot was loaded, `delta` contains the differences from the previous image.
+   * new image. If a snapshot was loaded, `delta` contains the differences from the previous image.
    */
   onMetadata(delta: MetadataDelta, image: MetadataImage): void;
 }

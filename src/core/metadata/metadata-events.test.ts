@@ -22,7 +22,9 @@ function createWatchedCluster(): { c: TestCluster; seen: string[] } {
   return { c, seen };
 }
 
-/** Restarts a broker after a clean shutdown, which its previous epoch proves. */
+/**
+ * Restarts a broker after a clean shutdown, which it proves by registering with its previous epoch.
+ */
 function restartCleanly(c: TestCluster, id: number): void {
   const previousBrokerEpoch = c.image.cluster.brokers.get(id)?.epoch ?? -1;
   c.join(id, { incarnationId: testUuid("back", c.log.logEndOffset), previousBrokerEpoch });

@@ -87,7 +87,7 @@ export class MetadataEvents implements MetadataPublisher {
     image: MetadataImage,
   ): void {
     const { index: partition, leader, leaderEpoch: epoch, isr, elr } = after;
-    // The partition epoch shows which state is the newest if events from several brokers are
+    // The partition epoch identifies the newest state when events from several brokers are
     // combined.
     const detail = { partitionEpoch: after.partitionEpoch };
     const causes = causesOf(before, after, delta, image);

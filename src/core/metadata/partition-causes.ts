@@ -94,7 +94,10 @@ function isOtherProcess(id: number, delta: MetadataDelta, image: MetadataImage):
   return before !== undefined && after !== undefined && before.incarnationId !== after.incarnationId;
 }
 
-/** Returns the reason why a replica is no longer in sync, or null if its broker has not changed. */
+/**
+ * Returns the reason why a replica is no longer in sync, or null if its broker's registration has
+ * not changed.
+ */
 function removalCause(id: number, { before, after, delta, image }: Change): string | null {
   if (before.replicas.includes(id) && !after.replicas.includes(id))
     return `broker ${id} no longer has a replica (reassignment)`;

@@ -27,8 +27,8 @@ export function partitionOf(record: PartitionRecord): PartitionImage {
 }
 
 /**
- * Returns a partition after a change. Every change increments the partition epoch. If the record
- * contains a leader, even the current one, the leader epoch is also incremented.
+ * Returns a partition's state after applying a change. Every change increments the partition epoch.
+ * If the record contains a leader, even the current leader, the leader epoch is also incremented.
  */
 export function mergePartitionChange(before: PartitionImage, record: PartitionChangeRecord): PartitionImage {
   const replicas = record.replicas ?? before.replicas;
@@ -53,8 +53,8 @@ export function mergePartitionChange(before: PartitionImage, record: PartitionCh
 }
 
 /**
- * Returns a partition after a ClearElrRecord, which increments the partition epoch like every
- * change.
+ * Returns a partition's state after a ClearElrRecord, which increments the partition epoch like
+ * every change.
  */
 export function withoutElr(before: PartitionImage): PartitionImage {
   return { ...before, elr: NO_IDS, lastKnownElr: NO_IDS, partitionEpoch: before.partitionEpoch + 1 };
@@ -73,7 +73,7 @@ export function isReassigning(partition: PartitionImage): boolean {
   return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
-/** Returns whether the id is reserved, so that it does not identify a directory. */
+/** Returns whether the id is reserved rather than the id of a real directory. */
 export function isReservedDirectory(id: Uuid): boolean {
   return id === DIRECTORY_MIGRATING || id === DIRECTORY_UNASSIGNED || id === DIRECTORY_LOST;
 }

@@ -51,8 +51,8 @@ export function controllerOf(record: RegisterControllerRecord): ControllerRegist
 export function hasOnlineDirectory(broker: BrokerRegistration, directory: Uuid): boolean {
   if (directory === DIRECTORY_UNASSIGNED || directory === DIRECTORY_MIGRATING) return true;
   if (directory === DIRECTORY_LOST) return false;
-  // A broker that registered before directories were supported has none in its registration. Such a
-  // broker stops when all its directories fail.
+  // A broker that registered before directories were supported has no directories in its
+  // registration. Such a broker stops when all its directories fail.
   return broker.directories.length === 0 || broker.directories.includes(directory);
 }
 

@@ -1,6 +1,6 @@
 /**
  * Levels of metadata.version in each Apache Kafka release: the first level, the number of levels,
- * and the IV number of the first.
+ * and the IV number of the first level.
  */
 const RELEASES: ReadonlyMap<string, { readonly first: number; readonly count: number; readonly firstIv: number }> =
   new Map([
@@ -32,8 +32,8 @@ export function metadataVersionOf(version: string): number | null {
 }
 
 /**
- * Returns the name of a level of metadata.version, such as `4.2-IV0`, or null if no release in the
- * list has it.
+ * Returns the name of a level of metadata.version, such as `4.2-IV0`, or null if no known release
+ * has that level.
  */
 export function metadataVersionName(level: number): string | null {
   for (const [release, { first, count, firstIv }] of RELEASES)

@@ -5,9 +5,10 @@ import { snapshotRecords } from "./snapshot.js";
 
 /**
  * Remembers a cluster's highest leader epochs and producer ids when the cluster is restored to an
- * earlier state. A restored cluster must continue above them. Clients that stay connected ignore
- * lower leader epochs. If a producer id were allocated again, the records of one producer could be
- * mistaken for retries of another producer's records and acknowledged without being written.
+ * earlier state. A restored cluster must continue above these values. Clients that stay connected
+ * ignore lower leader epochs. If a producer id were allocated again, the records of one producer
+ * could be mistaken for retries of another producer's records and acknowledged without being
+ * written.
  */
 export class MetadataFloors {
   /** Highest leader epochs by topic id and partition. */
@@ -20,8 +21,8 @@ export class MetadataFloors {
   }
 
   /**
-   * Updates the highest values. Must be called with the latest metadata before older metadata
-   * replaces it.
+   * Raises the remembered leader epochs and producer id to those in `image`. Must be called with
+   * the latest metadata before older metadata replaces it.
    */
   raiseTo(image: MetadataImage): void {
     this.nextProducerId = Math.max(this.nextProducerId, image.producerIds.nextProducerId);

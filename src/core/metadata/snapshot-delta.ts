@@ -5,7 +5,7 @@ import { ConfigResource, configKey, configResourceOf, type MetadataImage } from 
 import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
 
 /**
- * Returns the delta from the image `before` to a snapshot's image `loaded`. It is needed when a
+ * Returns the delta from the image `before` to a snapshot's image `loaded`. This is needed when a
  * node has fallen so far behind that the log no longer contains its offset. The delta contains
  * exactly the changes, including deletions.
  */

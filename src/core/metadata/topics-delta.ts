@@ -15,7 +15,7 @@ export interface TopicDelta {
   readonly changedPartitions: Map<number, PartitionImage>;
 }
 
-/** Topics that were created, changed or deleted since an image (Kafka: TopicsDelta). */
+/** Topics that were created, changed or deleted since the previous image (Kafka: TopicsDelta). */
 export class TopicsDelta {
   readonly image: TopicsImage;
   readonly changed: Map<Uuid, TopicDelta>;

@@ -41,8 +41,8 @@ export class AutoJoin {
   }
 
   /**
-   * Sends the request if it is due. Returns when to call again. `peer` is the connection to the
-   * leader.
+   * Sends AddRaftVoter or RemoveRaftVoter if one is due. Returns the time of the next poll. `peer`
+   * is the connection to the leader.
    */
   poll(state: Follower, peer: Peer | null, now: number): number {
     const { node } = this;

@@ -2,7 +2,7 @@ import type { Ports } from "../ports/index.js";
 
 /**
  * A monotonic clock that excludes stalls of the event loop. Liveness deadlines use it, so that a
- * process does not fence others because of its own stalls.
+ * process does not fence other nodes because of its own stalls.
  */
 export class AwakeClock {
   private readonly ports: Ports;

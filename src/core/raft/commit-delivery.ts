@@ -24,12 +24,12 @@ export interface DeliveryOwner {
 
 const READ_BYTES = 1024 * 1024;
 const SLICE_MS = 8;
-/** Number of records to decode between checks of the time. */
+/** Number of records to decode between checks of the clock. */
 const CHECK_EVERY = 64;
 
 /**
  * Delivers each committed batch to the listener once, as a whole and in log order. The work is
- * divided into slices, and one batch may take several.
+ * divided into slices, and one batch may take several slices.
  */
 export class CommitDelivery extends LogRead {
   private readonly ports: Ports;
@@ -73,7 +73,7 @@ export class CommitDelivery extends LogRead {
     this.sliceEndMs = 0;
   }
 
-  /** Continues after a snapshot that ends at `offset`. */
+  /** Resumes delivery after a snapshot that ends at `offset`. */
   startAt(offset: number, kraftVersion: number): void {
     this.nextDelivery = offset;
     this.pending = [];
@@ -93,7 +93,7 @@ export class CommitDelivery extends LogRead {
 
   /**
    * Delivers all records below `highWatermark`. Returns false if some of them must wait for a later
-   * turn. `onDeliveryReady` then reports when to call this method again.
+   * turn of the event loop. `onDeliveryReady` then reports when to call this method again.
    */
   deliver(highWatermark: number): boolean {
     this.sliceEndMs = this.ports.clock.monotonicMs() + SLICE_MS;

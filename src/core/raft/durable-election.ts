@@ -64,7 +64,8 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Stores the quorum's state if it has changed. Must be called after each step that may change it.
+   * Stores the quorum's state if it has changed. Must be called after each step that may change the
+   * state.
    */
   storeChanges(): void {
     this.store.update(this.quorum.election());
@@ -93,8 +94,8 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Applies a response's report about the leader. Returns whether the caller may use the rest of
-   * the response, because it has no error and belongs to the current epoch (Kafka:
+   * Applies the leader and epoch that a response reports. Returns whether the caller may use the
+   * rest of the response, because it has no error and belongs to the current epoch (Kafka:
    * maybeHandleCommonResponse).
    */
   observeResponse(error: number, leaderId: number, epoch: number, nodes: readonly NodeEndpoint[]): boolean {

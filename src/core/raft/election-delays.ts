@@ -8,16 +8,16 @@ const STAGGER_MS = 50;
 const RETRY_MIN_MS = 50;
 const RETRY_SPREAD_MS = 101;
 /**
- * Maximum number of times that the spread of the delays doubles. It doubles with each lost round,
- * because a round with slow disk syncs takes longer than the initial spread.
+ * Maximum number of times that the range of the random delay doubles. The range doubles with each
+ * lost election round, because a round with slow disk syncs takes longer than the initial range.
  */
 const RETRY_DOUBLINGS_MAX = 3;
 
-/** Spreads the elections of several voters over time, so that one of them wins. */
+/** Spreads the elections of several voters over time, to avoid split votes. */
 export class ElectionDelays {
   private readonly random: Random;
   private readonly electionTimeoutMs: number;
-  /** Number of rounds lost since this replica last had a leader or was elected. */
+  /** Number of election rounds lost since this replica last had a leader or was elected. */
   private lostRounds: number;
 
   constructor(random: Random, electionTimeoutMs: number) {
@@ -30,7 +30,7 @@ export class ElectionDelays {
     this.lostRounds++;
   }
 
-  /** Forgets the lost rounds, because there is a leader again. */
+  /** Resets the count of lost election rounds, because there is a leader again. */
   reset(): void {
     this.lostRounds = 0;
   }
@@ -43,9 +43,9 @@ export class ElectionDelays {
   }
 
   /**
-   * Returns the delay before this voter starts an election after the leader failed. `index` is its
-   * place among the remaining voters. The voters start one after another, so that the first can
-   * win, or after random delays if a round was already lost.
+   * Returns the delay before this voter starts an election after the leader failed. `index` is the
+   * voter's position among the remaining voters. The voters start one after another so that the
+   * first can win. After a lost round, the delays are random instead.
    */
   initialDelay(index: number): number {
     return this.lostRounds > 0 ? this.retryDelay() : index * STAGGER_MS;

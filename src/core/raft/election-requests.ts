@@ -57,7 +57,7 @@ export function isForeignCluster(node: { readonly options: RaftOptions }, cluste
   return clusterId !== null && clusterId !== node.options.clusterId;
 }
 
-/** Returns whether a request is meant for another node, or for another directory of this one. */
+/** Returns whether a request is meant for another node, or for another directory of this node. */
 function isMisdirected(node: ElectionRequestsOwner, voterId: number, directoryId: Uuid): boolean {
   if (voterId < 0) return false;
   if (voterId !== node.localVoter.id) return true;

@@ -20,16 +20,16 @@ export function sameElection(a: ElectionState, b: ElectionState): boolean {
 }
 
 /**
- * Returns whether the epochs and votes are equal. The replica must never forget these, but it may
- * forget the leader.
+ * Returns whether two election states have the same epoch and vote. A replica must never forget its
+ * epoch and vote, but it may forget the leader.
  */
 export function sameVote(a: ElectionState, b: ElectionState): boolean {
   return a.epoch === b.epoch && a.voted?.id === b.voted?.id && a.voted?.directoryId === b.voted?.directoryId;
 }
 
 /**
- * Encodes the file `quorum-state`, which is one line of JSON. It has version 0 under kraft.version
- * 0, and otherwise version 1 (KIP-853).
+ * Encodes the file `quorum-state`, which is one line of JSON. The file has version 0 under
+ * kraft.version 0, and version 1 otherwise (KIP-853).
  */
 export function encodeQuorumState(
   election: ElectionState,

@@ -98,8 +98,7 @@ export class ElectionStore {
   }
 
   /**
-   * Calls `release` once the latest epoch and vote are on disk. If they are already, calls it
-   * immediately.
+   * Calls `release` once the latest epoch and vote are on disk, or immediately if they already are.
    */
   whenDurable(release: () => void): void {
     if (this.isDurable) release();

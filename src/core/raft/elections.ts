@@ -37,8 +37,8 @@ export interface ElectionsOwner {
 export class Elections {
   private readonly node: ElectionsOwner;
   /**
-   * Whether this node has had neither a leader nor connections to a majority of the voters since it
-   * started.
+   * Whether this node has neither had a leader nor been connected to a majority of the voters since
+   * it started.
    */
   private isStarting: boolean;
 
@@ -47,7 +47,7 @@ export class Elections {
     this.isStarting = true;
   }
 
-  /** Sends the requests that are due. Returns when to call again. */
+  /** Sends the requests that are due. Returns the time of the next poll. */
   poll(now: number): number {
     const { state } = this.node.quorum;
     switch (state.name) {
@@ -68,7 +68,7 @@ export class Elections {
   }
 
   /**
-   * Connects to the other voters after a start. Starts an election as soon as a majority is
+   * Connects to the other voters after startup. Starts an election as soon as a majority is
    * connected, if none of them has reported a leader.
    */
   private connectToVoters(now: number): number {
@@ -118,8 +118,8 @@ export class Elections {
       const topics = [{ topicName: METADATA_TOPIC, partitions: [partition] }];
       const body = { clusterId: node.options.clusterId, voterId: id, topics };
       const call = new VoteCall(node, peer, id, state);
-      // Versions 0 and 1 have no pre-vote, so a voter would treat the request as a request for a
-      // vote.
+      // Versions 0 and 1 have no pre-vote, so a voter would treat a pre-vote request as a real vote
+      // request.
       this.send(peer, "vote", () => node.quorum.state === state, Apis.Vote, body, call, isPreVote ? 2 : 0);
     }
     return next;

@@ -1,11 +1,14 @@
 import { Contact } from "../client/contact.js";
 import type { Clock } from "../ports/index.js";
 
-/** Maximum number of nodes to track. It limits memory, because requests can contain any node id. */
+/**
+ * Maximum number of nodes to track. This limits memory use, because requests can contain any node
+ * id.
+ */
 const NODES_MAX = 10_000;
 
 /**
- * Tracks when each node last fetched the metadata log from this one. Every node fetches again as
+ * Tracks when each node last fetched the metadata log from this node. Every node fetches again as
  * soon as it has a response, and a fetch waits at most 250 ms. A node that was sent a response but
  * does not fetch again is down, or did not receive the response.
  */
@@ -33,8 +36,8 @@ export class FetchContacts {
   }
 
   /**
-   * Returns the time at which a node's next fetch became due, by the awake clock. Returns ∞ while a
-   * fetch from the node waits for its response, and −∞ if the node has never fetched.
+   * Returns the time at which a node's next fetch became due, measured by `AwakeClock`. Returns ∞
+   * while a fetch from the node waits for its response, and −∞ if the node has never fetched.
    */
   fetchDueSince(nodeId: number): number {
     return this.byNode.get(nodeId)?.respondedMs ?? Number.NEGATIVE_INFINITY;

@@ -105,12 +105,12 @@ export class FetchService {
 
   /**
    * Responds to the waiting fetches that have timed out, or to all waiting fetches if there are new
-   * records or a new high watermark. Returns when to call again.
+   * records or a new high watermark. Returns the time of the next poll.
    */
   poll(now: number): number {
     let next = Number.POSITIVE_INFINITY;
-    // While the gate is closed, fetches wait. The fetch that completes a majority calls this method
-    // again.
+    // Fetches keep waiting while `MajorityGate` is closed. The fetch that completes a majority
+    // triggers another call of this method.
     if (this.waiting.length === 0 || !this.node.gate.isOpen(now)) return next;
     const waiting = this.waiting;
     const { hasNews } = this;

@@ -21,7 +21,7 @@ const FETCH_VERSION_MIN = 15;
 /** Delay between requests that search for the leader, in ms. */
 const SEARCH_MS = 50;
 /**
- * Limits of a fetch that is sent to another node to find the leader. Such a node responds
+ * Limits for a fetch that is sent to another node to find the leader. Such a node responds
  * immediately.
  */
 const SEARCH_BYTES = 65_536;
@@ -53,14 +53,14 @@ export class FollowerFetch {
   private readonly fetchBytesMax: number;
   private readonly snapshotBytesMax: number;
   /**
-   * Ticket of the fetch in flight. A response with another ticket belongs to a fetch that was
-   * abandoned because the leader changed.
+   * Ticket (sequence number) of the fetch in flight. A response with another ticket belongs to a
+   * fetch that was abandoned because the leader changed.
    */
   private ticketInFlight: number;
   /** Node that the last fetch was sent to. */
   private fetchPeer: Peer | null;
   private lastTicket: number;
-  /** Earliest time of the next fetch, by the awake clock. */
+  /** Earliest time of the next fetch, measured by `AwakeClock`. */
   private notBeforeMs: number;
   private readonly search: LeaderSearch;
   private download: SnapshotDownload | null;
@@ -83,7 +83,7 @@ export class FollowerFetch {
     this.polledState = null;
   }
 
-  /** Sends the requests that are due. Returns when to call again. */
+  /** Sends the requests that are due. Returns the time of the next poll. */
   poll(now: number): number {
     const { node } = this;
     const { state } = node.quorum;
@@ -92,7 +92,8 @@ export class FollowerFetch {
     if (state.name !== "follower" && state.name !== "unattached") return Number.POSITIVE_INFINITY;
     if (state !== this.polledState) {
       this.polledState = state;
-      // A new leader is contacted immediately, without the delay between the requests of a search.
+      // Contact a new leader immediately, without the delay that applies while searching for a
+      // leader.
       if (state.name === "follower") this.notBeforeMs = now;
       this.ticketInFlight = NONE;
     }
@@ -164,7 +165,8 @@ export class FollowerFetch {
     const body = {
       clusterId: node.options.clusterId,
       replicaState: { replicaId: node.localVoter.id, replicaEpoch: -1 },
-      // The leader must respond to the first fetch immediately, which proves that it is in contact.
+      // The leader must respond to the first fetch immediately, so that the response confirms
+      // contact.
       maxWaitMs: isToLeader && state.hasFetched ? FETCH_WAIT_MS : 0,
       minBytes: 0,
       maxBytes: isToLeader ? this.fetchBytesMax : Math.min(SEARCH_BYTES, this.fetchBytesMax),
@@ -216,8 +218,8 @@ export class FollowerFetch {
     if (state.name !== "follower" || this.search.leaderOf(state) !== peer) return;
     const isNewLoss = !state.hasLostLeader;
     node.quorum.onNoLeader(now);
-    // An observer that already knew of the loss continues its search when another attempt is
-    // refused, instead of restarting it.
+    // If an observer already knew that the leader was lost, another refused connection does not
+    // restart its search for a leader.
     if (isNewLoss || node.quorum.isVoter) this.search.restart();
   }
 
@@ -255,7 +257,7 @@ export class FollowerFetch {
     const { errorCode } = partition;
     const isUsable = node.election.observeResponse(errorCode, leaderId, leaderEpoch, response.nodeEndpoints);
     const { state } = node.quorum;
-    // An observer that was searching for the leader may use the response that revealed it.
+    // An observer that was searching for the leader may use the response that named the leader.
     const isCurrent = state === sentIn || (sentIn.name === "unattached" && sentIn.epoch === leaderEpoch);
     if (!isUsable || !isCurrent || state.name !== "follower" || state.leaderId !== leaderId) {
       this.onNotTheLeader(peer, errorCode, leaderId, now);
@@ -319,7 +321,7 @@ export class FollowerFetch {
   }
 
   /**
-   * Truncates the log to the last offset at which it can match the leader's. If the logs still
+   * Truncates the log to the last offset at which it can match the leader's log. If the logs still
    * diverge there, the next fetch truncates further.
    */
   private truncate(epoch: number, endOffset: number): boolean {
@@ -337,7 +339,7 @@ export class FollowerFetch {
       });
       return false;
     }
-    node.ports.logger.info("Truncating the metadata log to match the leader's.", {
+    node.ports.logger.info("Truncating the metadata log to match the leader's log.", {
       offset: to,
       end: raftLog.endOffset,
       divergingEpoch: epoch,

@@ -23,8 +23,8 @@ export interface LeaderSearchOwner {
 }
 
 /**
- * Chooses the node for the next fetch. This is the leader, or else one of the nodes that may know a
- * new leader, in turn.
+ * Chooses the node for the next fetch. This is the leader if possible. Otherwise, the search cycles
+ * through the nodes that may know a new leader.
  */
 export class LeaderSearch {
   private readonly node: LeaderSearchOwner;
@@ -36,7 +36,7 @@ export class LeaderSearch {
     this.attempts = 0;
   }
 
-  /** Sends the next fetch to another node, because the connection to the leader broke. */
+  /** Directs the next fetch to another node, because the connection to the leader broke. */
   restart(): void {
     this.attempts = 1;
   }

@@ -7,18 +7,19 @@
  * `2 × FETCH_WAIT_MS` is the normal maximum time between two proofs of contact.
  */
 
-/** Maximum time for which the quorum's leader holds a fetch of the metadata log. */
+/** Maximum time that a fetch of the metadata log waits at the quorum's leader, in ms. */
 export const FETCH_WAIT_MS = 250;
-/** A voter starts an election after this time without a response to its fetch. */
+/** Time without a fetch response after which a voter starts an election, in ms. */
 export const LEADER_RESPONSE_MS = 750;
-/** A broker that does not fetch the metadata log again within this time gets a liveness probe. */
+/** Time in which a broker must fetch the metadata log again before it is probed, in ms. */
 export const NEXT_FETCH_MS = 100;
 /**
- * A broker that does not respond to the probe within this time is fenced. A broker that has just
- * started, or that waits for the processor, may need half a second.
+ * Time in which a broker must respond to a liveness probe before it is fenced, in ms. A broker that
+ * has just started, or is waiting for the CPU, may need half a second.
  */
 export const RESPONSE_MS = 1200;
 /**
- * After this time without a response from the controller, another broker may lead the partitions.
+ * Time without a response from the controller after which a broker must assume that other brokers
+ * lead its partitions, in ms.
  */
 export const ISOLATED_MS = 1250;

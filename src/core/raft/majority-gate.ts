@@ -7,7 +7,7 @@ export type GateTask = (isLeading: boolean) => void;
 /**
  * Holds back responses that only a leader may send, while no majority of the voters fetches from
  * this node. In that case, another node may already lead, and brokers that can still reach this
- * node, such as its own, would trust the responses.
+ * node, such as the broker in the same process, would trust the responses.
  */
 export class MajorityGate {
   private readonly quorum: Quorum;
@@ -28,8 +28,8 @@ export class MajorityGate {
   }
 
   /**
-   * Calls `task` immediately if a majority fetches from this node. Otherwise, calls it once a
-   * majority does or this node resigns.
+   * Calls `task` immediately if a majority of the voters is fetching from this node. Otherwise,
+   * calls it once a majority is fetching again or this node resigns.
    */
   runWhenOpen(task: GateTask): void {
     if (this.waiting.length === 0 && this.isOpen(this.clock.nowMs())) task(this.quorum.isLeader);

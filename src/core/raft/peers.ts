@@ -21,7 +21,7 @@ export type RequestKind = "vote" | "begin" | "end" | "fetch" | "update" | "join"
 export class Peer implements PeerLinkListener {
   readonly endpoint: HostPort;
   readonly link: PeerLink;
-  /** Earliest time of the next request after a failure, by the awake clock. */
+  /** Earliest time of the next request after a failure, measured by `AwakeClock`. */
   notBeforeMs: number;
   private readonly listener: PeersListener;
   private readonly inFlight: Set<RequestKind>;

@@ -6,8 +6,8 @@ import type { RaftListener } from "./raft-listener.js";
 import type { Leader } from "./states/leader.js";
 
 /**
- * Shortest silence that counts as lost contact, in ms. It is longer than two consecutive fetches,
- * including the time for which they wait at the leader.
+ * Shortest silence that counts as lost contact, in ms. This is longer than two consecutive fetches
+ * take, including their wait at the leader.
  */
 const SILENCE_MS = 1250;
 /**
@@ -41,8 +41,8 @@ export class QuorumContact {
 
   get silentMs(): number {
     const { state } = this.quorum;
-    // A silence means nothing if no other node can lead, because the other voters that are running
-    // are not a majority.
+    // Lost contact does not matter if no other node can become the leader, which is the case when
+    // the other running voters are not a majority.
     if (state.name === "leader" && state.followers.size === 0) return 0;
     if (this.isMajorityDown) return 0;
     return elapsedMs(this.clock, this.contactAt);

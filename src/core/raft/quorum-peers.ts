@@ -29,12 +29,12 @@ export class QuorumPeers {
     this.peers = peers;
   }
 
-  /** Returns the connection to an endpoint, which may not be established yet. */
+  /** Returns the connection to an endpoint. The connection may not be established yet. */
   at(endpoint: HostPort): Peer {
     return this.peers.at(endpoint);
   }
 
-  /** Returns the connection to a node with these endpoints, or null if it has none. */
+  /** Returns the connection to a node with these endpoints, or null if there are no endpoints. */
   peerFor(endpoints: readonly RaftEndpoint[]): Peer | null {
     const endpoint = this.endpointOf(endpoints);
     return endpoint === null ? null : this.peers.at(endpoint);
@@ -58,15 +58,16 @@ export class QuorumPeers {
   }
 
   /**
-   * Returns the endpoint of the listener `listenerName`, or the first endpoint if that listener has
-   * none.
+   * Returns the endpoint of the listener `listenerName`, or the first endpoint if there is none for
+   * that listener.
    */
   endpointOf(endpoints: readonly RaftEndpoint[], listenerName = this.listenerName): RaftEndpoint | null {
     return endpoints.find((endpoint) => endpoint.name === listenerName) ?? endpoints[0] ?? null;
   }
 
   /**
-   * Returns the leader's endpoint, even if this node is the leader. Returns null if it is unknown.
+   * Returns the leader's endpoint, even if this node is the leader. Returns null if the endpoint is
+   * unknown.
    */
   leaderEndpoint(listenerName = this.listenerName): RaftEndpoint | null {
     return this.endpointOf(this.leaderEndpoints(), listenerName);

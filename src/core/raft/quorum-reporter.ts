@@ -31,9 +31,7 @@ export class QuorumReporter implements DeliveryOwner {
   private reportedEpoch: number;
   /** Latest epoch for which the listener was notified that this node leads; −1 if there is none. */
   private leadingEpoch: number;
-  /**
-   * State in which this node leads, or led at the time of the last report; null if it did not lead.
-   */
+  /** Leader state of this node at the time of the last report; null if it was not the leader. */
   private ledState: Leader | null;
   private bytesAtSnapshot: number;
 
@@ -58,7 +56,9 @@ export class QuorumReporter implements DeliveryOwner {
     this.bytesAtSnapshot = this.delivery.deliveredBytes;
   }
 
-  /** Passes a snapshot to the listener. It replaces everything that was delivered before. */
+  /**
+   * Passes a snapshot to the listener. The snapshot replaces everything that was delivered before.
+   */
   loadSnapshot(content: SnapshotContent): void {
     const { offset, epoch } = content.id;
     const { lastContainedLogTimestamp: timestamp } = content;
@@ -98,7 +98,7 @@ export class QuorumReporter implements DeliveryOwner {
   onDeliveryReady(): void {
     const { owner } = this;
     if (!owner.isRunning) return;
-    // Continue in a later turn, so that requests are handled in between.
+    // Continue in a later turn of the event loop, so that requests are handled in between.
     owner.ports.timers.schedule(0, { onTimer: () => owner.pollSoon() });
   }
 

@@ -111,7 +111,7 @@ class Script {
   }
 }
 
-test("a candidate wins with pre-votes, its own durable vote and the votes of others", () => {
+test("a candidate becomes leader after winning the pre-vote, storing its own vote and winning the election", () => {
   new Script(1, 3).run(`
     no-leader       -> unattached 0
     at 0            -> prospective 0
@@ -168,7 +168,7 @@ test("a follower rejects pre-votes while it fetches from a connected leader", ()
   `);
 });
 
-test("voters that lose their leader start elections one after another and repeat a lost round after a short delay", () => {
+test("voters that lose their leader stagger their elections and retry shortly after a lost round", () => {
   new Script(3, 3).run(`
     leader 1 5       -> changed: follower 5 leader 1
     no-leader        -> follower 5 leader 1

@@ -27,9 +27,9 @@ export interface QuorumTimes {
    */
   readonly fetchTimeoutMs: number;
   /**
-   * Time without a response to a fetch after which a voter starts an election, not counting time
-   * without a fetch in flight. It applies instead of `fetchTimeoutMs` if the fetch timeout is not
-   * configured; null if it is.
+   * Time without a response to a fetch after which a voter starts an election, counted only while a
+   * fetch is in flight. It replaces `fetchTimeoutMs` unless the fetch timeout is configured
+   * explicitly, in which case it is null.
    */
   readonly responseTimeoutMs: number | null;
   /**
@@ -39,18 +39,15 @@ export interface QuorumTimes {
   readonly electionBackoffMaxMs: number;
 }
 
-/**
- * Highest epoch that is accepted from other nodes. It leaves room for the epochs of future
- * elections.
- */
+/** Highest epoch that is accepted from other nodes. The limit leaves room for future elections. */
 export const EPOCH_MAX = 2_147_000_000;
 
 /** Result of comparing a report about the leader with the state of this replica. */
 export type Observation = "older" | "known" | "changed" | "conflict";
 
 /**
- * Time in ms that a replica gives a candidate to win and announce itself after granting it a
- * pre-vote (`PRE_VOTE_RESERVATION_MS`) or a vote (`VOTE_RESERVATION_MS`).
+ * Time in ms that a replica gives a candidate to win and announce itself after granting the
+ * candidate a pre-vote (`PRE_VOTE_RESERVATION_MS`) or a vote (`VOTE_RESERVATION_MS`).
  */
 const PRE_VOTE_RESERVATION_MS = 250;
 const VOTE_RESERVATION_MS = 1000;
@@ -68,8 +65,8 @@ const EARLY_PRE_VOTE_MS = 250;
 /**
  * The state machine for elections as one replica sees them (Kafka: QuorumState). It has six states
  * and does no I/O. The caller must make `election()` durable before it sends anything that depends
- * on it. Times are from the awake clock (see `AwakeClock`).
- * Longer than 500 lines so that all changes of state can be compared in one place.
+ * on it. Times are measured by `AwakeClock`. Longer than 500 lines so that all changes of state can
+ * be compared in one place.
  */
 export class Quorum {
   readonly local: ReplicaKey;
@@ -79,8 +76,8 @@ export class Quorum {
   private readonly voterSet: () => VoterSet;
   private readonly endpointsOf: (id: number) => readonly RaftEndpoint[];
   /**
-   * Id of the leader that caused this replica's election by not responding; null if there is none,
-   * or if it has responded since.
+   * Id of the leader whose silence made this replica start an election; null if there is none or
+   * that leader has responded since.
    */
   silentLeaderId: number | null;
   /** Time at which this replica sent the fetch that the silent leader did not respond to. */
@@ -214,7 +211,7 @@ export class Quorum {
 
   /**
    * Called when there seems to be no leader. Either the connection to the leader broke, or a
-   * majority is connected after a start and none of these voters knows a leader.
+   * majority is connected after startup and none of these voters knows a leader.
    */
   onNoLeader(nowMs: number): void {
     const { state } = this;
@@ -252,7 +249,7 @@ export class Quorum {
     if (place === 0 || preferred.length === 0) delay = 0;
     else if (place > 0) delay = Math.min(max, (max >> (preferred.length - 1)) << (place - 1));
     state.hasFetched = false;
-    // This leader is not silent, even if it does not respond to the last fetch.
+    // A leader that resigns does not count as silent, even if it never responds to the last fetch.
     state.waitingSinceMs = null;
     state.fetchTimeoutAtMs = nowMs + delay;
   }
@@ -265,8 +262,8 @@ export class Quorum {
   }
 
   /**
-   * Called when some bytes of a response arrive. They extend the timeout, because a leader that
-   * sends a long response over a slow network is not silent.
+   * Called when some bytes of a response arrive. Extends the timeout, because a leader that sends a
+   * long response over a slow network is not silent.
    */
   onPartialResponse(nowMs: number): void {
     const { state } = this;
@@ -311,8 +308,8 @@ export class Quorum {
     if (state.leaderId !== null && state.leaderId !== leaderId) return "conflict";
     // A current or former leader must not become a follower in the same epoch.
     if (state.name === "leader" || state.name === "resigned") return "conflict";
-    // A request from the leader does not prove that the leader can receive ours. Only its response
-    // to our pre-vote request would prove it.
+    // A request from the leader does not prove that the leader can receive our requests. Only its
+    // response to our pre-vote request would prove it.
     if (state.name === "prospective" && state.leaderId === leaderId && state.leaderEndpoints.length > 0) return "known";
     const found = endpoints.length > 0 ? endpoints : this.endpointsOf(leaderId);
     if (state.name === "follower" && found.length <= state.leaderEndpoints.length) return "known";
@@ -322,8 +319,8 @@ export class Quorum {
   }
 
   /**
-   * Returns whether the candidate gets the vote or pre-vote, and records a vote. `isLonger` is true
-   * if the candidate's log is longer than ours, `isUpToDate` if it is at least as long.
+   * Returns whether the candidate gets the vote or pre-vote. A granted vote is recorded. `isLonger`
+   * is true if the candidate's log is longer than ours, `isUpToDate` if it is at least as long.
    */
   vote(candidate: ReplicaKey, isUpToDate: boolean, isLonger: boolean, isPreVote: boolean, nowMs: number): boolean {
     if (isPreVote) return this.preVote(candidate, isUpToDate, isLonger, nowMs);
@@ -342,9 +339,9 @@ export class Quorum {
 
   /**
    * Returns whether the candidate gets the pre-vote. Pre-votes are not binding, but two candidates
-   * that both have enough of them would compete, and each lost round costs several disk syncs. So
+   * that both have enough pre-votes would compete, and each lost round costs several disk syncs. So
    * only one candidate at a time gets pre-votes. If two candidates request pre-votes from each
-   * other, the one with the lower id continues.
+   * other, the candidate with the lower id continues.
    */
   private preVote(candidate: ReplicaKey, isUpToDate: boolean, isLonger: boolean, nowMs: number): boolean {
     const { state } = this;
@@ -409,7 +406,7 @@ export class Quorum {
     }
     if (state.name !== "prospective" && state.name !== "candidate") return;
     if (!isGranted && state.name === "prospective" && voterId === state.leaderId) {
-      // The leader has responded and rejects the election, so it still leads.
+      // The leader has responded and rejected the election, so it is still the leader.
       this.becomeFollower(state.epoch, voterId, state.leaderEndpoints, nowMs);
       return;
     }
@@ -451,7 +448,7 @@ export class Quorum {
     const voted = epoch === state.epoch ? state.voted : null;
     const found = endpoints.length > 0 ? endpoints : this.endpointsOf(leaderId);
     if (found.length === 0) {
-      // Without the leader's endpoints, this replica must search for them.
+      // The leader's endpoints are unknown, so this replica must search for them.
       this.becomeUnattached(epoch, leaderId, nowMs);
       return;
     }
@@ -465,7 +462,8 @@ export class Quorum {
     const { epoch, leaderId, voted } = state;
     if (state.name === "follower") {
       const silentId = state.waitingSinceMs !== null && !state.hasLostLeader ? leaderId : null;
-      // If the previous election failed, the leader's silence continues, so keep its start.
+      // If the previous election failed, the leader is still silent, so keep the time at which its
+      // silence began.
       if (silentId !== this.silentLeaderId) this.silentSinceMs = state.waitingSinceMs ?? nowMs;
       this.silentLeaderId = silentId;
     }
@@ -473,7 +471,7 @@ export class Quorum {
     // The leader's silence caused this election, so do not wait for its vote.
     if (leaderId !== null) next.election.markUnreachable(leaderId);
     this.state = next;
-    // In a quorum with one voter, its own vote is enough.
+    // If this replica is the only voter, its own vote is enough.
     if (next.election.isWon) this.becomeCandidate(nowMs);
   }
 
@@ -551,7 +549,8 @@ export class Quorum {
   }
 
   /**
-   * Remembers a leader's response time, unless it was so long that the leader must have been down.
+   * Remembers a leader's response time, unless the response took so long that the leader must have
+   * been down.
    */
   private recordResponseTime(tookMs: number, nowMs: number): void {
     if (tookMs < this.times.fetchTimeoutMs) this.slowest.add(tookMs - FETCH_WAIT_MS, nowMs);

@@ -10,7 +10,7 @@ export interface CommittedRecords {
   readonly records: readonly MetadataRecord[];
 }
 
-/** A snapshot of the metadata. It replaces everything that was delivered before. */
+/** A snapshot of the metadata. It replaces all previously delivered records. */
 export interface RaftSnapshot {
   /** End offset of the snapshot (exclusive), as in its file name. */
   readonly offset: number;

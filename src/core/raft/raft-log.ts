@@ -25,8 +25,8 @@ export interface RaftLogOwner {
 }
 
 /**
- * Result of comparing a replica's log with this one. If the replica's log is not a prefix of this
- * one, the result says what the replica must do (Kafka: ValidOffsetAndEpoch).
+ * Result of comparing a replica's log with the local log. If the replica's log is not a prefix of
+ * the local log, the result says what the replica must do (Kafka: ValidOffsetAndEpoch).
  */
 export type ValidOffsetAndEpoch =
   | { readonly kind: "valid" }
@@ -196,7 +196,7 @@ export class RaftLog implements ControlRecordSink {
   }
 
   /**
-   * Compares this log with that of a replica that fetches from `offset` and whose last batch has
+   * Compares this log with the log of a replica that fetches from `offset` and whose last batch has
    * `epoch`.
    */
   validateOffsetAndEpoch(offset: number, epoch: number): ValidOffsetAndEpoch {

@@ -35,13 +35,15 @@ export interface RaftStopListener {
 
 const HANDOVER_MS_MAX = 1500;
 const REQUESTS_BEFORE_READY_MAX = 10_000;
-/** Maximum number of state changes that expired timeouts can cause in one turn. */
+/**
+ * Maximum number of state changes that expired timeouts can cause in one turn of the event loop.
+ */
 const TICKS_MAX = 4;
 
 /**
  * One node of the quorum that replicates the metadata log (Kafka: KafkaRaftClient). It handles the
  * I/O for the state machine in `Quorum`. Requests, responses and timers change the state
- * immediately. The work that results from the new state is done at the end of the turn
+ * immediately. The work that results from the new state is done at the end of the event loop turn
  * (`onTurnEnd`), after all received data has been read. Nothing that depends on an election state
  * is sent before that state is durable.
  */
@@ -59,7 +61,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly election: DurableElection;
   readonly voterChanges: VoterChanges;
   readonly fetches: FetchService;
-  /** Holds back responses that only a leader in contact with a majority may send. */
+  /** Gate that holds back responses that only a leader in contact with a majority may send. */
   readonly gate: MajorityGate;
   readonly contact: QuorumContact;
   readonly localVoter: Voter;
@@ -190,8 +192,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   // ---- Start and stop
 
   /**
-   * Reads the snapshots and `quorum-state`, then the log over several turns, and then joins the
-   * quorum. Throws StorageError and DiskError.
+   * Reads the snapshots and `quorum-state`, scans the log over several turns of the event loop, and
+   * then joins the quorum. Throws StorageError and DiskError.
    */
   start(): void {
     assert(this.phase === "new", "raft must be started only once");
@@ -299,7 +301,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.pollSoon();
   }
 
-  // ---- The end of a turn
+  // ---- End of an event loop turn
 
   pollSoon(): void {
     if (this.isPollScheduled || this.phase !== "running") return;
@@ -461,9 +463,9 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
 
   /**
    * Writes a snapshot of all records below `offset`, which must be committed and at the end of a
-   * batch. Writing takes several turns. Then retention removes old snapshots and the part of the
-   * log that they cover. Returns false if this snapshot already exists, another one is being
-   * written, or `offset` is not committed.
+   * batch. Writing takes several turns of the event loop. Then retention removes old snapshots and
+   * the part of the log that they cover. Returns false if this snapshot already exists, another
+   * snapshot is being written, or `offset` is not committed.
    */
   writeSnapshot(records: Iterable<MetadataRecord>, offset: number, epoch: number, timestampMs: number): boolean {
     if (this.phase !== "running" || offset > this.highWatermark) return false;

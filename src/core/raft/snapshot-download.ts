@@ -7,7 +7,8 @@ import type { SnapshotId } from "./snapshot-store.js";
 type SnapshotPart = ResponseOf<typeof Apis.FetchSnapshot>["topics"][number]["partitions"][number];
 
 /**
- * Maximum size of a snapshot, in bytes. A larger one could not be read into memory in one piece.
+ * Maximum size of a snapshot, in bytes. A larger snapshot could not be read into memory in one
+ * piece.
  */
 const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024;
 

@@ -9,8 +9,8 @@ import { type SnapshotWriteListener, SnapshotWriter } from "./snapshot-writer.js
 import type { VoterHistory } from "./voter-history.js";
 
 /**
- * Chooses the snapshot to start from, writes new snapshots, and removes old ones together with the
- * part of the log that they cover.
+ * Chooses the snapshot to start from, writes new snapshots, and removes old snapshots together with
+ * the part of the log that they cover.
  */
 export class SnapshotKeeper implements SnapshotWriteListener {
   private readonly ports: Ports;
@@ -105,7 +105,8 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   }
 
   /**
-   * Starts writing a snapshot. Returns false if it already exists or another one is being written.
+   * Starts writing a snapshot. Returns false if the snapshot already exists or another snapshot is
+   * being written.
    */
   write(records: Iterable<MetadataRecord>, id: SnapshotId, timestampMs: number): boolean {
     const { latest } = this.store;
@@ -140,7 +141,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
 
   /**
    * Removes the oldest snapshots until `metadata.max.retention.bytes` and
-   * `metadata.max.retention.ms` are met, but always keeps the latest one. Then removes the log
+   * `metadata.max.retention.ms` are met, but always keeps the latest snapshot. Then removes the log
    * below the oldest remaining snapshot.
    */
   private removeOld(): void {

@@ -121,7 +121,8 @@ export class SnapshotStore {
       this.disk.remove(base + DELETED_SUFFIX);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // Only log a warning, because the leftover file does no harm. The next start finds it again.
+      // Only log a warning, because the leftover file does no harm. It is found again at the next
+      // startup.
       this.ports.logger.warn("An old metadata snapshot could not be deleted.", {
         path: snapshot.path,
         error: error.message,

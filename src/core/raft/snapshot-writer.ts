@@ -60,7 +60,10 @@ class BatchChain {
   }
 }
 
-/** Writes a snapshot over several turns to a partial file, which is synced and then renamed. */
+/**
+ * Writes a snapshot to a partial file over several turns of the event loop, then syncs and renames
+ * the file.
+ */
 export class SnapshotWriter implements TimerTask, DiskCompletion {
   readonly id: SnapshotId;
   private readonly ports: Ports;

@@ -48,8 +48,8 @@ export interface VoterChangesOwner {
 
 /**
  * Handles changes to the set of voters on the leader (KIP-853; Kafka: AddVoterHandler,
- * RemoveVoterHandler, UpdateVoterHandler). Changes are made one at a time. Each waits until the
- * previous change and a record of the current epoch are committed, so that the majorities of
+ * RemoveVoterHandler, UpdateVoterHandler). Changes are made one at a time. Each change waits until
+ * the previous change and a record of the current epoch are committed, so that the majorities of
  * successive sets of voters overlap.
  */
 export class VoterChanges {
@@ -217,9 +217,9 @@ export class VoterChanges {
 
   /**
    * Raises kraft.version, unless `validateOnly` is true. This turns a static quorum into a dynamic
-   * one, with the endpoints and directories that the voters have sent to the leader (Kafka:
+   * quorum, with the endpoints and directories that the voters have sent to the leader (Kafka:
    * LeaderState.maybeAppendUpgradedKRaftVersion). Returns null if the upgrade is possible or the
-   * level is current. Otherwise, returns the reason as a sentence.
+   * quorum is already at that level. Otherwise, returns the reason as a sentence.
    */
   upgrade(level: number, validateOnly: boolean): string | null {
     const { node } = this;
@@ -243,7 +243,7 @@ export class VoterChanges {
     return null;
   }
 
-  /** Fails the pending change if it has timed out. Returns when to call again. */
+  /** Fails the pending change if it has timed out. Returns the time of the next poll. */
   poll(now: number): number {
     const { pending } = this;
     if (pending === null) return Number.POSITIVE_INFINITY;
@@ -267,7 +267,7 @@ export class VoterChanges {
       votersOffset !== null &&
       votersOffset < highWatermark
     ) {
-      node.ports.logger.info("This node is no longer a voter and resigns.", { epoch: state.epoch });
+      node.ports.logger.info("Resigning because this node is no longer a voter.", { epoch: state.epoch });
       node.quorum.becomeResigned(node.clock.nowMs());
       node.election.storeChanges();
     }

@@ -16,8 +16,8 @@ export class VoterHistory {
   private readonly staticVoters: VoterSet;
 
   /**
-   * `staticVoters` are the voters in `controller.quorum.voters`. They apply until the log contains
-   * voters.
+   * Creates an empty history. `staticVoters` are the voters in `controller.quorum.voters`. They
+   * apply until the log contains voters.
    */
   constructor(staticVoters: VoterSet) {
     this.staticVoters = staticVoters;
@@ -30,8 +30,8 @@ export class VoterHistory {
   }
 
   /**
-   * Offset of the record with the latest voters; −1 if they are from a snapshot at offset 0, null
-   * if the log contains no voters.
+   * Offset of the record with the latest voters; −1 if they come from a snapshot at offset 0, or
+   * null if the log contains no voters.
    */
   get votersOffset(): number | null {
     return this.voterSets.at(-1)?.offset ?? null;

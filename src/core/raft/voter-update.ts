@@ -33,8 +33,8 @@ export class VoterUpdate {
   }
 
   /**
-   * Sends the update if it is due. Returns when to call again. `peer` is the connection to the
-   * leader.
+   * Sends the update if it is due. Returns the time of the next poll. `peer` is the connection to
+   * the leader.
    */
   poll(state: Follower, peer: Peer | null, now: number): number {
     const { node } = this;

@@ -8,7 +8,7 @@ export interface Authentication {
   readonly principal: KafkaPrincipal;
   /** Whether the client has authenticated. Stays true while the client authenticates again. */
   readonly isComplete: boolean;
-  /** Time by which the client must have authenticated, in ms of the monotonic clock. */
+  /** Time by which the client must have authenticated, in ms on the monotonic clock. */
   readonly deadlineMs: number;
   /**
    * Returns whether the client may use the API now. Until it has authenticated, only a few APIs are

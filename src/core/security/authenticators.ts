@@ -64,10 +64,10 @@ function offeredMechanisms(
 }
 
 /**
- * Returns the secret from which the salts of unknown users are derived. Like real salts, they must
+ * Returns the secret from which the salts of unknown users are derived. Like real salts, these must
  * be the same on all brokers and after a restart, so the secret is the random id of the first
  * broker's log directory. Only clients that may list the users can read that id. A key derived from
- * a credential would let strangers test guesses of its password.
+ * a credential would let attackers test guesses of that credential's password.
  */
 function saltKeyOf({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
   const first = cluster.brokers.get(Math.min(...cluster.brokers.keys()));

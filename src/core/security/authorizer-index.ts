@@ -3,7 +3,7 @@ import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission } from "../metada
 import type { AccessControlEntryRecord } from "../metadata/records.js";
 
 const { all, read, write, delete: remove, alter, describe, describeConfigs, alterConfigs } = AclOperation;
-/** All operations that ACLs can allow, as bits: `1 << operation`. */
+/** Bit mask of all operations that ACLs can allow. Each operation's bit is `1 << operation`. */
 export const EVERY_OPERATION = 0xfff8;
 const DESCRIBE = 1 << describe;
 /** Operations that an allowed operation implies. A denied operation implies none. */
@@ -15,7 +15,7 @@ const IMPLIED: ReadonlyMap<number, number> = new Map<number, number>([
   [alterConfigs, 1 << describeConfigs],
 ]);
 
-/** An ACL in a form that is fast to evaluate. Operations are bits. */
+/** An ACL in a form that is fast to evaluate. Operations are stored as bit masks. */
 export interface AclEntry {
   readonly id: Uuid;
   readonly principal: string;
@@ -37,7 +37,7 @@ function entryOf({ id, principal, host, operation, permissionType }: AccessContr
 class TypeIndex {
   readonly literal: Map<string, AclEntry[]>;
   readonly prefixed: Map<string, AclEntry[]>;
-  /** Lengths of the prefixes in `prefixed`. A lookup only tries these. */
+  /** Lengths of the prefixes in `prefixed`. A lookup tries only these lengths. */
   private prefixLengths: readonly number[];
 
   constructor() {

@@ -37,7 +37,7 @@ export interface Right {
   readonly resourceType: number;
 }
 
-/** Limits a rule to some requests of an API. */
+/** Conditions that limit a rule to some requests of an API. */
 interface Conditions {
   /**
    * Name of the request's field that contains the resource's name; undefined if the resource is the

@@ -32,7 +32,7 @@ test("without ACLs, only super users are allowed", () => {
   assert.equal(authorizer.allows(client("admin"), read, topic, "orders"), true);
 });
 
-test("an ACL allows an operation and those that it implies, but only for its principal and host", () => {
+test("an ACL allows an operation and its implied operations, but only for its principal and host", () => {
   const authorizer = authorizerWith([
     acl({ host: "10.0.0.1" }),
     acl({ operation: alterConfigs, principal: "User:*", resourceName: "payments" }),
@@ -69,7 +69,7 @@ test("a deny ACL for all names also applies to names that begin with an asterisk
   assert.equal(authorizer.allows(client("alice"), read, group, "*xyz"), false);
 });
 
-test("with allow.everyone.if.no.acl.found, a resource with an ACL is closed to other clients", () => {
+test("with allow.everyone.if.no.acl.found, a resource that has an ACL is denied to clients that the ACL does not allow", () => {
   const authorizer = authorizerWith([acl({})], { allowEveryoneIfNoAclFound: true });
   assert.equal(authorizer.allows(client("bob"), write, topic, "payments"), true);
   assert.equal(authorizer.allows(client("bob"), read, topic, "orders"), false);

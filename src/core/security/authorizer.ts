@@ -9,11 +9,11 @@ import { type KafkaPrincipal, principalText } from "./principal.js";
 
 const EVERY_USER = "User:*";
 /**
- * Resource name that is unlikely to have an ACL of its own. Checking it shows the client's rights
- * on all resources without ACLs of their own.
+ * Resource name that is unlikely to have an ACL of its own. The client's rights on this name apply
+ * to every resource without its own ACLs.
  */
 const PROBED_NAME = "hardcode";
-/** Maximum number of cached decisions. When it is reached, the cache is cleared. */
+/** Maximum number of cached decisions. The cache is cleared when it reaches this size. */
 const DECISIONS_MAX = 100_000;
 
 /** The client that requests an operation. */
@@ -51,7 +51,7 @@ export function authorizerFrom(
   });
 }
 
-/** Allowed operations as bits, by resource type and resource name. */
+/** Bit masks of allowed operations, by resource type and resource name. */
 type Decisions = Map<string, number>[];
 
 /**
@@ -103,7 +103,8 @@ export class StandardAuthorizer implements MetadataPublisher {
   }
 
   /**
-   * Returns the operations that the client may perform on the resource, as bits: `1 << operation`.
+   * Returns a bit mask of the operations that the client may perform on the resource. Each
+   * operation's bit is `1 << operation`.
    */
   allowedOperations(client: AuthorizedClient, resourceType: number, name: string): number {
     let decisions = this.decisionsFor(client);
@@ -140,8 +141,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private decideOnAny(client: AuthorizedClient, operation: number, resourceType: number): boolean {
     const bit = 1 << operation;
     const principal = principalText(client.principal);
-    // Ignore `implied`: an ACL for another operation that implies this operation does not count
-    // here.
+    // Ignore `implied`, because only ACLs for exactly this operation count here.
     const hasEntry = (isAllow: boolean, entries: readonly AclEntry[] = []): boolean =>
       entries.some(
         (entry) =>

@@ -29,7 +29,7 @@ const BMP_STRING = 0x1e;
 export function certificateSubject(certificate: Uint8Array): string {
   const fields = childrenOf(childrenOf({ content: certificate })[0], 0);
   // The subject follows the serial number, algorithm, issuer and validity. Old certificates omit
-  // the version before them.
+  // the version that precedes these fields.
   const subject = fields[fields[0].tag === VERSION_TAG ? 5 : 4];
   return derValues(subject.content)
     .reverse()

@@ -85,7 +85,7 @@ test("a rejected authentication gets its response after a delay, and then the co
   assert.equal(client.isClosed, true);
 });
 
-test("the response to a handshake for a disabled SASL mechanism lists the enabled ones", () => {
+test("the response to a handshake for a disabled SASL mechanism lists the enabled mechanisms", () => {
   const front = bench();
   const client = front.connect();
   client.send(Apis.SaslHandshake, 1, { mechanism: "SCRAM-SHA-256" });

@@ -32,7 +32,7 @@ export class SaslAuthentication implements Authentication {
   private mechanism: OfferedMechanism | null;
   /** Current SASL exchange; null unless SaslAuthenticate is expected. */
   private exchange: SaslServer | null;
-  /** End of the session, in ms of the monotonic clock. */
+  /** End of the session, in ms on the monotonic clock. */
   private sessionEndMs: number;
   private loggedInMs: number;
 

@@ -12,8 +12,8 @@ export interface BrokerLinkOptions {
 }
 
 /**
- * Connections to the other brokers of the cluster. There is one per broker, at the address in the
- * metadata.
+ * Connections to the other brokers of the cluster. There is one connection per broker, to the
+ * address in the metadata.
  */
 export class BrokerLinks {
   private readonly ports: Ports;

@@ -23,7 +23,10 @@ export class Ending {
   readonly partition: number;
   /** Partitions that have no marker yet. */
   readonly remainingPartitions: Map<string, Set<number>>;
-  /** Whether this broker no longer leads the partition. If so, another coordinator continues. */
+  /**
+   * Whether this broker no longer leads `partition`. If so, the new coordinator writes the
+   * remaining markers.
+   */
   isCancelled: boolean;
   private readonly fields: TransactionFields;
   private readonly context: ShardContext;

@@ -16,12 +16,12 @@ export interface MarkerWriter {
   write(marker: Marker, topic: string, partition: number, reply: (errorCode: number) => void): void;
 }
 
-/** A marker that a partition must get. */
+/** A marker that has yet to be written to a partition. */
 interface PendingMarker {
   readonly ending: Ending;
   readonly topic: string;
   readonly partition: number;
-  /** Coordinator epoch of the last attempt; −1 before the first one. */
+  /** Coordinator epoch of the last attempt; −1 before the first attempt. */
   coordinatorEpoch: number;
 }
 
@@ -30,7 +30,7 @@ const RETRY_MS = 100;
 /**
  * Sends the markers of transactions to their partitions (Kafka: TransactionMarkerChannelManager).
  * Each broker gets one request at a time. Markers that are added during a request go into the next
- * one.
+ * request.
  */
 export class MarkerSender implements TurnTask, TimerTask {
   private readonly ports: Ports;
@@ -139,7 +139,7 @@ export class MarkerSender implements TurnTask, TimerTask {
   }
 
   /**
-   * Called by an outbox when a request has ended. `errorOf` returns the result for a marker, or
+   * Called by an outbox when a request has completed. `errorOf` returns the result for a marker, or
    * undefined if there is none.
    */
   onRequestDone(outbox: Outbox, errorOf: (pending: PendingMarker) => number | undefined): void {

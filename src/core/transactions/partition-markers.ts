@@ -57,7 +57,7 @@ class MarkerOperation extends AppendOperation {
 
 /**
  * Maps an error of the group coordinator to the corresponding partition error, because
- * `MarkerSender` only expects the latter.
+ * `MarkerSender` expects only partition errors.
  */
 function toPartitionError(errorCode: number): number {
   switch (errorCode) {

@@ -8,7 +8,7 @@ import {
   type TransactionFields,
 } from "./transaction.js";
 
-/** Input of a decision, in addition to the transaction and the request. */
+/** The state that a decision depends on, apart from the transaction and the request. */
 export interface DecisionContext {
   readonly nowMs: number;
   /** The finalized `transaction.version`. */
@@ -24,17 +24,21 @@ export interface DecisionContext {
 export interface Outcome {
   /**
    * Error code for the response. CONCURRENT_TRANSACTIONS means that the client must retry after the
-   * current transaction has ended. `next` may begin to end it.
+   * current transaction has ended. In that case, `next` may be the state that starts ending the
+   * transaction.
    */
   readonly errorCode: number;
-  /** Producer id in the response; −1 if it has none. */
+  /** Producer id in the response; −1 if the response has none. */
   readonly producerId: number;
   readonly producerEpoch: number;
   /** New state to write to the log; null if the state does not change. */
   readonly next: TransactionFields | null;
   /** New value of `Transaction.lastEpoch`; −2 if it does not change. */
   readonly lastEpoch: number;
-  /** Whether nothing was decided, because the request must be repeated with a new producer id. */
+  /**
+   * Whether the decision was postponed because it needs a new producer id. The request must then be
+   * repeated with that id.
+   */
   readonly needsProducerId: boolean;
 }
 
@@ -107,17 +111,17 @@ export function initProducerId(
 }
 
 /**
- * Returns whether the producer used the last epoch of the previous producer id. It may not know its
- * new id yet.
+ * Returns whether the producer used the last epoch of the previous producer id. Such a producer may
+ * not know its new id yet.
  */
 function isPredecessor({ previousProducerId }: TransactionFields, request: ProducerIdentity): boolean {
   return previousProducerId >= 0 && request.producerId === previousProducerId && request.producerEpoch === LAST_EPOCH;
 }
 
 /**
- * Aborts an open transaction, and increases the epoch so that its producer is fenced. From level 2
- * on, the producer may request the new epoch and continue with it. If the epochs are used up, it
- * gets a new id.
+ * Aborts an open transaction, and increases the epoch so that its producer is fenced. From
+ * `transaction.version` 2 on, the producer may request the new epoch and continue with it. If the
+ * epochs are exhausted, the producer gets a new id.
  */
 export function fence(transaction: Transaction, { nowMs, level, freshProducerId }: DecisionContext): Outcome {
   const { fields } = transaction;
@@ -181,7 +185,7 @@ function union(known: PartitionSets, added: PartitionSets): PartitionSets {
 
 /**
  * Returns an error code if the producer is unknown or fenced, or if its transaction is ending.
- * Otherwise its partitions can be verified.
+ * Otherwise, returns 0, and the partitions can be verified.
  */
 export function verifyError(transaction: Transaction | undefined, request: ProducerIdentity): number {
   if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -198,8 +202,9 @@ export function endTransaction(
   decisionContext: DecisionContext,
 ): Outcome {
   if (transaction === undefined) return rejection(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  // Log records of level 0 have no field for the id that follows the last epoch. In this case, the
-  // producer keeps its id and epoch, like a producer without KIP-890.
+  // Under `transaction.version` 0, log records cannot store the new producer id that is needed
+  // after the last epoch. In that case, the producer keeps its id and epoch, like a producer
+  // without KIP-890.
   const keepsEpoch = !request.isV2 || (decisionContext.level < 1 && request.producerEpoch >= LAST_EPOCH);
   return keepsEpoch ? endV1(transaction, request, decisionContext) : endV2(transaction, request, decisionContext);
 }
@@ -244,8 +249,8 @@ function endV2(
       : { ...DONE, producerId, producerEpoch };
   }
   if (request.producerEpoch !== producerEpoch) return rejection(ErrorCode.PRODUCER_FENCED);
-  // A producer may abort a transaction without partitions to get its next epoch, but may not commit
-  // it.
+  // A producer may abort an empty transaction to get its next epoch, but may not commit an empty
+  // transaction.
   if (state !== "Ongoing" && request.isCommit) return rejection(ErrorCode.INVALID_TXN_STATE);
   const needsNewId = producerEpoch >= LAST_EPOCH;
   if (needsNewId && freshProducerId < 0) return NEEDS_PRODUCER_ID;
@@ -271,7 +276,7 @@ function hasEndedAs({ fields }: Transaction, isCommit: boolean): boolean {
   return fields.state === (isCommit ? "CompleteCommit" : "CompleteAbort");
 }
 
-/** Returns the state after all partitions have the transaction's marker. */
+/** Returns the transaction's state once its marker has been written to all partitions. */
 export function completedFields(fields: TransactionFields, nowMs: number): TransactionFields {
   const hasNewId = fields.nextProducerId >= 0;
   return {

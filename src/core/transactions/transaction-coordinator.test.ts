@@ -28,7 +28,7 @@ test("with KIP-890, each transaction has its own epoch, and its markers fence th
 
 /**
  * Responses to EndTxn by state. Each state has three pairs, for commit and abort: versions 0–4 with
- * the current epoch, version 5 with the current epoch, and version 5 with the previous one.
+ * the current epoch, version 5 with the current epoch, and version 5 with the previous epoch.
  */
 const END_TXN = {
   Ongoing: [
@@ -94,7 +94,7 @@ test("a fenced producer cannot abort its successor's transaction with InitProduc
   assert.equal(lab.state, "Ongoing 1000/1");
 });
 
-test("a repeated InitProducerId increments the epoch only once, and is fenced by a new coordinator", () => {
+test("a retried InitProducerId increments the epoch only once, but is fenced after a coordinator failover", () => {
   const lab = new TransactionLab();
   lab.init();
   assert.equal(lab.init({ producerId: 1000, epoch: 0 }).value, "1000/1");
@@ -161,7 +161,7 @@ test("no marker is sent before the decision is committed, not even by the next c
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a partition without a leader gets its marker later, and a deleted topic needs none", () => {
+test("a partition without a leader gets its marker later, unless its topic is deleted", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0, 1], payments: [0] });
@@ -217,7 +217,7 @@ test("a fenced marker is not resent until the coordinator's epoch increases", ()
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a transaction that times out is aborted; from transaction.version 2 on, its producer may continue", () => {
+test("a transaction that times out is aborted, and its producer may continue under transaction.version 2", () => {
   for (const level of [0, 1, 2]) {
     const lab = new TransactionLab(level);
     lab.init({ timeoutMs: 5_000 });
@@ -309,7 +309,7 @@ test("partitions are verified against the open transaction", () => {
   assert.equal(lab.verify("1/0", "orders", 0).value, "INVALID_PRODUCER_ID_MAPPING");
 });
 
-test("a new coordinator continues open transactions, and requests that fail below the minimum ISR do not use up epochs", () => {
+test("a transaction's state survives a coordinator failover and writes that fail below the minimum ISR", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0] });
@@ -322,7 +322,7 @@ test("a new coordinator continues open transactions, and requests that fail belo
   assert.equal(lab.init().value, "1000/2");
 });
 
-test("a KIP-890 transaction ends even if transaction.version was lowered to 0 in the meantime, including in the producer's last epoch", () => {
+test("a KIP-890 transaction can end after transaction.version is lowered to 0, even in the producer's last epoch", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0] }, true);
@@ -333,8 +333,8 @@ test("a KIP-890 transaction ends even if transaction.version was lowered to 0 in
   assert.deepEqual(lab.markers, ["commit 1000/1 orders-0 by 2", "commit 1000/1 orders-1 by 2"]);
   lab.setEpoch(32766);
   lab.add("1000/32766", { orders: [0] }, true);
-  // Log records of level 0 cannot store the next id, so the producer keeps its current id, like
-  // older clients.
+  // Under `transaction.version` 0, log records cannot store the next producer id, so the producer
+  // keeps its current id, like older clients.
   assert.equal(lab.end("1000/32766", "commit", true).value, "NONE");
   assert.equal(lab.add("1000/32766", { orders: [0] }, true).value, "NONE");
   assert.equal(lab.end("1000/32766", "abort", true).value, "NONE");

@@ -48,7 +48,7 @@ export interface CoordinatorParts {
   readonly links: BrokerLinks;
   readonly writer: MarkerWriter;
   readonly producerIds: ProducerIdSource;
-  /** Feed that gets an event for each state change of a transaction. */
+  /** Feed that receives an event for each state change of a transaction. */
   readonly events: EventFeed;
 }
 
@@ -56,8 +56,7 @@ export interface CoordinatorParts {
  * The transaction coordinator of one broker (Kafka: TransactionCoordinator). It coordinates the
  * transactional ids whose partitions of `__transaction_state` this broker leads. Responses contain
  * only committed state. If the markers of the previous transaction are still being written, a
- * request waits for a moment, whereas Apache Kafka rejects it immediately with
- * CONCURRENT_TRANSACTIONS.
+ * request waits briefly, whereas Apache Kafka rejects it immediately with CONCURRENT_TRANSACTIONS.
  */
 export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
@@ -139,9 +138,9 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   }
 
   /**
-   * Adds partitions to a transaction. Replies with one ErrorCode for all of them. `isV2` means that
-   * a partition's leader sent the request, because a producer writes there. Such a request can only
-   * wait briefly.
+   * Adds partitions to a transaction. Replies with one ErrorCode for all partitions. `isV2` means
+   * that a partition's leader sent the request while handling a Produce request, so it can wait
+   * only briefly.
    */
   addPartitions(
     id: string,
@@ -223,8 +222,8 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 
   /**
    * Runs an operation for a request. If another broker may already be the coordinator, the
-   * operation is rejected, as in Apache Kafka. Otherwise its response could be fatal for a producer
-   * that already uses the new coordinator.
+   * operation is rejected, as in Apache Kafka. Otherwise, this broker's response could be fatal for
+   * a producer that already uses the new coordinator.
    */
   write(id: string, operation: ShardOperation<TransactionShard>): void {
     const { logs } = this.parts;
@@ -237,7 +236,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 
   /**
    * Aborts transactions that timed out and deletes unused transactional ids immediately, instead of
-   * at the next check. Returns whether this is finished and committed.
+   * at the next check. Returns whether these changes are complete and committed.
    */
   expireNow(): boolean {
     return this.runtime.runCheck((shard) => shard.expireNow());
@@ -304,8 +303,8 @@ class PendingRequest implements TimerTask {
         else this.respond(outcome);
       },
       onFailed: (errorCode, isLogged) => {
-        // If the record reached the log, it will still end the transaction, here or at the next
-        // coordinator, so continue to wait.
+        // If the record reached the log, this coordinator or the next one will still end the
+        // transaction, so keep waiting.
         if (!mustWait || !isLogged) this.respond(errorResponse(errorCode));
       },
     });

@@ -9,10 +9,10 @@ export interface TransactionSettings {
   readonly expiryCheckMs: number;
   /**
    * Maximum time that a partition leader's request to add partitions waits for the previous
-   * transaction.
+   * transaction to end, in ms.
    */
   readonly addRetryMaxMs: number;
-  /** Timeout for writing markers and for requests to other brokers. */
+  /** Timeout for writing markers and for requests to other brokers, in ms. */
   readonly requestTimeoutMs: number;
 }
 

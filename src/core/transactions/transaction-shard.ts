@@ -35,7 +35,10 @@ export interface TransactionHost {
    * each partition, now or later.
    */
   sendMarkers(ending: Ending): void;
-  /** Requests an unused producer id. Passes it to `receive` later, or −1 if none is available. */
+  /**
+   * Requests an unused producer id. Calls `receive` later with the id, or with −1 if none is
+   * available.
+   */
   requestProducerId(receive: (producerId: number) => void): void;
 }
 
@@ -50,7 +53,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   private readonly endings: Map<string, Ending>;
   /** Callbacks of requests that wait for a transaction to end, by transactional id. */
   private waiting: Map<string, (() => void)[]>;
-  /** Callbacks of waiting requests that continue at the end of this turn. */
+  /** Callbacks of waiting requests that resume at the end of this turn of the event loop. */
   private resumed: (() => void)[];
   private isUnloaded: boolean;
 
@@ -91,7 +94,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
     });
   }
 
-  /** Does nothing, because this topic is never written within a transaction. */
+  /** Does nothing, because `__transaction_state` is never written within a transaction. */
   replayEndTransaction(): void {}
 
   onLoaded(): void {
@@ -145,8 +148,8 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   /**
-   * Returns the record that puts an outcome into effect. `cause` explains the outcome in the event
-   * feed, if it is not obvious.
+   * Returns a result with the record that applies an outcome. The optional `cause` explains the
+   * outcome in the event feed.
    */
   decide(id: string, outcome: Outcome, cause = ""): CoordinatorResult {
     const { next, lastEpoch } = outcome;
@@ -330,7 +333,8 @@ function causeOf({ errorCode, next }: Outcome, isOpen: boolean): string {
     case "PrepareCommit":
       return "its producer commits";
     default:
-      // An error code means that another producer's request waits until this transaction has ended.
+      // An error code means that the abort was caused by another producer's request, which waits
+      // until this transaction has ended.
       return errorCode === ErrorCode.NONE ? "its producer aborts" : "another producer starts with its id";
   }
 }

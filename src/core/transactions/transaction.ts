@@ -37,13 +37,13 @@ export interface TransactionFields {
   readonly state: TransactionState;
   readonly producerId: number;
   readonly producerEpoch: number;
-  /** Previous producer id, whose epochs were used up; −1 if there is none. */
+  /** Previous producer id, whose epochs were exhausted; −1 if there is none. */
   readonly previousProducerId: number;
   /** Producer id after this transaction; −1 if it does not change. */
   readonly nextProducerId: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSets;
-  /** Start time of the last transaction; −1 before the first one. */
+  /** Start time of the last transaction, in ms since 1970; −1 if there has been no transaction. */
   readonly startMs: number;
   readonly updatedMs: number;
   /**
@@ -58,8 +58,8 @@ export class Transaction {
   /** State as written to the log. */
   fields: TransactionFields;
   /**
-   * Previous epoch, which a producer may still use to retry its request; −1 if it may not. It is
-   * not in the log, so a new coordinator does not know it.
+   * Previous epoch, which a producer may still use to retry its request; −1 if no retry is allowed.
+   * This epoch is not stored in the log, so a new coordinator does not know it.
    */
   lastEpoch: number;
   /** Whether a producer was given a new epoch that is not committed yet. */

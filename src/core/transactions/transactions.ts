@@ -12,8 +12,8 @@ import { type ProducerIdSource, TransactionCoordinator } from "./transaction-coo
 import { Verifier } from "./verifier.js";
 
 /**
- * The transaction features of a broker. It coordinates some transactions, verifies all transactions
- * that write to its partitions, and writes their markers there.
+ * The transaction support of a broker. It coordinates a share of the transactions, verifies every
+ * transaction that writes to this broker's partitions, and writes markers to those partitions.
  */
 export class Transactions implements Coordinator {
   readonly coordinator: TransactionCoordinator;

@@ -14,7 +14,7 @@ type TransactionEntry = NonNullable<RequestOf<typeof Apis.AddPartitionsToTxn>["t
 
 /**
  * A request to check whether partitions of this broker are in a producer's open transaction, or to
- * add them to it.
+ * add them to that transaction.
  */
 export interface VerificationRequest extends ProducerIdentity {
   readonly transactionalId: string;
@@ -66,7 +66,7 @@ const OPEN: Admission = { errorCode: ErrorCode.NONE, guard: null, isOpen: true }
 
 /**
  * Sends verification requests to the coordinators (Kafka: AddPartitionsToTxnManager). Each
- * coordinator gets one request per turn.
+ * coordinator gets one request per turn of the event loop.
  */
 export class Verifier implements TurnTask {
   private readonly ports: Ports;

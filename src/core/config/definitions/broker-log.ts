@@ -36,21 +36,21 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.roll.jitter.ms",
     null,
     "high",
-    "Maximum random time by which a new segment starts early, so that segments do not all roll at the same time.",
+    "Maximum random jitter subtracted from a segment's roll time, so that segments do not all roll at the same time.",
     { updateMode: "cluster-wide" },
   ),
   int(
     "log.roll.jitter.hours",
     0,
     "high",
-    "Maximum random time by which a new segment starts early, in hours, if log.roll.jitter.ms is not set.",
+    "Maximum random jitter subtracted from a segment's roll time, in hours, if log.roll.jitter.ms is not set.",
     { min: 0 },
   ),
   long(
     "log.retention.ms",
     null,
     "high",
-    "How long records are kept; -1 means for ever. Default: log.retention.minutes.",
+    "How long records are kept; -1 means forever. Default: log.retention.minutes.",
     {
       updateMode: "cluster-wide",
     },
@@ -60,7 +60,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.retention.hours",
     168,
     "high",
-    "How long records are kept, in hours, if neither milliseconds nor minutes are set.",
+    "How long records are kept, in hours, if neither log.retention.ms nor log.retention.minutes is set.",
   ),
   long(
     "log.retention.bytes",
@@ -183,7 +183,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "compression.lz4.level",
     9,
     "medium",
-    "Compression level of lz4. 9 is the fast mode; all others compress better, and higher ones are slower.",
+    "Compression level of lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
     {
       min: 1,
       max: 17,

@@ -21,7 +21,7 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
       "early.start.listeners",
       null,
       "high",
-      "Listeners that open before the node has caught up. Default: the controller's.",
+      "Listeners that open before the node has caught up. Default: the controller listeners.",
     ),
   ),
   text(
@@ -57,9 +57,15 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
       "Size of a socket's receive buffer; -1 means the system's default.",
     ),
   ),
-  int("socket.request.max.bytes", 104857600, "high", "Maximum size of a request. A larger one closes the connection.", {
-    min: 1,
-  }),
+  int(
+    "socket.request.max.bytes",
+    104857600,
+    "high",
+    "Maximum size of a request. A larger request closes the connection.",
+    {
+      min: 1,
+    },
+  ),
   int(
     "socket.listen.backlog.size",
     50,
@@ -126,9 +132,9 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
     "queued.max.request.bytes",
     -1,
     "medium",
-    "Maximum bytes of requests that are arriving or wait to be appended. At the limit, connections that send more than 256 KiB at once are not read until there is room. If it is set to -1, there is no limit; if it is not set, the limit is 268435456.",
+    "Maximum bytes of requests that are being received or are waiting to be appended. At the limit, connections that send more than 256 KiB at once are not read until there is room. If it is set to -1, there is no limit; if it is not set, the limit is 268435456.",
   ),
-  int("fetch.max.bytes", 57671680, "medium", "Maximum size of a Fetch response, whatever the client requests.", {
+  int("fetch.max.bytes", 57671680, "medium", "Maximum size of a Fetch response, even if the client requests more.", {
     min: 1024,
   }),
   int("max.incremental.fetch.session.cache.slots", 1000, "medium", "Maximum number of incremental fetch sessions.", {

@@ -18,7 +18,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     nonEmpty: true,
   }),
   int("node.id", required, "high", "Id of this node, unique among all brokers and controllers.", { min: 0 }),
-  int("broker.id", -1, "high", "Earlier name of node.id. If both are set, they must be equal."),
+  int("broker.id", -1, "high", "Former name of node.id. If both are set, they must be equal."),
   text("broker.rack", null, "medium", "Rack or availability zone of this broker. Replicas are spread over racks."),
   int("broker.heartbeat.interval.ms", 2000, "medium", "How often a broker sends heartbeats to the controller."),
   int(
@@ -128,7 +128,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "authorizer.class.name",
     "",
     "low",
-    "Turns on access control if it is `org.apache.kafka.metadata.authorizer.StandardAuthorizer`. Set it on all brokers and controllers. Without it, every client may do everything.",
+    "Enables access control if set to `org.apache.kafka.metadata.authorizer.StandardAuthorizer`. Set it on all brokers and controllers. Without it, every client may do everything.",
   ),
   text(
     "super.users",
@@ -171,7 +171,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "holdfast.ack.after",
     "write",
     "high",
-    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The same for the whole cluster; the first start saves it in the metadata log.",
+    "When a record counts as replicated and is acknowledged: after `write` (the operating system has it) or after `fsync` (it is on disk). The value applies to the whole cluster and is saved in the metadata log at the first start.",
     { oneOf: ["write", "fsync"], updateMode: "cluster-wide" },
   ),
   boolean(
@@ -191,7 +191,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "holdfast.buffered.responses.max.bytes",
     268435456,
     "medium",
-    "Maximum memory for responses that clients have not read yet. Above half of this limit, clients that do not read get smaller Fetch responses, and above the limit only one batch at a time. Followers are not limited.",
+    "Maximum memory for responses that clients have not read yet. Above half of this limit, clients that do not read get smaller Fetch responses, and above the limit they get only one batch at a time. Followers are not limited.",
     { min: 1048576 },
   ),
   int(

@@ -56,7 +56,7 @@ export const brokerQuorum: readonly ConfigDefinition[] = [
       "controller.performance.sample.period.ms",
       60000,
       "medium",
-      "How often the controller reports its slowest work.",
+      "How often the controller reports its slowest events.",
       { min: 100, isInternal: true },
     ),
   ),
@@ -99,7 +99,7 @@ export const brokerQuorum: readonly ConfigDefinition[] = [
     "metadata.max.retention.bytes",
     104857600,
     "high",
-    "Total size of metadata log and snapshots above which old ones are deleted.",
+    "Total size of metadata log and snapshots above which old segments and snapshots are deleted.",
   ),
   long("metadata.max.retention.ms", 604800000, "high", "Age at which old metadata segments and snapshots are deleted."),
   ignored(

@@ -3,7 +3,7 @@ import { type ConfigDefinition, className, ignored, int, LONG_MAX, list, long, t
 /** Configs of quotas and metrics. */
 export const brokerQuotas: readonly ConfigDefinition[] = [
   int("quota.window.num", 11, "low", "Number of time windows over which a client's rate is measured.", { min: 1 }),
-  int("quota.window.size.seconds", 1, "low", "Length of each window that quota.window.num counts.", { min: 1 }),
+  int("quota.window.size.seconds", 1, "low", "Length of each time window (see quota.window.num).", { min: 1 }),
   ignored(
     int(
       "replication.quota.window.num",
@@ -18,7 +18,7 @@ export const brokerQuotas: readonly ConfigDefinition[] = [
       "replication.quota.window.size.seconds",
       1,
       "low",
-      "Length of each window that replication.quota.window.num counts.",
+      "Length of each time window (see replication.quota.window.num).",
       {
         min: 1,
       },
@@ -38,7 +38,7 @@ export const brokerQuotas: readonly ConfigDefinition[] = [
       "alter.log.dirs.replication.quota.window.size.seconds",
       1,
       "low",
-      "Length of each window that alter.log.dirs.replication.quota.window.num counts.",
+      "Length of each time window (see alter.log.dirs.replication.quota.window.num).",
       {
         min: 1,
       },
@@ -55,7 +55,7 @@ export const brokerQuotas: readonly ConfigDefinition[] = [
     "controller.quota.window.size.seconds",
     1,
     "low",
-    "Length of each window that controller.quota.window.num counts.",
+    "Length of each time window (see controller.quota.window.num).",
     { min: 1 },
   ),
   className("client.quota.callback.class", null, "low", "A Java class that determines quotas. Not supported."),

@@ -43,7 +43,7 @@ export const brokerReplication: readonly ConfigDefinition[] = [
     "replica.lag.time.max.ms",
     30000,
     "high",
-    "Time after which a follower that has not caught up with the leader's log end leaves the in-sync replicas. If it is not set, a follower that neither fetches nor responds to the leader leaves them after 2 s.",
+    "Time after which a follower that has not caught up with the leader's log end is removed from the ISR. If it is not set, a follower that neither fetches nor responds to the leader is removed after 2 s.",
   ),
   int(
     "replica.socket.timeout.ms",

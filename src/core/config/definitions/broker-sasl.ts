@@ -75,7 +75,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    double("sasl.kerberos.ticket.renew.jitter", 0.05, "medium", "Maximum random change of the renewal time.", {
+    double("sasl.kerberos.ticket.renew.jitter", 0.05, "medium", "Maximum random jitter added to the renewal time.", {
       updateMode: "per-broker",
     }),
   ),
@@ -105,7 +105,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    double("sasl.login.refresh.window.jitter", 0.05, "medium", "Maximum random change of the renewal time.", {
+    double("sasl.login.refresh.window.jitter", 0.05, "medium", "Maximum random jitter added to the renewal time.", {
       updateMode: "per-broker",
     }),
   ),

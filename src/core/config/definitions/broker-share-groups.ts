@@ -139,7 +139,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "group.share.initialize.retry.interval.ms",
       30000,
       "low",
-      "Delay before initializing a share partition's state is retried.",
+      "Delay before retrying the initialization of a share partition's state.",
       { min: 1, isInternal: true },
     ),
   ),

@@ -172,7 +172,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.copy.quota.window.size.seconds",
       1,
       "medium",
-      "Length of each window that remote.log.manager.copy.quota.window.num counts.",
+      "Length of each time window (see remote.log.manager.copy.quota.window.num).",
       {
         min: 1,
       },
@@ -201,7 +201,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.fetch.quota.window.size.seconds",
       1,
       "medium",
-      "Length of each window that remote.log.manager.fetch.quota.window.num counts.",
+      "Length of each time window (see remote.log.manager.fetch.quota.window.num).",
       {
         min: 1,
       },

@@ -100,7 +100,7 @@ export const brokerTls: readonly ConfigDefinition[] = [
       "delegation.token.secret.key",
       null,
       "medium",
-      "Secret key that signs delegation tokens. If it is not set, they are disabled.",
+      "Secret key that signs delegation tokens. If it is not set, delegation tokens are disabled.",
     ),
   ),
   ignored(

@@ -14,7 +14,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "segment.jitter.ms",
     0,
     "medium",
-    "Maximum random time by which a new segment starts early, so that segments do not all roll at the same time.",
+    "Maximum random jitter subtracted from a segment's roll time, so that segments do not all roll at the same time.",
     { min: 0, synonyms: ["log.roll.jitter.ms", "log.roll.jitter.hours"] },
   ),
   int("segment.index.bytes", 10485760, "medium", "Size of an offset index at which a new segment starts.", {
@@ -25,7 +25,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     min: 0,
     synonyms: ["log.index.interval.bytes"],
   }),
-  long("retention.ms", 604800000, "medium", "How long records are kept; -1 means for ever.", {
+  long("retention.ms", 604800000, "medium", "How long records are kept; -1 means forever.", {
     min: -1,
     synonyms: ["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
   }),
@@ -73,7 +73,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "unclean.leader.election.enable",
     false,
     "medium",
-    "Whether a replica that lacks records may become leader if no other is left. The missing records are lost.",
+    "Whether a replica that lacks records may become leader if no other replica is left. The missing records are lost.",
     { synonyms: ["unclean.leader.election.enable"] },
   ),
   text(
@@ -93,7 +93,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "compression.lz4.level",
     9,
     "medium",
-    "Compression level of lz4. 9 is the fast mode; all others compress better, and higher ones are slower.",
+    "Compression level of lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
     {
       min: 1,
       max: 17,
@@ -165,7 +165,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
       "leader.replication.throttled.replicas",
       "",
       "medium",
-      "Replicas to which leaders send no faster than the broker's throttled rate: PARTITION:BROKER, comma-separated, or *.",
+      "Replicas whose replication is throttled on the leader side: PARTITION:BROKER, comma-separated, or *.",
       { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
     ),
   ),
@@ -174,7 +174,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
       "follower.replication.throttled.replicas",
       "",
       "medium",
-      "Replicas that fetch no faster than the broker's throttled rate: PARTITION:BROKER, comma-separated, or *.",
+      "Replicas whose replication is throttled on the follower side: PARTITION:BROKER, comma-separated, or *.",
       { pattern: /^(\d+:\d+|\*)$/, exclusiveItem: "*", patternDescription: "PARTITION:BROKER, or * alone" },
     ),
   ),

@@ -12,17 +12,17 @@ import { openManager, TEST_TOPIC_ID } from "../../storage/testing/opened.js";
 import { TestPorts } from "../../storage/testing/ports.js";
 
 /**
- * Implements the replication code's interface for coordinators with logs on an in-memory disk. The
- * test controls which partitions are led and when records are committed.
+ * A `CoordinatorPort` whose logs are on an in-memory disk. The test controls which partitions this
+ * broker leads and when records are committed.
  */
 export class TestCoordinatorLogs implements CoordinatorPort {
   readonly ports: TestPorts;
   /**
-   * Whether appended records are committed at the end of each turn. If false, the test must call
-   * `commit`.
+   * Whether appended records are committed at the end of each turn of the event loop. If false, the
+   * test must call `commit`.
    */
   autoCommits: boolean;
-  /** Error that `appendError` returns for all led partitions; 0 for none. */
+  /** Error that `appendError` returns for all partitions that this broker leads; 0 for none. */
   appendErrorCode: number;
   /** Error that the next `append` returns, even if `appendError` returned none; 0 for none. */
   nextAppendError: number;

@@ -6,7 +6,8 @@ export interface AssignorMember {
   readonly memberId: string;
   readonly instanceId: string | null;
   /**
-   * Ids of the member's subscribed topics that exist. Members with the same topics share one array.
+   * Ids of the existing topics that the member subscribes to. Members with the same topics share
+   * one array.
    */
   readonly topics: readonly Uuid[];
   /** Partitions of the member in the previous target assignment. */

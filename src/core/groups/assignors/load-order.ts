@@ -8,7 +8,7 @@ export class LoadOrder<T> {
   private low: number;
   private high: number;
 
-  /** `loads` is shared with other orders. It must change only through `changeLoad`. */
+  /** `loads` is shared with other `LoadOrder` instances, so change it only through `changeLoad`. */
   constructor(members: readonly T[], loads: Map<T, number>) {
     this.loads = loads;
     this.byLoad = [];

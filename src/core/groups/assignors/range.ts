@@ -3,7 +3,7 @@ import { type Assigned, type Assignor, type AssignorMember, subscribersByTopic }
 /**
  * Assigns each subscriber of a topic a contiguous range of its partitions. The first ranges may be
  * one partition longer (Kafka: RangeAssignor). In topics with the same number of partitions, each
- * member gets the same partition numbers, so that it can match records of different topics by key.
+ * member gets the same partition numbers, so that it can join the topics by key.
  */
 export const assignRanges: Assignor = (members, partitionCounts) => {
   const assignment = new Map<string, Assigned>();

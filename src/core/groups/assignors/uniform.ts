@@ -15,7 +15,7 @@ export const assignUniformly: Assignor = (members, partitionCounts) => {
 type Partition = readonly [topicId: Uuid, index: number];
 
 /**
- * Assigns partitions if all members subscribe to the same topics. Their partition counts then
+ * Assigns partitions when all members subscribe to the same topics. Their partition counts then
  * differ by at most 1, and each member keeps as many of its partitions as possible.
  */
 function assignSameTopics(
@@ -92,21 +92,21 @@ function* unassignedPartitions(
 /** A member with its partitions in the new assignment. */
 interface Holder {
   /**
-   * Partition numbers by topic id. When partitions move to another member, the last one moves
-   * first.
+   * Partition numbers by topic id. When partitions move to another member, the last partition in
+   * the list moves first.
    */
   readonly assigned: Map<Uuid, number[]>;
 }
 
 /**
- * Maximum number of balancing rounds over all topics. After that many, the assignment is balanced
- * well enough.
+ * Maximum number of balancing rounds over all topics. By then, the assignment is balanced well
+ * enough.
  */
 const ROUNDS_MAX = 16;
 
 /**
- * Assigns partitions if the members subscribe to different topics. Their partition counts can then
- * differ by more than 1. Members keep their partitions, and the remaining partitions go to the
+ * Assigns partitions when the members subscribe to different topics. Their partition counts can
+ * then differ by more than 1. Members keep their partitions, and the remaining partitions go to the
  * least loaded subscribers. Then, topic by topic, partitions move from the most to the least loaded
  * subscribers until no move improves the balance.
  */
@@ -169,7 +169,7 @@ function addToHolder({ assigned }: Holder, topicId: Uuid, index: number): void {
 
 /**
  * Moves partitions of a topic from their most loaded owners to the least loaded subscribers until
- * the loads of both differ by at most 1. Returns whether any partition moved.
+ * their loads differ by at most 1. Returns whether any partition moved.
  */
 function balance(topicId: Uuid, subscribers: readonly Holder[], loads: Map<Holder, number>): boolean {
   const all = new LoadOrder(subscribers, loads);

@@ -77,7 +77,7 @@ test("a member whose session expires is removed, and the other members rebalance
   assert.equal(b.commit("orders", { 0: 7 }), "UNKNOWN_MEMBER_ID");
 });
 
-test("a broker that stalled does not expire its members", () => {
+test("a coordinator does not expire members because of its own stall", () => {
   const lab = new GroupLab();
   const [a, b] = [lab.member("a"), lab.member("b")];
   stabilize(lab, a, b);
@@ -225,7 +225,7 @@ test("a restarted static leader skips the assignment", () => {
   assert.notEqual(oldJoin.value?.leader, old.memberId);
 });
 
-test("a static member that is away for less than its session timeout causes no rebalance, and an administrator can remove it", () => {
+test("an absent static member causes no rebalance within its session timeout unless an administrator removes it", () => {
   const lab = new GroupLab();
   const a = lab.member("a", { instanceId: "one", sessionMs: 40_000 });
   const b = lab.member("b", { instanceId: "two", sessionMs: 40_000 });
@@ -246,7 +246,8 @@ test("a cooperative rebalance takes two rounds and never assigns a partition to 
   lab.advance(3_000);
   assert.equal(first.value?.protocolName, "cooperative-sticky");
   const assigned = { a: assignmentOf(a.sync({ [a.memberId]: "0,1" })) ?? "", b: "" };
-  // When b joins, the leader revokes partition 1 from a, but does not assign it to b yet.
+  // When member b joins, the leader revokes partition 1 from member a, but does not assign it to b
+  // yet.
   const joinB = b.join();
   const joinA = a.join();
   assert.deepEqual([joinA.value?.generationId, joinB.value?.generationId], [2, 2]);
@@ -254,7 +255,7 @@ test("a cooperative rebalance takes two rounds and never assigns a partition to 
   assigned.a = assignmentOf(a.sync({ [a.memberId]: "0", [b.memberId]: "" })) ?? "";
   assigned.b = assignmentOf(waiting) ?? "";
   assert.deepEqual(assigned, { a: "0", b: "" });
-  // When a has revoked partition 1 and rejoined, b gets it.
+  // Member b gets partition 1 once member a has revoked it and rejoined.
   const second = a.join();
   assert.equal(b.heartbeat(), "REBALANCE_IN_PROGRESS");
   b.join();
@@ -288,7 +289,7 @@ test("a group has at most group.max.size members", () => {
   assert.equal(lab.stateOf("g"), "Stable");
 });
 
-test("invalid requests are rejected", () => {
+test("invalid requests to a classic group are rejected", () => {
   const lab = new GroupLab();
   assert.equal(errorOf(lab.member("a", { group: "" }).join()), "INVALID_GROUP_ID");
   assert.equal(errorOf(lab.member("a", { sessionMs: 5_999 }).join()), "INVALID_SESSION_TIMEOUT");

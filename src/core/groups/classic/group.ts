@@ -60,13 +60,13 @@ export class ClassicGroup implements Group {
   readonly members: Map<string, ClassicMember>;
   /** Ids of static members by instance id. */
   readonly staticMembers: Map<string, string>;
-  /** Ids that were assigned to new members that have not joined with them yet (KIP-394). */
+  /** Member ids that were given to new members but have not been used to join yet (KIP-394). */
   readonly pendingJoins: Set<string>;
   /** Ids of the members that have not sent SyncGroup for this generation yet. */
   readonly pendingSyncs: Set<string>;
   awaitingJoinCount: number;
   /**
-   * Whether a member has joined during the initial rebalance delay. If so, the group waits again.
+   * Whether a member has joined during the initial rebalance delay. If so, the delay is extended.
    */
   newMemberAdded: boolean;
   /** Topics that the members subscribe to; null if unknown. */
@@ -142,7 +142,7 @@ export class ClassicGroup implements Group {
   /** Returns whether a member that supports these protocols can join the group. */
   supports(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     // The group may have lost its last member while other members were about to join. Any protocol
-    // is then possible.
+    // is then accepted.
     if (this.members.size === 0) return protocolType !== "" && protocols.length > 0;
     if (this.protocolType !== protocolType) return false;
     const common = this.commonProtocols();
@@ -210,7 +210,7 @@ export class ClassicGroup implements Group {
 
   /**
    * Sets the member's pending JoinGroup request. Fails an earlier request, which would otherwise
-   * wait for ever, for example after its connection was lost.
+   * wait forever, for example after its connection was lost.
    */
   setAwaitingJoin(member: ClassicMember, reply: Reply<JoinResponse> | null): void {
     if (reply !== null && member.awaitingJoin !== null) {
@@ -320,9 +320,10 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns the commit time if the group never had members, and the time at which the group became
-   * empty if it has no members now. While it has members, returns the commit time if they are known
-   * not to subscribe to the topic, otherwise null.
+   * Returns the time from which an offset's retention period counts, or null if the offset must be
+   * kept. For a group that never had members, this is the commit time. For an empty group, it is
+   * the time at which the group became empty. For a group with members, it is the commit time, but
+   * only if the members are known not to subscribe to the topic.
    */
   ageStartMs({ commitTimestampMs }: CommittedOffset): number | null {
     if (this.protocolType === null) return commitTimestampMs;

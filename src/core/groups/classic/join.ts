@@ -53,8 +53,8 @@ export class ClassicJoin {
       case "Dead":
         return true;
       case "PreparingRebalance":
-        // Members that have rejoined keep their place. If the group has more members than a lowered
-        // maximum, the last ones to rejoin are therefore rejected.
+        // Members that have rejoined keep their place. If the maximum size was lowered, the last
+        // members to rejoin are therefore rejected.
         return (
           (group.members.get(memberId)?.awaitingJoin ?? null) !== null ||
           group.awaitingJoinCount < this.settings.maxSize
@@ -111,7 +111,7 @@ export class ClassicJoin {
         break;
       case "Stable":
         // A leader rejoins to start a new assignment, for example after a topic has changed. A
-        // follower does so if its metadata has changed.
+        // follower needs a new assignment only if its metadata has changed.
         if (group.isLeader(memberId) || !member.matches(request.protocols)) {
           return this.updateMember(group, request, member, reply);
         }
@@ -144,7 +144,7 @@ export class ClassicJoin {
     if (group.state === "PreparingRebalance" && group.previousState === "Empty") group.newMemberAdded = true;
     group.add(member, reply);
     // A new member sends no heartbeats while it waits, so a lost client would go unnoticed. Remove
-    // the member if the wait takes this long.
+    // the member if it waits too long.
     this.rebalance.restartSessionTimeout(group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
     return this.rebalance.rebalanceOrCompleteJoin(group, `${memberId} joins; ${reasonOf(request)}`);
   }
@@ -217,7 +217,7 @@ export class ClassicJoin {
             leader: leaderBefore ?? "",
             generationId: group.generationId,
           };
-          // The group may have changed or ended since the write.
+          // The group may have changed or been deleted since the write.
           if (group.state === "Stable" && group.members.get(newId) === member) {
             group.setAwaitingJoin(member, null);
             reply(errorResponse);

@@ -22,7 +22,7 @@ export function classicHeartbeat(group: ClassicGroup, request: HeartbeatBody, re
   return group.state === "PreparingRebalance" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-/** Handles LeaveGroup for classic groups. Adds the result of each member to `results`. */
+/** Handles LeaveGroup for classic groups. Adds the result for each member to `results`. */
 export function classicLeave(
   group: ClassicGroup,
   request: LeaveRequest,

@@ -65,8 +65,8 @@ export class ClassicMember {
   }
 
   /**
-   * Whether the member need not send heartbeats now, because it has a pending request. A new member
-   * is an exception, because its client may be gone.
+   * Whether the member is exempt from heartbeats because it has a pending request. A new member is
+   * an exception, because its client may be gone.
    */
   get hasSatisfiedHeartbeat(): boolean {
     return !this.isNew && (this.awaitingJoin !== null || this.awaitingSync !== null);

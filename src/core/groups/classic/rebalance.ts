@@ -79,15 +79,15 @@ export class ClassicRebalance {
     return EMPTY_RESULT;
   }
 
-  /** Ends the first phase if all members have joined, except during the initial rebalance delay. */
+  /** Ends the join phase if all members have joined, except during the initial rebalance delay. */
   completeIfAllJoined(group: ClassicGroup): CoordinatorResult {
     const isDue = group.state === "PreparingRebalance" && group.previousState !== "Empty" && group.hasAllJoined;
     return isDue ? this.completeJoin(group) : EMPTY_RESULT;
   }
 
   /**
-   * Ends the first phase. Removes dynamic members that have not rejoined, and starts a new
-   * generation with the others.
+   * Ends the join phase. Removes dynamic members that have not rejoined, and starts a new
+   * generation with the remaining members.
    */
   completeJoin(group: ClassicGroup): CoordinatorResult {
     const { timers } = this.context;
@@ -127,8 +127,8 @@ export class ClassicRebalance {
   }
 
   /**
-   * Schedules the end of a member's session after `withinMs`. `memberId` may also be an assigned id
-   * with which no member has joined yet.
+   * Schedules a member's session to expire after `withinMs`. `memberId` may also be an id that was
+   * assigned but has not been used to join yet.
    */
   scheduleSessionTimeout(groupId: string, memberId: string, withinMs: number): void {
     this.context.timers.schedule(heartbeatKey(groupId, memberId), withinMs, () =>
@@ -171,8 +171,8 @@ export class ClassicRebalance {
   }
 
   /**
-   * Returns the classic group with this id. It may be missing, because the group was deleted or
-   * became a consumer group.
+   * Returns the classic group with this id, or undefined if the group was deleted or became a
+   * consumer group.
    */
   private findClassicGroup(groupId: string): ClassicGroup | undefined {
     const group = this.groups.get(groupId);
@@ -181,7 +181,7 @@ export class ClassicRebalance {
 
   private respondToSyncs(group: ClassicGroup, responseOf: (member: ClassicMember) => SyncResponse): void {
     for (const member of group.members.values()) {
-      // The session timeout did not apply while the member waited, so restart it.
+      // The session timeout did not apply while the member waited, so restart the timeout.
       if (member.respondToSync(responseOf(member))) this.restartSessionTimeout(group, member);
     }
   }
@@ -246,7 +246,7 @@ export class ClassicRebalance {
     return this.completeIfNobodyMissing(group);
   }
 
-  /** Like `completeIfAllJoined`, but also during the initial rebalance delay. */
+  /** Ends the join phase if all members have joined, even during the initial rebalance delay. */
   private completeIfNobodyMissing(group: ClassicGroup): CoordinatorResult {
     return group.state === "PreparingRebalance" && group.hasAllJoined ? this.completeJoin(group) : EMPTY_RESULT;
   }

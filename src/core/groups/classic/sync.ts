@@ -27,7 +27,7 @@ export class ClassicSync {
       case "PreparingRebalance":
         return reject(reply, ErrorCode.REBALANCE_IN_PROGRESS);
       case "CompletingRebalance":
-        // Fail an earlier SyncGroup of the same member, because it would otherwise wait for ever.
+        // Fail an earlier SyncGroup of the same member, because it would otherwise wait forever.
         member.respondToSync({ errorCode: ErrorCode.REBALANCE_IN_PROGRESS });
         member.awaitingSync = reply;
         this.rebalance.recordSync(group, memberId);

@@ -43,7 +43,7 @@ export class ClassicMembers {
   private readonly settings: GroupSettings;
   private readonly heartbeats: ConsumerHeartbeats;
   private readonly timeouts: ConsumerTimeouts;
-  /** Converts a plan to a result for the coordinator's runtime. */
+  /** Function that converts a plan to a `CoordinatorResult`. */
   private readonly resultOf: (plan: GroupPlan, joined: ConsumerMember) => CoordinatorResult;
 
   constructor(

@@ -40,7 +40,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   private readonly heartbeats: ConsumerHeartbeats;
   private readonly timeouts: ConsumerTimeouts;
   private readonly regexes: RegexResolver;
-  /** Handles requests of members that use the classic protocol. */
+  /** Handler for requests of members that use the classic protocol. */
   readonly classic: ClassicMembers;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
@@ -162,7 +162,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
     const existing = this.groups.get(groupId);
     if (existing instanceof ConsumerGroup) return existing;
     if (isTombstone) return null;
-    // If the group's offsets were replayed first, they have created a simple classic group, which
+    // If the group's offsets were replayed first, the replay created a simple classic group, which
     // is replaced here.
     const group = new ConsumerGroup(groupId);
     this.groups.set(groupId, group);
@@ -198,7 +198,10 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
     this.timeouts.restartSessionTimeout(groupId, memberId, timeoutMs);
   }
 
-  /** Makes the waiting members of a classic group rejoin, because it became a consumer group. */
+  /**
+   * Makes the waiting members of a classic group rejoin, because the group has become a consumer
+   * group.
+   */
   private makeRejoin(group: ClassicGroup): void {
     for (const member of group.members.values()) {
       const { memberId, sessionTimeoutMs } = member;
@@ -209,9 +212,10 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   }
 
   /**
-   * Returns the result of a plan. If the plan leaves only members that use the classic protocol,
-   * converts the group to a classic one, unless its size or the migration policy prevents that.
-   * `joined` is the member that joins with the classic protocol, or null if members leave.
+   * Converts a plan to a `CoordinatorResult`. If the plan leaves only members that use the classic
+   * protocol, converts the group to a classic group, unless its size or the migration policy
+   * prevents that. `joined` is the member that joins with the classic protocol, or null if members
+   * leave.
    */
   private finish(plan: GroupPlan, joined: ConsumerMember | null): CoordinatorResult {
     const { migrationPolicy, maxSize } = this.settings;
@@ -267,8 +271,9 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   }
 
   /**
-   * Publishes the group's state to the event feed if it has changed or the group rebalances. The
-   * state does not show that a rebalance begins, so such an event has the detail `rebalance`.
+   * Publishes the group's state to the event feed if the state has changed or a rebalance begins.
+   * The state alone does not show the start of a rebalance, so that event has the detail
+   * `rebalance`.
    */
   private publishState(group: ConsumerGroup, reason: string | null): void {
     if (!this.events.active) return;

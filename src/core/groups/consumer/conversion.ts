@@ -22,7 +22,7 @@ export interface ConvertedGroup {
 /**
  * Converts a classic group that has members to a consumer group when a member joins with the
  * consumer protocol. The members keep their partitions. The generation's assignment becomes the
- * target assignment, which all of them have already reached.
+ * target assignment, which all members have already reached.
  */
 export function toConsumerGroup(
   classic: ClassicGroup,
@@ -106,7 +106,7 @@ function convertMembers(
 
 /**
  * Returns the partitions that are not in `taken`, and adds them to `taken`. A faulty assignor may
- * have assigned a partition to several members, of which only the first one keeps it.
+ * have assigned a partition to several members, in which case only the first member keeps it.
  */
 function claimPartitions(
   partitions: ReadonlyMap<string, ReadonlySet<number>>,

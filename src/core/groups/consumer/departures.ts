@@ -48,7 +48,7 @@ export function planRemoval(
   plan.removeMembers(members);
   plan.advanceEpoch(reason, plan.hashOf(topics));
   // An empty group gets no heartbeat that would compute a new assignment, so finish the assignment
-  // now. The group's offsets age from this time on.
+  // now. The retention period of the group's offsets starts at this time.
   if (plan.members.size === 0) plan.finishAssignment(nowMs);
   return plan;
 }

@@ -60,7 +60,7 @@ export class ConsumerGroup implements Group {
   readonly protocolType = CONSUMER_PROTOCOL;
   readonly groupId: string;
   /**
-   * Group epoch. Increases when the members, their topics or the partitions of these topics change.
+   * Group epoch, which increases when the members, their topics or the topics' partitions change.
    */
   epoch: number;
   /** Hash of the partitions of all subscribed topics at `epoch`. */
@@ -80,13 +80,13 @@ export class ConsumerGroup implements Group {
   readonly targets: Map<string, Partitions>;
   readonly regexes: Map<string, ResolvedRegex>;
   /**
-   * Whether topics may have changed since `metadataHash` was last checked. This is not in the log,
-   * so it is true after a failover.
+   * Whether topics may have changed since `metadataHash` was last checked. This flag is not stored
+   * in the log, so it is true after a failover.
    */
   isMetadataStale: boolean;
   /**
-   * Progress of matching regular expressions. This is not in the log, so a new coordinator starts
-   * again.
+   * Progress of matching regular expressions. It is not stored in the log, so a new coordinator
+   * starts over.
    */
   regexProgress: RegexProgress;
   /** State that was last published to the event feed. */
@@ -231,7 +231,7 @@ export class ConsumerGroup implements Group {
 
   /**
    * Removes a member from the indexes that `setMember` updates. Entries that now belong to another
-   * member stay.
+   * member are kept.
    */
   private release({ memberId, instanceId, assigned, revoking }: ConsumerMember): void {
     if (instanceId !== null && this.staticMembers.get(instanceId) === memberId) this.staticMembers.delete(instanceId);

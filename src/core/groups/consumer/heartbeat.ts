@@ -30,7 +30,7 @@ export interface HeartbeatResult {
  * Handles heartbeats of members that join or stay in the group (Kafka:
  * GroupMetadataManager.consumerGroupHeartbeat). A heartbeat updates the member, increases the group
  * epoch if the assignment must change, computes a new target assignment, and takes the member one
- * step towards its target assignment. Other members take their steps with their own heartbeats.
+ * step towards its target assignment. Other members advance only with their own heartbeats.
  */
 export class ConsumerHeartbeats {
   private readonly context: ShardContext;
@@ -98,8 +98,8 @@ export class ConsumerHeartbeats {
   }
 
   /**
-   * Returns the group to which a heartbeat belongs. If a member joins a classic group, converts it
-   * to a consumer group, which keeps the offsets.
+   * Returns the group to which a heartbeat belongs. If a member joins a classic group, converts the
+   * group to a consumer group and keeps its offsets.
    */
   private groupFor(
     existing: Group | undefined,
@@ -131,7 +131,10 @@ export class ConsumerHeartbeats {
     );
   }
 
-  /** Increases the group epoch if the member or changed topics require a new target assignment. */
+  /**
+   * Increases the group epoch if a change to the member or to the topics requires a new target
+   * assignment.
+   */
   private advanceEpochIfNeeded(plan: GroupPlan, { existing, replaced }: Sender, updated: ConsumerMember): void {
     const { group } = plan;
     const { topics } = this.context.image;
@@ -150,7 +153,10 @@ export class ConsumerHeartbeats {
     else group.isMetadataStale = false;
   }
 
-  /** Computes a new target assignment if the minimum interval since the last one has passed. */
+  /**
+   * Computes a new target assignment if the minimum interval since the previous assignment has
+   * passed.
+   */
   private assignIfDue(plan: GroupPlan, intervalMs: number): void {
     if (plan.assignmentEpoch >= plan.epoch) return;
     const nowMs = this.context.ports.clock.wallMs();
@@ -181,16 +187,16 @@ export class ConsumerHeartbeats {
 }
 
 /**
- * Returns the member before the heartbeat. A new member has default values, or the values of the
- * static member that it replaces.
+ * Returns the member's state before the heartbeat. A new member has default values, or the values
+ * of the static member that it replaces.
  */
 export function memberBefore({ existing, replaced }: Sender, memberId: string): ConsumerMember {
   return existing ?? { ...(replaced ?? newMember(memberId)), memberId };
 }
 
 /**
- * Returns the member after applying the request. Null fields in a request mean that nothing has
- * changed.
+ * Returns the member's state after applying the request. Null fields in a request mean that nothing
+ * has changed.
  */
 function updatedMember(
   before: ConsumerMember,

@@ -38,9 +38,12 @@ export interface ConsumerMember {
   readonly clientHost: string;
   /** Names of the topics that the member subscribes to by name, sorted. */
   readonly topics: readonly string[];
-  /** Regular expression for further subscribed topics; "" if there is none. */
+  /**
+   * Regular expression that the member subscribes with, in addition to `topics`; "" if there is
+   * none.
+   */
   readonly regex: string;
-  /** Time that the member has for revoking partitions, in ms. */
+  /** Time allowed for the member to revoke partitions, in ms. */
   readonly rebalanceTimeoutMs: number;
   /** Assignor that the member prefers; null for the group's default. */
   readonly assignor: string | null;

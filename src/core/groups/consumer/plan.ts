@@ -17,8 +17,8 @@ import {
 import { computeTargets, preferredAssignor } from "./target-assignment.js";
 
 /**
- * The changes that one request makes to a consumer group. They are available as records, and as the
- * state after the change. The group itself changes only when the records are replayed.
+ * The changes that one request makes to a consumer group, both as records and as the resulting
+ * state. The group itself changes only when the records are replayed.
  */
 export class GroupPlan {
   readonly group: ConsumerGroup;
@@ -72,7 +72,7 @@ export class GroupPlan {
     this.dropRegexes(removed.map(({ regex }) => regex));
   }
 
-  /** Removes those regular expressions in `candidates` that no member uses any longer. */
+  /** Removes the regular expressions in `candidates` that are no longer used by any member. */
   dropRegexes(candidates: readonly string[]): void {
     const dropped = new Set(candidates.filter((regex) => this.group.regexes.has(regex)));
     if (dropped.size > 0) for (const { regex } of this.members.values()) dropped.delete(regex);

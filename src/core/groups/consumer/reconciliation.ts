@@ -22,8 +22,8 @@ export interface ReconciliationTarget {
 /**
  * Takes a member one step towards its target assignment (Kafka: CurrentAssignmentBuilder). The
  * member must first revoke partitions outside its target. Then it gets the partitions that other
- * members have released. `owned` contains the partitions that the member reports as owned. If it is
- * null, the request does not list them, so it confirms no revocation.
+ * members have released. `owned` contains the partitions that the member reports as owned. It is
+ * null if the request does not list them, in which case no revocation is confirmed.
  */
 export function reconcile(
   member: ConsumerMember,

@@ -6,7 +6,7 @@ import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import { GroupPlan } from "./plan.js";
 import { Rejection } from "./rejection.js";
 
-/** Minimum interval between matching runs that new topics trigger, in ms. */
+/** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;
 /** Number of topic names to match per turn of the event loop. */
 const TOPICS_IN_SLICE = 500;
@@ -30,9 +30,9 @@ export function regexRejection(regex: string, patterns: Patterns): Rejection | n
 }
 
 /**
- * Matches the members' regular expressions against topic names. The matching takes several turns,
- * so a member's first assignment contains only topics that are already known to match. Later
- * assignments contain the rest.
+ * Matches the members' regular expressions against topic names. The matching takes several turns of
+ * the event loop, so a member's first assignment contains only topics that are already known to
+ * match. Later assignments contain the rest.
  */
 export class RegexResolver {
   private readonly context: ShardContext;

@@ -1,5 +1,5 @@
 /**
- * The reason why a request is rejected. Its messages are the same as in Apache Kafka, because users
+ * The reason why a request is rejected. The messages are the same as in Apache Kafka, because users
  * search for them.
  */
 export class Rejection {

@@ -5,11 +5,11 @@ import type { ConsumerGroup } from "./group.js";
 import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.js";
 import { type HeldPartitions, partitionsOf } from "./partitions.js";
 
-/** Stores the consumer groups, which change when records are replayed. */
+/** The store of consumer groups that replayed records are applied to. */
 export interface ConsumerGroupStore {
   /**
-   * Returns the group. If it does not exist, returns null for a tombstone, and otherwise a new
-   * group.
+   * Returns the group, creating it if it does not exist. For a tombstone, returns null instead of
+   * creating the group.
    */
   getOrCreateGroup(groupId: string, isTombstone: boolean): ConsumerGroup | null;
   deleteConsumerGroup(groupId: string): void;
@@ -19,8 +19,8 @@ export interface ConsumerGroupStore {
 }
 
 /**
- * Applies a record of a consumer group. After compaction, any record of a group or member can be
- * the first one, so each record creates the group and member if they do not exist.
+ * Applies a record of a consumer group. After compaction, any record of a group or member can come
+ * first, so each record creates the group and member if they do not exist.
  */
 export function replayConsumerRecord(
   store: ConsumerGroupStore,
@@ -90,7 +90,7 @@ export function replayConsumerRecord(
     }
     default:
       // Before Apache Kafka 4.1, records of type 4 contained the topics' partitions. The metadata
-      // hash has replaced them.
+      // hash has replaced these records.
       return;
   }
 }

@@ -6,8 +6,8 @@ import type { ConsumerMember } from "./member.js";
 export type ExpireMember = (groupId: string, memberId: string, reason: string) => CoordinatorResult;
 
 /**
- * The timeouts of members. Within the session timeout, a member must send a heartbeat. Within the
- * rebalance timeout, it must confirm that it has revoked partitions. A member that uses the classic
+ * The timeouts of consumer group members. A member must send a heartbeat within the session
+ * timeout, and confirm a revocation within the rebalance timeout. A member that uses the classic
  * protocol must also send JoinGroup and SyncGroup within the rebalance timeout.
  */
 export class ConsumerTimeouts {

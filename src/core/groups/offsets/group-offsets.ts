@@ -2,8 +2,8 @@ import type { OffsetCommitKey, OffsetCommitValue } from "../../protocol/group-re
 import { type CommittedOffset, OffsetTable } from "./table.js";
 
 /**
- * The offsets of all groups in a shard, both committed ones and offsets in open transactions
- * (Kafka: OffsetMetadataManager). They change only when records are replayed.
+ * The offsets of all groups in a shard, whether committed or in open transactions (Kafka:
+ * OffsetMetadataManager). They change only when records are replayed.
  */
 export class GroupOffsets {
   readonly committed: OffsetTable<CommittedOffset>;
@@ -71,8 +71,8 @@ export class GroupOffsets {
       producers?.delete(producerId);
       if (producers?.size === 0) this.openProducers.delete(group, topic, partition);
       if (!isCommit) return;
-      // An offset that was committed later, outside of the transaction, takes precedence. After
-      // compaction, the record of that offset may be the only remaining one.
+      // An offset that was committed later, outside the transaction, takes precedence. After
+      // compaction, the record of that offset may be the only record left.
       const other = this.committed.get(group, topic, partition);
       if (other === undefined || other.recordOffset < offset.recordOffset) {
         this.committed.set(group, topic, partition, offset);

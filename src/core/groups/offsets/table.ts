@@ -4,7 +4,7 @@ import type { Uuid } from "../../base/uuid.js";
 export interface CommittedOffset {
   /**
    * Offset of the commit's record in the log; −1 if it has not been written. Of two commits for the
-   * same partition, the one with the higher record offset applies.
+   * same partition, the commit with the higher record offset wins.
    */
   readonly recordOffset: number;
   readonly offset: number;

@@ -55,7 +55,7 @@ class TransactionalLab extends GroupLab {
   }
 }
 
-test("offsets in a transaction take effect when it commits; until then requireStable makes clients wait", () => {
+test("offsets in a transaction are unstable until the transaction commits", () => {
   const lab = new TransactionalLab();
   lab.commit("s", "orders", { 0: 5 });
   assert.equal(lab.commitInTransaction(7, "s", 0, 9), "NONE");

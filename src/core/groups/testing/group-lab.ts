@@ -12,7 +12,9 @@ import type { JoinResponse, LeaveResponse, SyncResponse } from "../group-request
 
 export const TOPIC_ID = "6Vh0P7GgQ0y1bGd0Lk9pzA";
 
-/** Receives the response to a client's request. `value` is undefined until the response arrives. */
+/**
+ * Holder for the response to a client's request. `value` is undefined until the response arrives.
+ */
 export interface PendingResponse<T> {
   value: T | undefined;
 }

@@ -15,7 +15,7 @@ import { type MutationQuota, UNLIMITED } from "./mutation-quota.js";
 import { type ApiError, type ControllerDecision, isError, NO_ERROR } from "./options.js";
 import { placeReplicas, type UsableBroker } from "./placement.js";
 
-/** Replicas of a new partition. `isr` is never empty, and its first replica leads. */
+/** Replicas of a new partition. `isr` is never empty, and its first replica is the leader. */
 export interface Assignment {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
@@ -54,8 +54,8 @@ export function partitionRecord(
 
 /**
  * Returns the brokers that can get new replicas. Fenced brokers are included, because they may
- * return. Brokers in controlled shutdown are not, because they could stop before they create the
- * replica. A broker that is fenced is no longer in controlled shutdown.
+ * return. Brokers in controlled shutdown are excluded, because they could stop before they create
+ * the replica. A broker that is fenced is no longer in controlled shutdown.
  */
 function usableBrokers(scope: HandlerScope): UsableBroker[] {
   const usable: UsableBroker[] = [];

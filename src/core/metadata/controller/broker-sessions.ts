@@ -5,7 +5,8 @@ import type { ControllerState } from "./state.js";
 /**
  * Data about brokers that the active controller does not write to the log: their last contact, the
  * offset up to which they have applied the metadata log, and whether they are shutting down (Kafka:
- * BrokerHeartbeatManager and BrokerHeartbeatTracker). It is lost when the controller resigns.
+ * BrokerHeartbeatManager and BrokerHeartbeatTracker). This data is lost when the controller
+ * resigns.
  */
 export class BrokerSessions {
   private readonly ports: Ports;
@@ -135,8 +136,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Updates the data after records were replayed. A new incarnation of a broker starts without a
-   * session, and a fenced broker is no longer shutting down.
+   * Updates the sessions after records were replayed. A new incarnation of a broker starts without
+   * a session, and a fenced broker is no longer shutting down.
    */
   onReplayed(state: ControllerState): void {
     for (const id of this.brokers.keys()) if (!state.brokers.has(id)) this.forget(id);
@@ -161,7 +162,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns the time since the last contact with the broker, excluding stalls of this controller.
+   * Returns the time in ms since the last contact with the broker, excluding stalls of this
+   * controller.
    */
   private silentMs(session: Session): number {
     const stalledMs = this.ports.loop.stalledMs() - session.stalledMs;

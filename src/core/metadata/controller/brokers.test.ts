@@ -187,7 +187,7 @@ test("after a heartbeat on a new connection, a new incarnation of the broker can
   assert.equal(cluster.register(1, restarted(1)).errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION);
 });
 
-test("a new controller lets a new incarnation replace a broker that has not contacted it, and gives all brokers a full session", () => {
+test("a new controller gives every broker a full session, but a restarted broker can register immediately", () => {
   const cluster = createThreeBrokers();
   cluster.ports.nowMs += 8_000;
   cluster.failOver();
@@ -197,7 +197,7 @@ test("a new controller lets a new incarnation replace a broker that has not cont
   assert.deepEqual(cluster.controller.unfencedBrokers(), [2, 3]);
 });
 
-test("a new controller accepts a wiped broker only if its old incarnation was silent for a quarter of the session timeout", () => {
+test("a new controller accepts a broker with a wiped disk only if its old incarnation was silent for a quarter of the session timeout", () => {
   const cluster = createThreeBrokers();
   cluster.failOver();
   const emptied = { ...restarted(1), logDirs: [testUuid("emptied", 1)] };

@@ -38,8 +38,8 @@ function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: B
   if (broker.fenced) {
     if (request.wantShutDown) return "shutdown-now";
     const registeredAt = state.registrationOffsets.get(broker.id) as number;
-    // The broker must have applied its last fencing. Otherwise, a broker that can send but not
-    // receive would lead without knowing later decisions.
+    // The broker must have applied the record that last fenced it. Otherwise, a broker that can
+    // send but not receive would become a leader without seeing later metadata changes.
     const fencedAt = Math.max(registeredAt, state.fencingOffsets.get(broker.id) ?? -1);
     const mayServe = !request.wantFence && request.currentMetadataOffset >= fencedAt;
     return mayServe && !isIsolated(scope, request) ? "unfenced" : "fenced";
@@ -50,8 +50,8 @@ function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: B
 }
 
 /**
- * Returns whether the broker can reach this controller, but cannot reach most of the other brokers,
- * although they can reach the controller too. Such a broker cannot get its records committed. A
+ * Returns whether the broker can reach this controller but not most of the other brokers, which are
+ * themselves in contact with the controller. Such a broker cannot get its records committed. A
  * single broken link does not show which of its two brokers is at fault. If many brokers report
  * others as silent, the network between all of them is probably the cause, so fewer than half of
  * the brokers are fenced.
@@ -143,7 +143,9 @@ export function fenceBrokers(scope: HandlerScope, brokerIds: readonly number[], 
   return records;
 }
 
-/** Appends `more` to `records`. Passing all of them to one `push` call could overflow the stack. */
+/**
+ * Appends `more` to `records`. Passing many records to one `push` call could overflow the stack.
+ */
 function pushAll(records: MetadataRecord[], more: readonly MetadataRecord[]): void {
   for (const record of more) records.push(record);
 }

@@ -7,7 +7,7 @@ const ALTER_CLIENT_QUOTAS = 49;
 type Entity = Readonly<Record<string, string | null>>;
 type Quotas = Readonly<Record<string, number | null>>;
 
-/** Sets quotas, and removes those whose value is null. Returns the error messages. */
+/** Sets quotas. A null value removes the quota. Returns the error messages. */
 function alter(cluster: TestCluster, entries: readonly (readonly [Entity, Quotas])[], validateOnly = false) {
   const request = {
     validateOnly,
@@ -29,7 +29,7 @@ function quotasIn(cluster: TestCluster) {
 
 const ALICE = { user: "alice" };
 
-test("quotas are set and removed, also after another controller took over", () => {
+test("quotas can be set and removed, even after a controller failover", () => {
   const cluster = new TestCluster();
   alter(cluster, [[ALICE, { producer_byte_rate: 1000, request_percentage: 0.5 }]]);
   cluster.failOver();
@@ -39,7 +39,7 @@ test("quotas are set and removed, also after another controller took over", () =
   assert.deepEqual(quotasIn(cluster), []);
 });
 
-test("a change without effect writes no records", () => {
+test("a quota change that has no effect writes no records", () => {
   const cluster = new TestCluster();
   alter(cluster, [[ALICE, { producer_byte_rate: 1000 }]]);
   const { length } = cluster.log.records;
@@ -72,7 +72,7 @@ test("an invalid entry is rejected with a reason, and the other entries are appl
   assert.deepEqual(quotasIn(cluster), [["user=alice", rate]]);
 });
 
-test("an entity that a request names twice keeps the first change and gets an error", () => {
+test("if a request lists an entity twice, the first change applies and the second is rejected", () => {
   const cluster = new TestCluster();
   const errors = alter(cluster, [
     [{ user: "alice", "client-id": "app" }, { producer_byte_rate: 1 }],

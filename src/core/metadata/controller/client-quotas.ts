@@ -14,7 +14,7 @@ type Entry = AlterClientQuotasRequest["entries"][number];
 type Entity = Entry["entity"];
 type Result = NonNullable<Input<AlterClientQuotasResponse>["entries"]>[number];
 
-/** Largest value of the quotas that are integers; null for those that may be fractions. */
+/** Maximum value of each integer quota, by quota name; null for quotas that allow fractions. */
 const CLIENT_QUOTAS: ReadonlyMap<string, number | null> = new Map<QuotaName, number | null>([
   ["producer_byte_rate", 2 ** 63],
   ["consumer_byte_rate", 2 ** 63],
@@ -27,8 +27,8 @@ const ADDRESS_QUOTAS: ReadonlyMap<string, number | null> = new Map<QuotaName, nu
 const ENTITY_TYPES: readonly string[] = ["user", "client-id", "ip"] satisfies QuotaEntityType[];
 
 /**
- * Handles AlterClientQuotas, which sets and removes the quotas of users, client ids and IP addresses
- * (KIP-546). An invalid entry does not affect the others.
+ * Handles AlterClientQuotas, which sets and removes the quotas of users, client ids and IP
+ * addresses (KIP-546). An invalid entry does not affect other entries.
  */
 export function alterClientQuotas(
   { state }: HandlerScope,
@@ -56,7 +56,7 @@ export function alterClientQuotas(
   return { records: validateOnly ? [] : records, response: { entries: [...results.values()] } };
 }
 
-/** Returns the entity with the last name of each type, as in Apache Kafka. */
+/** Removes repeated entity types. As in Apache Kafka, the last name of each type wins. */
 function withoutRepeatedTypes(entity: Entity): Entity {
   const names = new Map(entity.map(({ entityType, entityName }) => [entityType, entityName]));
   return [...names].map(([entityType, entityName]) => ({ entityType, entityName }));
@@ -89,7 +89,8 @@ function entryError(entity: Entity, ops: Entry["ops"]): string | null {
 function quotaError(quotas: ReadonlyMap<string, number | null>, name: string, value: number): string | null {
   const max = quotas.get(name);
   if (max === undefined) return `Invalid configuration key ${name}`;
-  // Apache Kafka accepts NaN, with which no client could be compared.
+  // Apache Kafka accepts NaN, but reject it here, because no client's usage can be compared with
+  // NaN.
   if (!(value > 0)) return `Quota ${name} must be greater than 0`;
   if (max === null) return null;
   if (value > max) return `Proposed value for ${name} is too large: it must be at most ${max}.`;

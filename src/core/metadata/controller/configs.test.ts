@@ -66,7 +66,7 @@ test("the error code for an invalid config change depends on the reason", () => 
   assert.equal(alterIncrementally(c, topic, "t", ["a", SET, "x".repeat(40_000)]), ErrorCode.INVALID_CONFIG);
 });
 
-test("a resource's config changes are applied completely or not at all, and an error does not affect other resources", () => {
+test("config changes are atomic per resource", () => {
   const c = createCluster();
   c.createTopic("u");
   const resource = (resourceName: string, value: string) => ({

@@ -172,7 +172,7 @@ export function applyOverrides(
   }
   const error = scope.options.configs.validate(type, name, overrides);
   if (error !== null) return error;
-  // Replicas that were eligible under the old minimum ISR may not be eligible under the new one
+  // Replicas that were eligible under the old minimum ISR may not be eligible under the new minimum
   // (KIP-966). A new topic has no eligible replicas yet.
   if (changesMinIsr && scope.state.isElrEnabled && !isNewTopic) {
     const topicName = type === ConfigResource.topic ? name : "";

@@ -96,7 +96,7 @@ test("an idle controller writes a NoOp record every half second, but a busy cont
   assert.equal(noOps(), 4);
 });
 
-test("a request that would write more than 20,000 records is rejected completely", () => {
+test("a request that would write more than 20,000 records is rejected as a whole", () => {
   const c = createCluster();
   for (const name of ["a", "b", "c"]) c.createTopic(name);
   const topics = ["a", "b", "c"].map((name) => ({ name, count: 9_000, assignments: null }));
@@ -116,7 +116,7 @@ test("every controller API has an error response for a node that is not the cont
   for (const apiKey of HANDLERS.keys()) assert.notEqual(c.send(apiKey, 1, empty), null);
 });
 
-test("thousands of records are written over several turns in one batch, and later requests wait for them", () => {
+test("later requests wait while a large batch is written over several turns of the event loop", () => {
   const c = createCluster();
   c.autoCommit = false;
   const batches = c.log.batches.length;

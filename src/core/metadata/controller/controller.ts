@@ -13,15 +13,18 @@ import { UNLIMITED } from "./mutation-quota.js";
 import type { ControllerLog, ControllerOptions } from "./options.js";
 import { ControllerState } from "./state.js";
 
-/** Maximum number of records that a user's request may cause. They are written as one batch. */
+/**
+ * Maximum number of records that one user request may generate. These records are written as one
+ * batch.
+ */
 const RECORDS_MAX = 20_000;
 /**
- * Maximum number of records to encode and replay in one turn. Handling more could block a busy node
- * for so long that the quorum elects another leader.
+ * Maximum number of records to encode and replay in one turn of the event loop. Handling more could
+ * block a busy node for so long that the quorum elects another leader.
  */
 const TURN_RECORDS = 500;
 const TURN_MS = 8;
-/** Number of records between checks of the time. */
+/** Number of records to process between checks of the clock. */
 const CHECK_EVERY = 32;
 const TOO_MANY_CHANGES = "The request changes too much at once. Split it into several requests.";
 
@@ -46,11 +49,11 @@ export class Controller implements TimerTask {
   /** Last offset appended since the activation, or the image's offset if there is none. */
   private lastOffset: number;
   private committedOffset: number;
-  /** Responses that wait for a commit, in order of their offsets. */
+  /** Responses that are waiting for a commit, in offset order. */
   private waiting: WaitingReply[];
   /**
-   * The task whose records are being written, which can take several turns. No other task starts
-   * until it is finished, because the state may contain only part of the records.
+   * The task whose records are being written, which can take several turns of the event loop. No
+   * other task starts until it is finished, because the state may contain only part of the records.
    */
   private work: Work | null;
   /** Tasks that wait until `work` is finished. */
@@ -165,8 +168,9 @@ export class Controller implements TimerTask {
   }
 
   /**
-   * Runs periodic tasks and checks timeouts. Must be called after `untilDueMs` has passed, but only
-   * once all received data has been read, because the data may include heartbeats.
+   * Runs periodic tasks and checks timeouts. Must be called when the delay returned by `untilDueMs`
+   * has passed, but only once all received data has been read, because the data may include
+   * heartbeats.
    */
   tick(): void {
     const scope = this.scope;
@@ -188,7 +192,9 @@ export class Controller implements TimerTask {
     this.expireWaiting(now);
   }
 
-  /** Returns the time until `tick` must be called, in ms. A request can shorten it. */
+  /**
+   * Returns the time until `tick` must be called, in ms. Handling a request can shorten this time.
+   */
   untilDueMs(): number {
     const { scope, options } = this;
     if (scope === null) return Number.POSITIVE_INFINITY;
@@ -267,7 +273,10 @@ export class Controller implements TimerTask {
     this.proceed();
   }
 
-  /** Continues the current task, and then the waiting ones, as far as possible in this turn. */
+  /**
+   * Continues the current task, then the queued tasks, as far as this turn of the event loop
+   * allows.
+   */
   private proceed(): void {
     while (this.work !== null) {
       const { work } = this;
@@ -307,7 +316,10 @@ export class Controller implements TimerTask {
     return this.append(decision.records) && decision.hasMore;
   }
 
-  /** Like `append`, but takes several turns if there are many records. */
+  /**
+   * Appends and replays records like `append`, but spreads a large batch over several turns of the
+   * event loop.
+   */
   private *write(records: readonly MetadataRecord[]): Generator<void, boolean, void> {
     if (records.length <= TURN_RECORDS) return this.append(records);
     const encoded: Uint8Array[] = [];
@@ -381,7 +393,7 @@ export class Controller implements TimerTask {
   }
 }
 
-/** A task that can take several turns. It yields at the end of each. */
+/** A task that can take several turns of the event loop. It yields at the end of each turn. */
 type Work = Generator<void, void, void>;
 
 class WaitingReply {

@@ -20,7 +20,9 @@ function restartUncleanly(target: TestCluster, id: number): void {
   target.join(id, { incarnationId: testUuid("back", target.log.logEndOffset) });
 }
 
-/** Restarts a broker after a clean shutdown, which its previous epoch proves. */
+/**
+ * Restarts a broker after a clean shutdown, which it proves by registering with its previous epoch.
+ */
 function restartCleanly(target: TestCluster, id: number): void {
   const previousBrokerEpoch = target.image.cluster.brokers.get(id)?.epoch ?? -1;
   target.join(id, { incarnationId: testUuid("back", target.log.logEndOffset), previousBrokerEpoch });
@@ -36,7 +38,7 @@ function elect(target: TestCluster, electionType: number, topic: string, partiti
   return (reply as ElectReply).replicaElectionResults[0].partitionResult.map((result) => result.errorCode);
 }
 
-test("a dead broker leaves the ISR; below the minimum ISR, it stays in the ELR", () => {
+test("a dead broker leaves the ISR and joins the ELR if the ISR falls below its minimum", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2, 3]);
   kill(c, 1);
@@ -170,7 +172,7 @@ test("the preferred leader is elected on request and by a periodic task", () => 
   assert.equal(c.partition("t", 1).leader, 1);
 });
 
-test("a preferred election for all partitions reports only those that were not led by their preferred leader", () => {
+test("a preferred election for all partitions reports only the partitions that were not led by their preferred leader", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2, 3]);
   c.createTopicWithReplicas("u", [2, 3, 1]);
@@ -191,7 +193,7 @@ test("an unknown election type is rejected for each partition", () => {
   assert.deepEqual(elect(c, 7, "t", [0, 5]), [ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_REQUEST]);
 });
 
-test("every election increments the leader epoch, and every change the partition epoch", () => {
+test("every election increments the leader epoch, and every change increments the partition epoch", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2, 3]);
   c.alterPartition("t", 0, [1, 2]);

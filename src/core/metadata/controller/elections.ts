@@ -60,7 +60,8 @@ export function leaderTest(
 }
 
 /**
- * A change in the set of live brokers: some leave, one returns, or one may have lost written data.
+ * A change in the set of live brokers: some brokers leave, a broker returns, or a broker may have
+ * lost written data.
  */
 export interface BrokerChange {
   readonly remove?: readonly number[];
@@ -177,7 +178,7 @@ function electLeader(
 }
 
 /**
- * Elects the preferred leaders of partitions that other replicas lead, where possible
+ * Moves the leadership of partitions back to their preferred leaders where possible
  * (`auto.leader.rebalance.enable`).
  */
 export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord[]; hasMore: boolean } {
@@ -199,7 +200,7 @@ export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord
   return { records, hasMore: false };
 }
 
-/** Elects leaders for partitions that have none, if their topics allow unclean elections. */
+/** Elects leaders for leaderless partitions whose topics allow unclean elections. */
 export function electUncleanLeaders(scope: HandlerScope): { records: MetadataRecord[]; hasMore: boolean } {
   const records: MetadataRecord[] = [];
   for (const key of scope.state.leaderless.toArray()) {

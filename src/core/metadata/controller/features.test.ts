@@ -60,7 +60,7 @@ test("a downgrade must be explicit and must not lose metadata", () => {
   assert.equal(update(c, METADATA_VERSION, 21, SAFE_DOWNGRADE), ErrorCode.INVALID_UPDATE_VERSION);
 });
 
-test("UpdateFeatures changes nothing with validateOnly, and rejects unknown features and negative levels", () => {
+test("UpdateFeatures changes nothing for validateOnly, an unknown feature or a negative level", () => {
   const c = new TestCluster({ metadataVersion: 29 });
   assert.equal(update(c, METADATA_VERSION, 30, UPGRADE, true), ErrorCode.NONE);
   assert.equal(c.image.features.metadataVersion, 29);

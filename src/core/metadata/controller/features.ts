@@ -41,8 +41,8 @@ export function updateFeatures(
     records.push({ kind: "FeatureLevelRecord", version: 0, value: { name: feature, featureLevel: level } });
   }
   if ((proposed.get(ELR_VERSION) ?? 0) > 0 && !state.isElrEnabled) records.unshift(...elrSafetyRecords(scope));
-  // The quorum appends the new level immediately, so do this last, when no other update can be
-  // rejected any more.
+  // The quorum appends the new level immediately, so upgrade kraft.version last, after all other
+  // updates are validated.
   const level = proposed.get(KRAFT_VERSION) ?? 0;
   if (level !== options.kraftVersion() && !request.validateOnly) {
     const reason = options.upgradeKraftVersion(level, false);
@@ -152,7 +152,8 @@ function unsupportedBy(node: string, range: VersionRange | undefined, level: num
 
 /**
  * Returns the records that make min.insync.replicas equal on all brokers, which ELR requires
- * (KIP-966). They set it for the whole cluster and remove the values of individual brokers.
+ * (KIP-966). The records set the config for the whole cluster and remove the values of individual
+ * brokers.
  */
 function elrSafetyRecords(scope: HandlerScope): MetadataRecord[] {
   const { state, options } = scope;

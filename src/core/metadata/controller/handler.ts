@@ -7,7 +7,7 @@ import type { ControllerDecision, ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";
 
 /**
- * Input of a request handler. A handler must not change any of it, except heartbeat data in
+ * Input of a request handler. A handler must not change this input, except heartbeat data in
  * `sessions`.
  */
 export interface HandlerScope {
@@ -16,8 +16,8 @@ export interface HandlerScope {
   readonly state: ControllerState;
   readonly sessions: BrokerSessions;
   /**
-   * Returns a lower bound for the next record's offset. It is above the offset of every existing
-   * record.
+   * Returns a lower bound for the next record's offset. The bound is above the offset of every
+   * existing record.
    */
   nextOffset(): number;
 }
@@ -30,8 +30,8 @@ export interface HandlerDecision extends ControllerDecision {
 }
 
 /**
- * A request handler that takes several turns and yields at the end of each. Other requests wait
- * until it is finished.
+ * A request handler that takes several turns of the event loop and yields at the end of each turn.
+ * Other requests wait until it has finished.
  */
 export type DecisionSteps = Generator<void, HandlerDecision, void>;
 
@@ -39,8 +39,8 @@ export type DecisionSteps = Generator<void, HandlerDecision, void>;
 export interface ControllerHandler<A extends Api = Api> {
   readonly api: A;
   /**
-   * Whether users can split a request into smaller ones. If so, a request that would cause too many
-   * changes is rejected.
+   * Whether users can split a request into smaller requests. If so, a request that would cause too
+   * many changes is rejected.
    */
   readonly isSplittable?: boolean;
   readonly decide: (
@@ -57,8 +57,8 @@ export interface ControllerRequest {
   readonly version: number;
   /** Decoded request. */
   readonly body: unknown;
-  /** Time that the response may wait until the records are committed, in ms. */
+  /** Maximum time to wait for the records to be committed, in ms. */
   readonly timeoutMs: number;
-  /** The client's quota for creating and deleting partitions. By default, it has none. */
+  /** The client's quota for creating and deleting partitions. Unlimited by default. */
   readonly mutations?: MutationQuota;
 }

@@ -25,11 +25,11 @@ export interface ControllerOptions {
    * registered.
    */
   voterIds(): readonly number[];
-  /** Returns the level of kraft.version, which the quorum's control records contain. */
+  /** Returns the level of kraft.version, which is stored in the quorum's control records. */
   kraftVersion(): number;
   /**
    * Raises kraft.version immediately, before any record that is proposed later. Returns the reason
-   * if this is impossible, otherwise null.
+   * if the level cannot be raised, otherwise null.
    */
   upgradeKraftVersion(level: number, validateOnly: boolean): string | null;
   /** Session timeout of brokers (`broker.session.timeout.ms`). */
@@ -37,20 +37,20 @@ export interface ControllerOptions {
   /** Default number of partitions of a new topic (`num.partitions`). */
   readonly numPartitions: number;
   /**
-   * Returns the default replication factor of a new topic. It can change, because by default it
-   * depends on the number of brokers.
+   * Returns the default replication factor of a new topic. The factor can change, because by
+   * default it depends on the number of brokers.
    */
   defaultReplicationFactor(): number;
   /**
-   * Interval of `leader.imbalance.check.interval.seconds`, in ms; 0 if
-   * `auto.leader.rebalance.enable` is false.
+   * Interval between checks for leader imbalance (`leader.imbalance.check.interval.seconds`), in
+   * ms; 0 if `auto.leader.rebalance.enable` is false.
    */
   readonly leaderImbalanceCheckMs: number;
-  /** Interval of unclean elections (`unclean.leader.election.interval.ms`). */
+  /** Interval between unclean elections, in ms (`unclean.leader.election.interval.ms`). */
   readonly uncleanElectionIntervalMs: number;
   /**
    * Interval at which an idle controller writes a NoOpRecord (`metadata.max.idle.interval.ms`); 0
-   * to disable it.
+   * if disabled.
    */
   readonly maxIdleIntervalMs: number;
   /**
@@ -81,8 +81,8 @@ export interface EffectiveConfig {
  */
 export interface ControllerConfigs {
   /**
-   * Returns the error if `overrides` would be invalid as the complete overrides of a resource,
-   * otherwise null.
+   * Validates `overrides` as a resource's complete set of overrides. Returns the error, or null if
+   * they are valid.
    */
   validate(type: number, name: string, overrides: ReadonlyMap<string, string>): ApiError | null;
   /** Returns whether the config is a list, which APPEND and SUBTRACT can change. */

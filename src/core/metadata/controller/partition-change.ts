@@ -11,8 +11,8 @@ export type Election = "preferred" | "online" | "unclean";
 
 export interface PartitionTargets {
   /**
-   * Replicas that may be elected: "preferred" prefers the first replica, "online" allows any in the
-   * ISR or ELR and the last known leader, "unclean" allows all.
+   * Type of election. "preferred" favours the first replica, "online" allows any replica in the ISR
+   * or ELR and the last known leader, and "unclean" allows any replica.
    */
   readonly election?: Election;
   readonly isr?: readonly number[];
@@ -20,7 +20,7 @@ export interface PartitionTargets {
   readonly removing?: readonly number[];
   readonly adding?: readonly number[];
   readonly leaderRecoveryState?: LeaderRecoveryState;
-  /** Brokers that may have lost written data, so that their replicas must not stay eligible. */
+  /** Brokers that may have lost written data, so their replicas must leave the ELR. */
   readonly uncleanShutdown?: readonly number[];
   /** Directory that a broker has chosen for its replica. */
   readonly directory?: { readonly brokerId: number; readonly id: Uuid };
@@ -38,8 +38,8 @@ interface TargetState {
  * Returns the record that changes a partition as `targets` requests and elects a leader if needed.
  * Returns null if nothing changes (Kafka: PartitionChangeBuilder; KIP-966 for the ELR). The current
  * leader stays if possible. Otherwise, the new leader comes from the ISR, or else from the ELR. If
- * neither has a live replica, it is the last known leader or, in an unclean election, any live
- * replica.
+ * neither has a live replica, the new leader is the last known leader or, in an unclean election,
+ * any live replica.
  */
 export function changePartition(
   state: ControllerState,

@@ -29,7 +29,7 @@ export class PartitionIndex<K> {
     if (set.isEmpty) this.sets.delete(key);
   }
 
-  /** Returns the partitions of a key as a copy, so that later changes do not affect it. */
+  /** Returns a copy of the partitions of `key`, so that later changes do not affect the result. */
   of(key: K): PartitionKey[] {
     return this.sets.get(key)?.toArray() ?? [];
   }

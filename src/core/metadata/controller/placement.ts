@@ -6,7 +6,7 @@ export interface UsableBroker {
   readonly fenced: boolean;
 }
 
-/** Reason why replicas cannot be placed, as the message of INVALID_REPLICATION_FACTOR. */
+/** Reason why replicas cannot be placed, used as the message of INVALID_REPLICATION_FACTOR. */
 export type PlacementError = string;
 
 /**
@@ -85,7 +85,7 @@ class Racks {
     while (placed.length < replicationFactor) {
       let broker = -1;
       // Skip the leader's rack in the first round, so that every other rack gets a replica before
-      // this rack gets its second one.
+      // this rack gets its second replica.
       if (at === first) first = -1;
       else broker = racks[at].next(this.epoch);
       at = (at + 1) % racks.length;
@@ -113,8 +113,8 @@ class Rack {
   }
 
   /**
-   * Returns the rack's next broker in this epoch, unfenced ones first. Returns −1 once all have
-   * been returned.
+   * Returns the rack's next broker in this epoch, starting with unfenced brokers. Returns −1 once
+   * all brokers have been returned.
    */
   next(epoch: number): number {
     const broker = this.unfenced.next(epoch);

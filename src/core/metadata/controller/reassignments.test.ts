@@ -25,7 +25,7 @@ function assignment(c: TestCluster): string {
   return `${replicas} +${addingReplicas} -${removingReplicas} | isr ${isr} | ${leader}`;
 }
 
-test("a reassignment adds the new replicas and removes the old replicas once the new replicas are in sync", () => {
+test("a reassignment removes the old replicas only once the new replicas are in sync", () => {
   const c = createCluster();
   assert.equal(reassign(c, [3, 4, 5]), ErrorCode.NONE);
   assert.equal(assignment(c), "3,4,5,1,2 +4,5 -1,2 | isr 1,2,3 | 1");

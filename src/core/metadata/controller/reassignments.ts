@@ -23,7 +23,7 @@ type AlterResult = NonNullable<Input<AlterPartitionReassignmentsResponse>["respo
 /**
  * Handles AlterPartitionReassignments, which moves partitions to other brokers (KIP-455). The new
  * replicas are added first. Once AlterPartition reports that all of them are in the ISR, the old
- * ones are removed. If `replicas` is null, a pending reassignment is cancelled.
+ * replicas are removed. If `replicas` is null, a pending reassignment is cancelled.
  */
 export function alterPartitionReassignments(
   scope: HandlerScope,
@@ -102,8 +102,8 @@ function cancel(
   let isr = partition.isr.filter(stays);
   const mayBeUnclean = isUncleanElectionEnabled(scope, topic.name);
   if (isr.length === 0) {
-    // Only added replicas are in sync. Without them, a replica that may lack records would have to
-    // lead.
+    // Only the replicas being added are in sync. Without them, a replica that may lack records
+    // would have to lead.
     if (!mayBeUnclean || replicas.length === 0) {
       const message =
         `Unable to revert partition assignment for ${topic.name}:${partition.index} because it would require an ` +

@@ -123,7 +123,7 @@ function directoriesError(scope: HandlerScope, brokerId: number, directories: re
   return null;
 }
 
-/** Returns whether the id is one of the first 100, which are reserved. */
+/** Returns whether the id is one of the 100 reserved UUIDs. */
 function isReservedUuid(id: Uuid): boolean {
   const bytes = new Uint8Array(16);
   uuidToBytes(id, bytes, 0);
@@ -153,8 +153,8 @@ function featuresError(scope: HandlerScope, request: BrokerRegistrationRequest):
 }
 
 /**
- * Makes a broker's old incarnation stop leading and leave every ISR. If its shutdown was not clean,
- * it also leaves every ELR.
+ * Removes a broker's old incarnation from all leader positions and ISRs. After an unclean shutdown,
+ * also removes it from all ELRs.
  */
 function removeIncarnation(scope: HandlerScope, brokerId: number, isClean: boolean, records: MetadataRecord[]): void {
   const { state } = scope;

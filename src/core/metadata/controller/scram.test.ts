@@ -25,7 +25,7 @@ function credentialsIn({ image }: TestCluster): string[] {
   return Array.from(image.scram.values(), (each) => `${each.name} ${each.mechanism} ${each.iterations}`).sort();
 }
 
-test("credentials are replaced and deleted by mechanism, even after another controller took over", () => {
+test("credentials are replaced and deleted per mechanism, even after a controller failover", () => {
   const cluster = new TestCluster();
   for (const mechanism of [SHA_256, SHA_512]) alter(cluster, ["alice", mechanism, 4096]);
   alter(cluster, ["alice", SHA_512, 8192]);
@@ -39,7 +39,7 @@ test("credentials are replaced and deleted by mechanism, even after another cont
   assert.deepEqual(credentialsIn(cluster), ["alice 2 8192"]);
 });
 
-test("two changes of one user in a request both fail, and other users' changes apply", () => {
+test("two changes for the same user in one request both fail without affecting other users", () => {
   const cluster = new TestCluster();
   alter(cluster, ["bob", SHA_256, 4096]);
   const twice: Change[] = [

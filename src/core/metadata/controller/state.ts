@@ -36,7 +36,8 @@ const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
 
 /**
  * The metadata as the active controller sees it, including uncommitted records. Handlers only read
- * it, and `replay` changes it. The indexes save handlers from iterating over all partitions.
+ * this state, and only `replay` changes it. The indexes save handlers from iterating over all
+ * partitions.
  */
 export class ControllerState {
   readonly topics: Map<Uuid, TopicState>;
@@ -70,7 +71,7 @@ export class ControllerState {
    */
   readonly fencingOffsets: Map<number, number>;
   readonly directoryOwners: Map<Uuid, number>;
-  /** Partitions by broker id. */
+  /** Partitions by the id of each broker in their ISR. */
   readonly inIsr: PartitionIndex<number>;
   readonly inElr: PartitionIndex<number>;
   readonly leads: PartitionIndex<number>;

@@ -21,7 +21,7 @@ interface PartitionsReply {
   results: { name: string; errorCode: number; errorMessage: string | null }[];
 }
 
-test("a topic created without counts gets the default counts, only in-sync replicas and evenly spread leaders", () => {
+test("a topic created with the defaults has a full ISR and evenly spread leaders", () => {
   const c = createCluster({ options: { numPartitions: 6, defaultReplicationFactor: () => 2 } });
   const reply = c.createTopic("t");
   assert.deepEqual([reply.errorCode, reply.numPartitions, reply.replicationFactor], [0, 6, 2]);
@@ -197,7 +197,7 @@ test("placement uses a fenced broker only if its rack has no unfenced broker lef
   for (const replicas of four) assert.equal(replicas[3], 4);
 });
 
-test("placement fails with a reason if all brokers are fenced or there are too few", () => {
+test("placement fails with a reason if there are too few brokers or all are fenced", () => {
   const brokers = [{ id: 1, rack: null, fenced: true }];
   assert.match(String(placeReplicas(new SeededRandom(1), brokers, 1, 1)), /fenced/);
   assert.match(String(placeReplicas(new SeededRandom(1), [{ ...brokers[0], fenced: false }], 1, 2)), /only 1 broker/);

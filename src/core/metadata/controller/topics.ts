@@ -17,7 +17,7 @@ import { collisionKey, hasCollisionCharacter } from "./state.js";
 
 /** Maximum number of partitions that one request can create. */
 const PARTITIONS_MAX = 10_000;
-/** Maximum number of records to create in one turn. */
+/** Maximum number of records to create in one turn of the event loop. */
 const TURN_RECORDS = 500;
 
 type CreatableTopic = CreateTopicsRequest["topics"][number];
@@ -88,7 +88,7 @@ function nameError(scope: HandlerScope, name: string): ApiError | null {
 }
 
 /**
- * Returns an error if the topic would have the same directories as an existing topic or one in
+ * Returns an error if the topic would have the same directories as an existing topic or a topic in
  * `created`, because the file system ignores case.
  */
 function directoryError(scope: HandlerScope, name: string, created: readonly CreateResult[]): ApiError | null {

@@ -45,8 +45,8 @@ export class EpochElection {
   }
 
   /**
-   * Whether the voters that may still grant a vote are too few for a majority. This can change when
-   * an unreachable voter returns.
+   * Whether too few voters can still grant a vote to form a majority. This can change when an
+   * unreachable voter returns.
    */
   get isHopeless(): boolean {
     return this.voters.size - this.rejected.size - this.unreachable.size < this.voters.majority;

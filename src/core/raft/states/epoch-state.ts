@@ -1,8 +1,8 @@
 import { type ReplicaKey, sameReplica } from "../voter-set.js";
 
 /**
- * The fields that all six states of a replica share (Kafka: EpochState). Times are in ms of the
- * awake clock (see `AwakeClock`).
+ * The fields that all six states of a replica share (Kafka: EpochState). Times are in ms, measured
+ * by `AwakeClock`.
  */
 export interface EpochState {
   readonly epoch: number;

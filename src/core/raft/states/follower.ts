@@ -29,8 +29,7 @@ export class Follower implements EpochState {
    */
   waitingSinceMs: number | null;
   /**
-   * Whether the connection to the leader broke, or the leader resigned. A successful fetch resets
-   * this.
+   * Whether the connection to the leader broke or the leader resigned. Reset by a successful fetch.
    */
   hasLostLeader: boolean;
   /**

@@ -5,9 +5,9 @@ import type { EpochState } from "./epoch-state.js";
 const OBSERVER_SESSION_MS = 300_000;
 const CHECK_QUORUM_FACTOR = 1.5;
 /**
- * Maximum time since a majority of the voters last fetched, in ms, for the leader to assume that
- * they can elect a successor immediately. Healthy voters fetch more often, because a fetch waits at
- * most 250 ms.
+ * If a majority of the voters has fetched within this many ms, the leader assumes that they can
+ * elect a successor immediately. Healthy voters fetch more often, because a fetch waits at most 250
+ * ms.
  */
 const MAJORITY_AGE_MS_MAX = 800;
 const CAUGHT_UP_RECENTLY_MS = 3_600_000;
@@ -18,9 +18,9 @@ export class ReplicaProgress {
   directoryId: Uuid;
   /** End offset of the replica's log on disk (exclusive); −1 if unknown. */
   endOffset: number;
-  /** Time of the last fetch by the awake clock, for timeouts; −∞ if there was none. */
+  /** Time of the last fetch on the `AwakeClock`, used for timeouts; −∞ if there was none. */
   lastFetchMs: number;
-  /** Time of the last fetch by the wall clock, for DescribeQuorum; −1 if there was none. */
+  /** Wall-clock time of the last fetch, used for DescribeQuorum; −1 if there was none. */
   lastFetchTimestamp: number;
   lastCaughtUpTimestamp: number;
   /** End offset of the leader's log at the time of the last fetch. */
@@ -110,7 +110,10 @@ export class Leader implements EpochState {
     return false;
   }
 
-  /** Changes the voters. Replicas that change between observer and voter keep their progress. */
+  /**
+   * Replaces the set of voters. Replicas that switch between observer and voter keep their
+   * progress.
+   */
   setVoters(voters: VoterSet, nowMs: number): void {
     this.voters = voters;
     // Until now there were no other voters, so the timeout for their fetches starts now.
@@ -160,7 +163,7 @@ export class Leader implements EpochState {
     if (!this.isFollower(replica)) return;
     this.votersInContact.add(replica.id);
     // A leader that is being removed no longer counts as a voter, so it needs a majority of the
-    // others.
+    // other voters.
     const others = this.voters.majority - (this.voters.isVoter(this.local) ? 1 : 0);
     if (this.votersInContact.size < others) return;
     this.votersInContact.clear();

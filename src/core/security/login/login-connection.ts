@@ -17,9 +17,9 @@ const RESPONSE_BYTES_MAX = 524_288;
 const RENEWAL_FRACTION = 0.85;
 
 /**
- * Authenticates on a new connection, and then forwards all data. If the session has a limited
- * duration, authenticates again before it ends, when the next request is sent (KIP-368). Requests
- * wait until the authentication is complete.
+ * A connection that authenticates first and then forwards all data. If the session has a limited
+ * duration, the connection reauthenticates when a request is sent shortly before the session ends
+ * (KIP-368). Requests wait until the authentication is complete.
  */
 export class LoginConnection implements Connection, ConnectionHandler {
   /** The underlying connection. It is set before any event arrives. */
@@ -29,26 +29,26 @@ export class LoginConnection implements Connection, ConnectionHandler {
   private readonly newClient: () => SaslClient;
   private readonly clock: Clock;
   private client: SaslClient;
-  /** Reads the responses during an authentication; null at other times. */
+  /** Reader for responses during authentication; null at other times. */
   private reader: FrameReader | null;
   /**
-   * Separates the responses to this class's requests from all others; null until a session with a
-   * limited duration has begun.
+   * Splitter that separates authentication responses from all other responses; null until a session
+   * with a limited duration has begun.
    */
   private splitter: ResponseSplitter | null;
   private isOpen: boolean;
   private isHandshakeDone: boolean;
   /**
-   * Correlation id of this class's requests. It is negative, because other requests never have
-   * negative ids.
+   * Correlation id of the authentication requests. It is negative, so it cannot collide with the
+   * ids of other requests.
    */
   private correlationId: number;
   private reauthenticationMs: number;
-  /** Data that waits until the authentication is complete. */
+  /** Data that is queued until the authentication is complete. */
   private queued: Uint8Array[];
   private endsAfterLogin: boolean;
   private isClosed: boolean;
-  /** Reason why the authentication failed; null if it did not. */
+  /** Reason why the authentication failed; null if it has not failed. */
   private error: NetworkError | null;
 
   constructor(handler: ConnectionHandler, login: PeerLogin, newClient: () => SaslClient, clock: Clock) {

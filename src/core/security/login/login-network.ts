@@ -17,7 +17,7 @@ import { LoginConnection } from "./login-connection.js";
 export interface PeerSecurity {
   /** Name of the listener whose TLS configs apply; null for connections without TLS. */
   readonly tls: string | null;
-  /** Credentials for SASL; null if the listener does not use it. */
+  /** Credentials for SASL; null if the listener does not use SASL. */
   readonly login: PeerLogin | null;
 }
 

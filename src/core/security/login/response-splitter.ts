@@ -1,12 +1,12 @@
 import { readInt32 } from "../../base/bytes.js";
 
-/** Size of a response's length and correlation id. */
+/** Size of a response's length and correlation id, in bytes. */
 const HEADER_BYTES = 8;
 const CORRELATION_ID_BYTES = 4;
 
 /**
  * Separates the responses to authentication requests, which have negative correlation ids, from all
- * others. Responses can arrive in chunks of any size.
+ * other responses. Responses can arrive in chunks of any size.
  */
 export class ResponseSplitter {
   private header: Uint8Array;

@@ -12,7 +12,7 @@ test("secrets are the same only if they have the same bytes and length", () => {
 });
 
 // Apache Kafka stopped at the first difference before the fix for CVE-2021-38153.
-test("a comparison reads every byte, wherever the first difference is", () => {
+test("a comparison reads every byte, regardless of where the first difference is", () => {
   for (const guess of ["secret", "Secret", "secreT"]) {
     const read: string[] = [];
     const watched = new Proxy(textBytes("secret"), {

@@ -1,6 +1,6 @@
 /**
- * Compares two secrets. The time depends only on their lengths, so that attackers cannot guess a
- * secret byte by byte.
+ * Returns whether two secrets are equal. The running time depends only on their lengths, so that
+ * attackers cannot guess a secret byte by byte.
  */
 export function isSameSecret(a: Uint8Array, b: Uint8Array): boolean {
   let difference = a.length ^ b.length;

@@ -21,8 +21,8 @@ export interface SaslClient {
 export type SendToken = (token: Uint8Array | null) => void;
 
 /**
- * A rejected authentication. The server sends the message to the client, so it must not contain
- * secrets.
+ * A rejected authentication. The server sends the message to the client, so the message must not
+ * contain secrets.
  */
 export class SaslFailure extends Error {
   constructor(message: string) {

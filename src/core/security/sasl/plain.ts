@@ -28,7 +28,8 @@ export class PlainServer implements SaslServer {
     if (user === "") throw new SaslFailure("Authentication failed: username not specified");
     if (password.length === 0) throw new SaslFailure("Authentication failed: password not specified");
     const expected = this.users.get(user);
-    // Compare passwords for unknown users too, so that the time does not reveal which users exist.
+    // Compare passwords for unknown users too, so that the response time does not reveal which
+    // users exist.
     const isCorrect = isSameSecret(password, expected === undefined ? EMPTY : textBytes(expected));
     if (!isCorrect || expected === undefined)
       throw new SaslFailure("Authentication failed: Invalid username or password");

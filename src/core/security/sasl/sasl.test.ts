@@ -29,8 +29,8 @@ async function credentialOf(mechanism: ScramMechanism, password: string): Promis
 }
 
 /**
- * Passes tokens between client and server until the exchange is complete. Rejects if one of them
- * rejects a token.
+ * Passes tokens between client and server until the exchange is complete. The promise is rejected
+ * if either side rejects a token.
  */
 function exchange(client: SaslClient, server: SaslServer): Promise<string | null> {
   return new Promise((resolve, reject) => {

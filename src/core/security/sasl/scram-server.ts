@@ -72,7 +72,7 @@ export class ScramServer implements SaslServer {
     if (authorizationId !== "") this.channelBinding = toBase64(textBytes(`n,a=${authorizationId},`));
     this.credential = this.find(this.mechanism, user);
     this.nonce = `${clientNonce}${this.newNonce()}`;
-    // Unknown users also get a salt, and always the same one, so that the response does not reveal
+    // An unknown user also gets a salt, which never changes, so that the response does not reveal
     // which users exist.
     const salt = this.credential?.salt ?? this.saltForUnknownUser(user);
     const iterations = this.credential?.iterations ?? ITERATIONS_MIN;
