@@ -22,7 +22,7 @@ export const UNBOUNDED: Bounds = { low: Number.NEGATIVE_INFINITY, high: Number.P
  * Maximum drift between two monotonic clocks. Each clock may be slewed by up to 500 ppm, the
  * kernel's limit when it follows NTP.
  */
-const DRIFT_MAX = 1e-3;
+const MAX_DRIFT = 1e-3;
 
 /**
  * Returns the interval of the observer's clock in which the remote clock showed `tNs`. `samples` is
@@ -35,7 +35,7 @@ export function observedAt(samples: readonly ClockSample[], tNs: number): Bounds
   for (let index = samples.length - 1; index >= 0; index--) {
     const sample = samples[index];
     const elapsed = tNs - sample.tNs;
-    const slack = Math.abs(elapsed) * DRIFT_MAX;
+    const slack = Math.abs(elapsed) * MAX_DRIFT;
     const nextLow = Math.max(low, sample.fromNs + elapsed - slack);
     const nextHigh = Math.min(high, sample.toNs + elapsed + slack);
     if (nextLow > nextHigh) break;

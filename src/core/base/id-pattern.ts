@@ -18,7 +18,7 @@ type Step = Fork | { readonly kind: "take"; readonly test: Test } | { readonly k
 type Part = () => void;
 
 /** Maximum size of a pattern, in steps after its repetitions are expanded. */
-const STEPS_MAX = 10_000;
+const MAX_STEPS = 10_000;
 const DEPTH_MAX = 100;
 
 const isDigit: Test = (c) => c >= 48 && c <= 57;
@@ -76,7 +76,7 @@ export class IdPattern {
   }
 
   matches(id: string): boolean {
-    let places = this.reach([0], true, id.length === 0);
+    let places = this.reachableSteps([0], true, id.length === 0);
     let remaining = id.length;
     for (const character of id) {
       const code = character.codePointAt(0) as number;
@@ -86,14 +86,14 @@ export class IdPattern {
         const step = this.steps[place];
         if (step.kind === "take" && step.test(code)) next.push(place + 1);
       }
-      places = this.reach(next, false, remaining === 0);
+      places = this.reachableSteps(next, false, remaining === 0);
       if (places.size === 0) return false;
     }
     return places.has(this.steps.length - 1);
   }
 
   /** Returns the steps that can be reached from `from` without consuming a character. */
-  private reach(from: number[], isStart: boolean, isEnd: boolean): Set<number> {
+  private reachableSteps(from: number[], isStart: boolean, isEnd: boolean): Set<number> {
     const reached = new Set<number>();
     const open = from;
     for (let place = open.pop(); place !== undefined; place = open.pop()) {
@@ -107,7 +107,7 @@ export class IdPattern {
   }
 
   private add(step: Step): void {
-    if (this.steps.length >= STEPS_MAX) throw new PatternError(`the pattern "${this.text}" is too large`);
+    if (this.steps.length >= MAX_STEPS) throw new PatternError(`the pattern "${this.text}" is too large`);
     this.steps.push(step);
   }
 

@@ -8,7 +8,7 @@ export function addressToBytes(text: string): Uint8Array | null {
   const address = zone < 0 ? text : text.slice(0, zone);
   if (!address.includes(":")) return ipv4ToBytes(address);
   const bytes = ipv6ToBytes(address);
-  if (bytes === null || !isMapped(bytes)) return bytes;
+  if (bytes === null || !isIpv4Mapped(bytes)) return bytes;
   return bytes.slice(12);
 }
 
@@ -16,7 +16,7 @@ export function addressToBytes(text: string): Uint8Array | null {
 export function addressFromBytes(bytes: Uint8Array): string | null {
   if (bytes.length === 4) return bytes.join(".");
   if (bytes.length !== 16) return null;
-  if (isMapped(bytes)) return bytes.subarray(12).join(".");
+  if (isIpv4Mapped(bytes)) return bytes.subarray(12).join(".");
   const groups: string[] = [];
   for (let i = 0; i < 16; i += 2) groups.push(((bytes[i] << 8) | bytes[i + 1]).toString(16));
   return groups.join(":");
@@ -55,8 +55,8 @@ function ipv4ToBytes(text: string): Uint8Array | null {
 function ipv6ToBytes(text: string): Uint8Array | null {
   const halves = text.split("::");
   if (halves.length > 2) return null;
-  const head = groupsOf(halves[0]);
-  const tail = halves.length === 2 ? groupsOf(halves[1]) : [];
+  const head = parseIpv6Groups(halves[0]);
+  const tail = halves.length === 2 ? parseIpv6Groups(halves[1]) : [];
   if (head === null || tail === null) return null;
   const missing = 8 - head.length - tail.length;
   if (halves.length === 2 ? missing < 0 : missing !== 0) return null;
@@ -69,7 +69,7 @@ function ipv6ToBytes(text: string): Uint8Array | null {
   return bytes;
 }
 
-function groupsOf(text: string): number[] | null {
+function parseIpv6Groups(text: string): number[] | null {
   if (text === "") return [];
   const groups: number[] = [];
   for (const part of text.split(":")) {
@@ -86,7 +86,7 @@ function groupsOf(text: string): number[] | null {
   return groups;
 }
 
-function isMapped(bytes: Uint8Array): boolean {
+function isIpv4Mapped(bytes: Uint8Array): boolean {
   for (let i = 0; i < 10; i++) if (bytes[i] !== 0) return false;
   return bytes[10] === 0xff && bytes[11] === 0xff;
 }

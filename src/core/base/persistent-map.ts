@@ -24,7 +24,7 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
 
   get(key: K): V | undefined {
     let node = this.root;
-    let hash = hashOf(key);
+    let hash = hashKey(key);
     while (node !== null) {
       if (node.children === null) {
         const at = node.keys.indexOf(key);
@@ -49,14 +49,14 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
   set(key: K, value: V): PersistentMap<K, V> {
     const before = this.get(key);
     if (before === value) return this;
-    const root = insert(this.root, key, value, hashOf(key), 0);
+    const root = insert(this.root, key, value, hashKey(key), 0);
     return new PersistentMap(root, before === undefined ? this.size + 1 : this.size);
   }
 
   delete(key: K): PersistentMap<K, V> {
     if (!this.has(key)) return this;
     if (this.size === 1) return PersistentMap.empty();
-    return new PersistentMap(remove(this.root as Node<K, V>, key, hashOf(key)), this.size - 1);
+    return new PersistentMap(remove(this.root as Node<K, V>, key, hashKey(key)), this.size - 1);
   }
 
   forEach(visit: (value: V, key: K, map: ReadonlyMap<K, V>) => void, self?: unknown): void {
@@ -93,7 +93,7 @@ export class PersistentMap<K extends string | number, V> implements ReadonlyMap<
 }
 
 /**
- * A branch (one child per set bit of `bitmap`) or a leaf (up to `LEAF_KEYS_MAX` keys, or more if no
+ * A branch (one child per set bit of `bitmap`) or a leaf (up to `MAX_LEAF_KEYS` keys, or more if no
  * hash bits are left).
  */
 interface Node<K, V> {
@@ -103,7 +103,7 @@ interface Node<K, V> {
   readonly values: readonly V[];
 }
 
-const LEAF_KEYS_MAX = 8;
+const MAX_LEAF_KEYS = 8;
 const DEPTH_MAX = 6;
 const NONE: readonly never[] = [];
 
@@ -118,12 +118,12 @@ function insert<K extends string | number, V>(
   if (node.children === null) {
     const at = node.keys.indexOf(key);
     if (at >= 0) return { bitmap: 0, children: null, keys: node.keys, values: node.values.with(at, value) };
-    if (node.keys.length < LEAF_KEYS_MAX || depth > DEPTH_MAX) {
+    if (node.keys.length < MAX_LEAF_KEYS || depth > DEPTH_MAX) {
       return { bitmap: 0, children: null, keys: [...node.keys, key], values: [...node.values, value] };
     }
     let branch: Node<K, V> = { bitmap: 0, children: NONE, keys: NONE, values: NONE };
     for (let i = 0; i < node.keys.length; i++) {
-      branch = insert(branch, node.keys[i], node.values[i], hashOf(node.keys[i]) >>> (5 * depth), depth);
+      branch = insert(branch, node.keys[i], node.values[i], hashKey(node.keys[i]) >>> (5 * depth), depth);
     }
     return insert(branch, key, value, hash, depth);
   }
@@ -158,7 +158,7 @@ function remove<K extends string | number, V>(node: Node<K, V>, key: K, hash: nu
 }
 
 /** Hashes a string (FNV-1a over its code units) or an integer to 32 unsigned bits. */
-function hashOf(key: string | number): number {
+function hashKey(key: string | number): number {
   let hash = 0x811c9dc5;
   if (typeof key === "number") {
     hash = Math.imul(key ^ (key >>> 16), 0x45d9f3b);

@@ -62,7 +62,7 @@ function digest(variant: Variant, bytes: Uint8Array): Uint8Array {
     rotate(word, a) ^ rotate(word, b) ^ rotate(word, c);
   const schedule = (word: bigint, [a, b, c]: readonly [number, number, number]): bigint =>
     rotate(word, a) ^ rotate(word, b) ^ (word >> BigInt(c));
-  const constants = constantsOf(variant);
+  const constants = computeConstants(variant);
   const padded = new Uint8Array(Math.ceil((bytes.length + 1 + 2 * wordBytes) / blockBytes) * blockBytes);
   padded.set(bytes);
   padded[bytes.length] = 0x80;
@@ -105,7 +105,7 @@ const constantsByVariant = new Map<Variant, Constants>();
  * Returns the initial hash values and the round constants: fractional parts of the square roots and
  * cube roots of the first primes.
  */
-function constantsOf(variant: Variant): Constants {
+function computeConstants(variant: Variant): Constants {
   const before = constantsByVariant.get(variant);
   if (before !== undefined) return before;
   const bits = BigInt(variant.wordBits);
@@ -113,15 +113,15 @@ function constantsOf(variant: Variant): Constants {
   const primes: bigint[] = [];
   for (let n = 2n; primes.length < variant.rounds; n++) if (primes.every((prime) => n % prime !== 0n)) primes.push(n);
   const constants = {
-    start: primes.slice(0, 8).map((prime) => root(prime << (2n * bits), 2n) & mask),
-    rounds: primes.map((prime) => root(prime << (3n * bits), 3n) & mask),
+    start: primes.slice(0, 8).map((prime) => integerRoot(prime << (2n * bits), 2n) & mask),
+    rounds: primes.map((prime) => integerRoot(prime << (3n * bits), 3n) & mask),
   };
   constantsByVariant.set(variant, constants);
   return constants;
 }
 
 /** Returns the integer part of the `degree`-th root of `value`, found by bisection. */
-function root(value: bigint, degree: bigint): bigint {
+function integerRoot(value: bigint, degree: bigint): bigint {
   let low = 0n;
   let high = 1n << 80n;
   while (high - low > 1n) {

@@ -24,12 +24,12 @@ export function assignPartitions(
   const sorted = [...members].sort((a, b) => (a.memberId < b.memberId ? -1 : 1));
   switch (assignor) {
     case "range":
-      return byRange(sorted, counts);
+      return assignByRange(sorted, counts);
     case "roundrobin":
     case "RoundRobinAssigner":
-      return byRoundRobin(sorted, counts);
+      return assignRoundRobin(sorted, counts);
     case "cooperative-sticky":
-      return sticky(sorted, counts);
+      return assignSticky(sorted, counts);
   }
 }
 
@@ -38,7 +38,10 @@ function emptyAssignment(members: readonly Subscriber[]): Map<string, TopicParti
 }
 
 /** Assigns each subscriber of a topic a range of its partitions, like Kafka's range assignor. */
-function byRange(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, TopicPartition[]> {
+function assignByRange(
+  members: readonly Subscriber[],
+  counts: ReadonlyMap<string, number>,
+): Map<string, TopicPartition[]> {
   const assignment = emptyAssignment(members);
   for (const [topic, count] of counts) {
     const subscribers = members.filter(({ topics }) => topics.includes(topic));
@@ -57,7 +60,7 @@ function byRange(members: readonly Subscriber[], counts: ReadonlyMap<string, num
  * Assigns all partitions of all topics to the members in turn, skipping members that do not
  * subscribe to the topic.
  */
-function byRoundRobin(
+function assignRoundRobin(
   members: readonly Subscriber[],
   counts: ReadonlyMap<string, number>,
 ): Map<string, TopicPartition[]> {
@@ -72,7 +75,10 @@ function byRoundRobin(
 }
 
 /** Balances the partitions with as few moves as possible. */
-function sticky(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, TopicPartition[]> {
+function assignSticky(
+  members: readonly Subscriber[],
+  counts: ReadonlyMap<string, number>,
+): Map<string, TopicPartition[]> {
   const assignment = emptyAssignment(members);
   const owners = ownersOf(members, counts);
   const all = allPartitions(counts);

@@ -17,7 +17,7 @@ export interface ControllerCallOptions {
  * new one, in ms. If this broker was merely paused, the controller has already executed the
  * requests, and creating a topic a second time would fail.
  */
-const FORWARDED_PATIENCE_MS = 1000;
+const FORWARDED_GRACE_MS = 1000;
 
 /**
  * Sends requests to the active controller, whichever node that is. After a broken connection or
@@ -41,7 +41,7 @@ export class ControllerChannel {
     this.heartbeats = new ControllerLink(ports, controller, `broker-${config.nodeId}-heartbeat`);
     this.requests = new ControllerLink(ports, controller, `broker-${config.nodeId}-controller`);
     const forwarder = `broker-${config.nodeId}-forwarding`;
-    this.forwarding = new ControllerLink(ports, controller, forwarder, FORWARDED_PATIENCE_MS);
+    this.forwarding = new ControllerLink(ports, controller, forwarder, FORWARDED_GRACE_MS);
   }
 
   /**

@@ -26,7 +26,7 @@ export class ControllerLink implements TimerTask {
   private readonly ports: Ports;
   private readonly location: ControllerLocation;
   private readonly clientId: string;
-  private readonly patienceMs: number;
+  private readonly graceMs: number;
   private peer: PeerLink | null;
   /** The previous connection, while its calls may still get responses. */
   private previous: PeerLink | null;
@@ -40,14 +40,14 @@ export class ControllerLink implements TimerTask {
 
   /**
    * Creates a link. After a reconnection to the same controller, calls in flight are resent unless
-   * their responses arrive on the old connection within `patienceMs`. Pass more than 0 if calls
+   * their responses arrive on the old connection within `graceMs`. Pass more than 0 if calls
    * must not take effect twice.
    */
-  constructor(ports: Ports, location: ControllerLocation, clientId: string, patienceMs = 0) {
+  constructor(ports: Ports, location: ControllerLocation, clientId: string, graceMs = 0) {
     this.ports = ports;
     this.location = location;
     this.clientId = clientId;
-    this.patienceMs = patienceMs;
+    this.graceMs = graceMs;
     this.peer = null;
     this.previous = null;
     this.waiting = [];
@@ -145,7 +145,7 @@ export class ControllerLink implements TimerTask {
     const now = this.ports.clock.monotonicMs();
     const calls = this.waiting;
     this.waiting = [];
-    const peer = this.peerAt(endpoint);
+    const peer = this.linkTo(endpoint);
     for (const call of calls) {
       peer.callNewest(
         call.api,
@@ -157,7 +157,7 @@ export class ControllerLink implements TimerTask {
     }
   }
 
-  private peerAt(endpoint: HostPort): PeerLink {
+  private linkTo(endpoint: HostPort): PeerLink {
     const { peer } = this;
     if (peer !== null && peer.host === endpoint.host && peer.port === endpoint.port) return peer;
     if (peer !== null) this.dropPeer();
@@ -176,14 +176,14 @@ export class ControllerLink implements TimerTask {
   /** Makes the next call open a new connection. */
   private renewPeer(): void {
     const { peer } = this;
-    if (peer === null || peer.pendingCount === 0 || this.patienceMs === 0) {
+    if (peer === null || peer.pendingCount === 0 || this.graceMs === 0) {
       this.dropPeer();
       return;
     }
     this.previous?.close();
     this.previous = peer;
     this.peer = null;
-    this.ports.timers.schedule(this.patienceMs, { onTimer: () => peer.close() });
+    this.ports.timers.schedule(this.graceMs, { onTimer: () => peer.close() });
   }
 
   private dropPeer(): void {

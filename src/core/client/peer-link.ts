@@ -66,7 +66,7 @@ interface PendingCall extends SentRequest {
 /** A call that waits until the peer's versions are known. */
 interface QueuedCall {
   readonly api: Api;
-  readonly versionMin: number;
+  readonly minVersion: number;
   readonly versionMax: number;
   readonly body: unknown;
   readonly handler: CallHandler;
@@ -154,7 +154,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   }
 
   /**
-   * Sends a request in the newest common version from `versionMin` to `versionMax`. Requires
+   * Sends a request in the newest common version from `minVersion` to `versionMax`. Requires
    * `negotiates`.
    */
   callNewest<A extends Api>(
@@ -163,10 +163,10 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     handler: CallHandler<A>,
     versionMax = api.maxVersion,
     timeoutMs = this.options.requestTimeoutMs,
-    versionMin = api.minVersion,
+    minVersion = api.minVersion,
   ): void {
     this.connect();
-    const queued = { api, versionMin, versionMax, body, handler: handler as CallHandler, timeoutMs };
+    const queued = { api, minVersion, versionMax, body, handler: handler as CallHandler, timeoutMs };
     if (this.session?.knowsVersions === true) this.sendQueued(queued);
     else this.queued.push(queued);
   }
@@ -203,7 +203,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   private sendQueued(queued: QueuedCall): void {
     const newest = this.versionOf(queued.api) as number;
     const version = Math.min(newest, queued.versionMax);
-    if (newest < 0 || version < queued.versionMin) queued.handler.onNoResponse("unsupported");
+    if (newest < 0 || version < queued.minVersion) queued.handler.onNoResponse("unsupported");
     else this.send(queued.api, version, queued.body, queued.handler, queued.timeoutMs);
   }
 

@@ -10,7 +10,7 @@ import {
 } from "./catalogue.js";
 import { describeTopic } from "./describe.js";
 import { groupRanges } from "./group-ranges.js";
-import { addressLimitsReason } from "./node-checks.js";
+import { validateAddressLimits } from "./node-checks.js";
 import type { NodeConfig } from "./node-config.js";
 import {
   EffectiveBroker,
@@ -100,11 +100,11 @@ export class ConfigRules {
   validate(type: number, name: string, overrides: Overrides): ConfigError | null {
     switch (type) {
       case TOPIC:
-        return invalidConfig(valuesReason(topicDefinitions, "topic", overrides) ?? this.topicReason(overrides));
+        return invalidConfig(validateValues(topicDefinitions, "topic", overrides) ?? this.validateTopic(overrides));
       case BROKER:
-        return invalidRequest(brokerReason(name, overrides) ?? this.brokerCombinationReason(name, overrides));
+        return invalidRequest(validateBroker(name, overrides) ?? this.validateBrokerCombination(name, overrides));
       case GROUP:
-        return invalidConfig(valuesReason(groupDefinitions, "group", overrides) ?? this.groupReason(overrides));
+        return invalidConfig(validateValues(groupDefinitions, "group", overrides) ?? this.validateGroup(overrides));
       case CLIENT_METRICS:
         return clientMetricsError(overrides);
       default:
@@ -115,11 +115,11 @@ export class ConfigRules {
   isList(type: number, key: string): boolean {
     // Client metrics configs are lists, but Apache Kafka does not let clients append to them.
     if (type === CLIENT_METRICS) return false;
-    return definitionOf(type, key)?.type === "list";
+    return findDefinition(type, key)?.type === "list";
   }
 
   defaultValue(type: number, key: string): string | null {
-    return definitionOf(type, key)?.defaultValue ?? null;
+    return findDefinition(type, key)?.defaultValue ?? null;
   }
 
   staticTopicValue(key: string): string {
@@ -144,7 +144,7 @@ export class ConfigRules {
   /**
    * Validates a broker's values in combination, and the values that topics would inherit from them.
    */
-  private brokerCombinationReason(resource: string, overrides: Overrides): string | null {
+  private validateBrokerCombination(resource: string, overrides: Overrides): string | null {
     const layers =
       resource === "" ? { cluster: overrides, broker: NO_OVERRIDES } : { cluster: NO_OVERRIDES, broker: overrides };
     const invalidDefault = findInvalidTopicDefault(layers, this.node);
@@ -152,9 +152,9 @@ export class ConfigRules {
       return `Invalid value ${invalidDefault.value} for configuration ${invalidDefault.name}: ${invalidDefault.reason}.`;
     const broker = new EffectiveBroker(layers, this.node);
     const limits = broker.text(ADDRESS_LIMITS);
-    const limitsReason = addressLimitsReason(limits);
+    const limitsReason = validateAddressLimits(limits);
     if (limitsReason !== null) return `Invalid value ${limits} for configuration ${ADDRESS_LIMITS}: ${limitsReason}.`;
-    const outOfBounds = outOfBoundsReason(broker);
+    const outOfBounds = validateBounds(broker);
     if (outOfBounds !== null) return outOfBounds;
     const lowest = broker.number("log.cleaner.min.compaction.lag.ms");
     const highest = broker.number("log.cleaner.max.compaction.lag.ms");
@@ -162,7 +162,7 @@ export class ConfigRules {
     return `log.cleaner.min.compaction.lag.ms (${lowest}) must not be more than log.cleaner.max.compaction.lag.ms (${highest}).`;
   }
 
-  private topicReason(overrides: Overrides): string | null {
+  private validateTopic(overrides: Overrides): string | null {
     const values = new EffectiveResource(topicDefinitions, overrides, this.broker(NO_OVERRIDES));
     const lowest = values.number("min.compaction.lag.ms");
     const highest = values.number("max.compaction.lag.ms");
@@ -175,7 +175,7 @@ export class ConfigRules {
     return null;
   }
 
-  private groupReason(overrides: Overrides): string | null {
+  private validateGroup(overrides: Overrides): string | null {
     const values = new EffectiveResource(groupDefinitions, overrides, this.broker(NO_OVERRIDES));
     for (const { name, min, max, onlyIfSet } of groupRanges) {
       if (onlyIfSet && !overrides.has(name)) continue;
@@ -211,7 +211,7 @@ function invalidRequest(message: string | null): ConfigError | null {
   return message === null ? null : { code: ErrorCode.INVALID_REQUEST, message };
 }
 
-function definitionsOf(type: number): Definitions {
+function definitionsForType(type: number): Definitions {
   switch (type) {
     case TOPIC:
       return topicDefinitions;
@@ -224,13 +224,13 @@ function definitionsOf(type: number): Definitions {
   }
 }
 
-function definitionOf(type: number, key: string) {
-  if (type !== BROKER) return definitionsOf(type).get(key);
+function findDefinition(type: number, key: string) {
+  if (type !== BROKER) return definitionsForType(type).get(key);
   const base = listenerOverrideOf(key) ?? key;
   return brokerDefinitions.get(base) ?? dynamicOnlyDefinitions.get(base);
 }
 
-function valuesReason(definitions: Definitions, scope: string, overrides: Overrides): string | null {
+function validateValues(definitions: Definitions, scope: string, overrides: Overrides): string | null {
   for (const [name, text] of overrides) {
     const definition = definitions.get(name);
     if (definition === undefined) return `Unknown ${scope} config name: ${name}`;
@@ -245,9 +245,9 @@ function valuesReason(definitions: Definitions, scope: string, overrides: Overri
  * all are valid. As in Apache Kafka, unknown names are allowed, because they may belong to a
  * plug-in.
  */
-function brokerReason(resource: string, overrides: Overrides): string | null {
+function validateBroker(resource: string, overrides: Overrides): string | null {
   for (const [name, text] of overrides) {
-    const definition = definitionOf(BROKER, name);
+    const definition = findDefinition(BROKER, name);
     if (definition === undefined) continue;
     if (definition.updateMode === "read-only") {
       return `This config cannot be updated dynamically, only in the broker's file: ${name}`;
@@ -280,7 +280,7 @@ function brokerReason(resource: string, overrides: Overrides): string | null {
  * Checks bounds that also apply to properties files, and limits that would lock out all clients.
  * Returns the reason for the first invalid value, or null if all are valid.
  */
-function outOfBoundsReason(broker: EffectiveBroker): string | null {
+function validateBounds(broker: EffectiveBroker): string | null {
   const invalidValue = (name: string, reason: string): string =>
     `Invalid value ${broker.number(name)} for configuration ${name}: ${reason}.`;
   const bufferSize = "log.cleaner.dedupe.buffer.size";
@@ -301,7 +301,7 @@ function clientMetricsError(overrides: Overrides): ConfigError | null {
   for (const name of overrides.keys()) {
     if (!clientMetricsDefinitions.has(name)) return invalidRequest(`Unknown client metrics config name: ${name}`);
   }
-  const reason = valuesReason(clientMetricsDefinitions, "client metrics", overrides);
+  const reason = validateValues(clientMetricsDefinitions, "client metrics", overrides);
   if (reason !== null) return invalidConfig(reason);
   const interval = overrides.get("interval.ms");
   if (interval !== undefined && (Number(interval) < PUSH_MS_MIN || Number(interval) > PUSH_MS_MAX)) {
@@ -309,10 +309,10 @@ function clientMetricsError(overrides: Overrides): ConfigError | null {
       `Invalid value ${interval} for configuration interval.ms: it must be from ${PUSH_MS_MIN} to ${PUSH_MS_MAX}.`,
     );
   }
-  return invalidConfig(matchReason(overrides));
+  return invalidConfig(validateMatchPatterns(overrides));
 }
 
-function matchReason(overrides: Overrides): string | null {
+function validateMatchPatterns(overrides: Overrides): string | null {
   const patterns = overrides.get("match") ?? "";
   for (const pattern of patterns === "" ? [] : patterns.split(",")) {
     const [name, regex, ...rest] = pattern.split("=").map((part) => part.trim());

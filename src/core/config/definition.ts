@@ -57,7 +57,7 @@ export interface ConfigDefinition extends ConfigLimits {
   readonly synonyms: readonly string[];
 }
 
-interface Extras extends ConfigLimits {
+interface DefinitionOptions extends ConfigLimits {
   readonly updateMode?: UpdateMode;
   readonly isInternal?: true;
   readonly synonyms?: readonly string[];
@@ -72,7 +72,7 @@ type Define<T> = (
   defaultValue: Default<T>,
   importance: Importance,
   documentation: string,
-  extras?: Extras,
+  extras?: DefinitionOptions,
 ) => ConfigDefinition;
 
 export const boolean = definer<boolean>("boolean");

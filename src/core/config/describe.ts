@@ -76,7 +76,7 @@ export function describeTopic(
 ): DescribedConfig[] {
   const effective = new EffectiveResource(topicDefinitions, topic, new EffectiveBroker(broker, node));
   return selectDefinitions(topicDefinitions.values(), topic, options).map((definition) => {
-    const value = shownText(definition, effective.textOf(definition));
+    const value = displayValue(definition, effective.textOf(definition));
     // Kafka describes only the first synonym. `synonymsOf` returns that synonym and all other
     // configs with the same meaning.
     const synonyms = definition.synonyms.length === 0 ? [] : synonymsOf(definition.synonyms[0], broker, node, options);
@@ -92,13 +92,13 @@ export function describeBroker(broker: BrokerOverrides, node: NodeConfig, option
   const effective = new EffectiveBroker(broker, node);
   const described = selectDefinitions(brokerDefinitions.values(), node.properties, options).map((definition) => {
     const text = definition.name === "default.replication.factor" ? replicationFactorText(node, options) : null;
-    const value = shownText(definition, text ?? effective.textOf(definition));
-    return brokerEntry(definition, value, synonymsOf(definition.name, broker, node, options), options);
+    const value = displayValue(definition, text ?? effective.textOf(definition));
+    return describeBrokerConfig(definition, value, synonymsOf(definition.name, broker, node, options), options);
   });
   const others = new Map([...node.properties, ...broker.cluster, ...broker.broker]);
   for (const [name, text] of others) {
     if (!brokerDefinitions.has(name) && isSelected(name, options)) {
-      described.push(otherEntry(name, text, synonymsOf(name, broker, node, options), options));
+      described.push(describeUnlistedConfig(name, text, synonymsOf(name, broker, node, options), options));
     }
   }
   return described;
@@ -109,7 +109,7 @@ export function describeCluster(cluster: Overrides, options: DescribeOptions): D
   const entries: DescribedConfig[] = [];
   for (const [name, text] of cluster) {
     if (!isSelected(name, options)) continue;
-    const definition = definitionOf(name);
+    const definition = findDefinition(name);
     const value = definition === null || definition.isSensitive ? null : text;
     const synonyms = brokerSynonyms(name)
       .filter((synonym) => cluster.has(synonym))
@@ -120,8 +120,8 @@ export function describeCluster(cluster: Overrides, options: DescribeOptions): D
       }));
     entries.push(
       definition === null || !brokerDefinitions.has(name)
-        ? otherEntry(name, text, synonyms, options)
-        : brokerEntry(definition, shownText(definition, text), synonyms, options),
+        ? describeUnlistedConfig(name, text, synonyms, options)
+        : describeBrokerConfig(definition, displayValue(definition, text), synonyms, options),
     );
   }
   return entries;
@@ -135,7 +135,7 @@ export function describeGroup(
 ): DescribedConfig[] {
   const effective = new EffectiveResource(groupDefinitions, group, new EffectiveBroker(broker, node));
   return selectDefinitions(groupDefinitions.values(), group, options).map((definition) => {
-    const value = shownText(definition, effective.textOf(definition));
+    const value = displayValue(definition, effective.textOf(definition));
     const { name, defaultValue } = definition;
     const synonyms =
       definition.synonyms.length > 0
@@ -149,7 +149,7 @@ export function describeGroup(
 export function describeClientMetrics(overrides: Overrides, options: DescribeOptions): DescribedConfig[] {
   return selectDefinitions(clientMetricsDefinitions.values(), overrides, options).map((definition) => {
     const own = overrides.get(definition.name);
-    const value = shownText(definition, own ?? definition.defaultValue);
+    const value = displayValue(definition, own ?? definition.defaultValue);
     const synonyms = own === undefined ? [] : [{ name: definition.name, value, source: ConfigSource.clientMetrics }];
     return describeConfig(definition, value, synonyms, false, options);
   });
@@ -171,7 +171,7 @@ function selectDefinitions(
   return [...all].filter(({ name, isInternal }) => (!isInternal || given.has(name)) && isSelected(name, options));
 }
 
-function shownText(definition: ConfigDefinition, text: string | null): string | null {
+function displayValue(definition: ConfigDefinition, text: string | null): string | null {
   return text === null || definition.isSensitive ? null : canonicalText(definition, text);
 }
 
@@ -202,7 +202,7 @@ function documentationOf({ isIgnored, documentation }: ConfigDefinition): string
   return isIgnored ? `Accepted for compatibility, without effect. ${documentation}` : documentation;
 }
 
-function brokerEntry(
+function describeBrokerConfig(
   definition: ConfigDefinition,
   value: string | null,
   synonyms: readonly DescribedSynonym[],
@@ -215,13 +215,13 @@ function brokerEntry(
  * Describes a config that is not a regular broker config: a listener's override, a config that only
  * a running broker can have, or an unknown config, whose value is hidden.
  */
-function otherEntry(
+function describeUnlistedConfig(
   name: string,
   text: string,
   synonyms: readonly DescribedSynonym[],
   options: DescribeOptions,
 ): DescribedConfig {
-  const definition = definitionOf(name);
+  const definition = findDefinition(name);
   return {
     name,
     value: definition === null || definition.isSensitive ? null : text,
@@ -234,7 +234,7 @@ function otherEntry(
   };
 }
 
-function definitionOf(name: string): ConfigDefinition | null {
+function findDefinition(name: string): ConfigDefinition | null {
   const base = listenerOverrideOf(name) ?? name;
   return brokerDefinitions.get(base) ?? dynamicOnlyDefinitions.get(base) ?? null;
 }
@@ -250,7 +250,7 @@ function synonymsOf(
   options: DescribeOptions,
 ): DescribedSynonym[] {
   const names = brokerSynonyms(name);
-  const isHidden = definitionOf(name)?.isSensitive ?? true;
+  const isHidden = findDefinition(name)?.isSensitive ?? true;
   const found: DescribedSynonym[] = [];
   const add = (source: number, textOf: (synonym: string) => string | null | undefined) => {
     for (const synonym of names) {

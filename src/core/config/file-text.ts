@@ -12,7 +12,7 @@ export function fileText(bytes: Uint8Array): string {
   if (bytes.length >= 2 && first !== 0 && second === 0) return decodeUtf16(bytes, 0);
   if (bytes.length >= 2 && first === 0 && second !== 0) return decodeUtf16(bytes, 1);
   const text = readText(bytes, 0, bytes.length);
-  if (text.includes("\ufffd") && !isSame(textBytes(text), bytes)) return decodeLatin1(bytes);
+  if (text.includes("\ufffd") && !hasSameBytes(textBytes(text), bytes)) return decodeLatin1(bytes);
   return text.startsWith("\ufeff") ? text.slice(1) : text;
 }
 
@@ -37,6 +37,6 @@ function textFromCodes(length: number, codeAt: (at: number) => number): string {
   return text;
 }
 
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function hasSameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

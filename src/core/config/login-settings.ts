@@ -3,12 +3,12 @@ import { ListenerValues } from "./listener-values.js";
 import type { NodeConfig, SecurityProtocol } from "./node-config.js";
 
 /** The supported SASL mechanisms, with the login module of each. */
-const MODULE_OF: Readonly<Record<string, JaasModule>> = {
+const MODULE_BY_MECHANISM: Readonly<Record<string, JaasModule>> = {
   PLAIN: "plain",
   "SCRAM-SHA-256": "scram",
   "SCRAM-SHA-512": "scram",
 };
-export const MECHANISMS: readonly string[] = Object.keys(MODULE_OF);
+export const MECHANISMS: readonly string[] = Object.keys(MODULE_BY_MECHANISM);
 
 const JAAS = "sasl.jaas.config";
 const USER = "user_";
@@ -65,7 +65,7 @@ export function listenerMechanisms(
       continue;
     }
     const own = new ListenerValues(config, listener, name);
-    const entry = jaasOf(config, listener, name, onProblem);
+    const entry = readJaasEntry(config, listener, name, onProblem);
     const users = new Map<string, string>();
     if (name === "PLAIN" && entry !== null) {
       for (const [option, value] of entry.options) {
@@ -93,7 +93,7 @@ export function peerLogin(
   mechanism: string,
   onProblem: (problem: SettingProblem) => void = () => undefined,
 ): PeerLogin | null {
-  const entry = jaasOf(config, listener, mechanism, onProblem);
+  const entry = readJaasEntry(config, listener, mechanism, onProblem);
   const username = entry?.options.get("username");
   const password = entry?.options.get("password");
   if (username !== undefined && password !== undefined) return { mechanism, username, password };
@@ -105,7 +105,7 @@ export function peerLogin(
 }
 
 /** Returns the JAAS line of a listener's SASL mechanism, or null if it is missing or invalid. */
-function jaasOf(
+function readJaasEntry(
   config: Pick<NodeConfig, "properties">,
   listener: string,
   mechanism: string,
@@ -118,7 +118,7 @@ function jaasOf(
   if (line === undefined) return null;
   const entry = parseJaas(line);
   if (typeof entry === "string") onProblem({ name, reason: entry });
-  else if (entry.module === MODULE_OF[mechanism]) return entry;
+  else if (entry.module === MODULE_BY_MECHANISM[mechanism]) return entry;
   else onProblem({ name, reason: `its login module does not match ${mechanism}` });
   return null;
 }

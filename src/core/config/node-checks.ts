@@ -2,7 +2,7 @@ import { groupRanges } from "./group-ranges.js";
 import type { ListenerConfig, NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
 import { findInvalidTopicDefault, NO_BROKER_OVERRIDES } from "./settings.js";
-import { superUsersOf } from "./super-users.js";
+import { parseSuperUsers } from "./super-users.js";
 
 const ANY_ADDRESS = "0.0.0.0";
 const MIB = 1048576;
@@ -19,7 +19,7 @@ export function checkNode(config: NodeConfig, problems: Problems): void {
 }
 
 function checkAuthorizer(config: NodeConfig, problems: Problems): void {
-  for (const user of superUsersOf(config.text("super.users"))) {
+  for (const user of parseSuperUsers(config.text("super.users"))) {
     if (/^[^:]+:./.test(user)) continue;
     problems.error("super.users", `${user} must have the form TYPE:NAME, such as User:admin; separate several by ";"`);
   }
@@ -27,7 +27,7 @@ function checkAuthorizer(config: NodeConfig, problems: Problems): void {
     if (
       config.isController &&
       config.quorumVoters.length > 1 &&
-      superUsersOf(config.text("super.users")).length === 0
+      parseSuperUsers(config.text("super.users")).length === 0
     ) {
       problems.error(
         "super.users",
@@ -166,7 +166,7 @@ function addressLimits(text: string): string[] {
 }
 
 /** Returns why a value of max.connections.per.ip.overrides is invalid, or null if it is valid. */
-export function addressLimitsReason(text: string): string | null {
+export function validateAddressLimits(text: string): string | null {
   const areValid = addressLimits(text).every((entry) => /^[0-9a-zA-Z\-%._:]*:\d+$/.test(entry));
   return areValid ? null : "each part must be HOST:COUNT";
 }
@@ -181,7 +181,7 @@ function checkConnections(config: NodeConfig, problems: Problems): void {
   }
   const overrides = "max.connections.per.ip.overrides";
   const entries = addressLimits(config.text(overrides));
-  const reason = addressLimitsReason(config.text(overrides));
+  const reason = validateAddressLimits(config.text(overrides));
   if (reason !== null) problems.error(overrides, reason);
   if (config.number("max.connections.per.ip") === 0 && entries.length === 0) {
     problems.error("max.connections.per.ip", `it may be 0 only with ${overrides}`);

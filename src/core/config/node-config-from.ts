@@ -106,7 +106,7 @@ function createConfig(values: PropertyValues, sources: ConfigSources, problems: 
   if (problems.has(mapName)) return null;
   const listeners = parseListeners("listeners", given, protocols, true, problems);
   const quorumVoters = parseVoters(values, problems);
-  const advertisedListeners = advertisedListenersOf(
+  const advertisedListeners = resolveAdvertisedListeners(
     values,
     listeners,
     protocols,
@@ -162,7 +162,7 @@ function parseVoters(values: PropertyValues, problems: Problems): VoterConfig[] 
  * in `listeners`. A controller listener that `advertised.listeners` omits is advertised at its own
  * address or, if it has no host, at its address in `controller.quorum.voters`.
  */
-function advertisedListenersOf(
+function resolveAdvertisedListeners(
   values: PropertyValues,
   listeners: readonly ListenerConfig[],
   protocols: ProtocolMap,

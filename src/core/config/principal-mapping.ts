@@ -30,7 +30,7 @@ export class PrincipalMapping {
       let pattern: RegExp | null = null;
       try {
         // As in Apache Kafka, a pattern must match the whole subject.
-        if (isDefault === undefined) pattern = wholePattern(source);
+        if (isDefault === undefined) pattern = toFullMatchRegExp(source);
       } catch {
         return `the pattern ${source} is not a regular expression that JavaScript supports`;
       }
@@ -60,7 +60,7 @@ export class PrincipalMapping {
  * Converts a Java pattern to a JavaScript pattern that matches the whole subject. `(?i)` at the
  * beginning becomes the flag that ignores case.
  */
-function wholePattern(source: string): RegExp {
+function toFullMatchRegExp(source: string): RegExp {
   const ignoresCase = source.startsWith("(?i)");
   return new RegExp(`^(?:${ignoresCase ? source.slice(4) : source})$`, ignoresCase ? "i" : "");
 }

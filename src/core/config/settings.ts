@@ -3,7 +3,7 @@ import { brokerDefinitions, groupDefinitions, topicDefinitions } from "./catalog
 import { defaultText } from "./defaults.js";
 import type { ConfigDefinition } from "./definition.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
-import { brokerSynonyms, unitOf } from "./synonyms.js";
+import { brokerSynonyms, unitFactor } from "./synonyms.js";
 import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 
 /** Dynamic configs of one resource by name, from the metadata image. */
@@ -97,13 +97,13 @@ interface CachedSettings {
  * Cache of the latest settings by node. An entry is valid as long as the override maps are the same
  * objects, because such maps are replaced, never modified.
  */
-const latestOfNodes: WeakMap<NodeConfig, CachedSettings> = new WeakMap();
+const latestByNode: WeakMap<NodeConfig, CachedSettings> = new WeakMap();
 
 function latestSettings(overrides: BrokerOverrides, node: NodeConfig): CachedSettings {
-  const known = latestOfNodes.get(node);
+  const known = latestByNode.get(node);
   if (known?.overrides.cluster === overrides.cluster && known.overrides.broker === overrides.broker) return known;
   const fresh = { overrides, broker: new EffectiveBroker(overrides, node), topics: new WeakMap() };
-  latestOfNodes.set(node, fresh);
+  latestByNode.set(node, fresh);
   return fresh;
 }
 
@@ -155,7 +155,7 @@ export class EffectiveBroker extends DefinedValues {
       assert(definition !== undefined, `unknown broker config ${name}`);
       const text = this.textOf(definition);
       if (text === null) continue;
-      const unit = unitOf(name);
+      const unit = unitFactor(name);
       return unit === 1 ? text : String(Number(text) * unit);
     }
     return null;

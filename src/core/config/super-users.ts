@@ -1,5 +1,5 @@
 /** Returns the principals in the value of `super.users`. */
-export function superUsersOf(text: string): string[] {
+export function parseSuperUsers(text: string): string[] {
   return text
     .split(";")
     .map((user) => user.trim())

@@ -63,7 +63,7 @@ export function isTlsStoreOfListener(name: string): boolean {
  * Returns the factor that converts the value of a broker config to the topic config's unit. Hours
  * and minutes are converted to milliseconds, and the factor is 1 for all other values.
  */
-export function unitOf(synonym: string): number {
+export function unitFactor(synonym: string): number {
   if (synonym.endsWith(".hours")) return 3600000;
   return synonym.endsWith(".minutes") ? 60000 : 1;
 }

@@ -27,7 +27,7 @@ export function threadCountReason(before: BrokerOverrides, after: BrokerOverride
   const current = new EffectiveBroker(before, node);
   const next = new EffectiveBroker(after, node);
   for (const name of THREAD_COUNTS) {
-    const reason = stepReason(name, current.number(name), next.number(name));
+    const reason = validateResize(name, current.number(name), next.number(name));
     if (reason !== null) return reason;
   }
   for (const { name: listener } of node.listeners) {
@@ -35,7 +35,11 @@ export function threadCountReason(before: BrokerOverrides, after: BrokerOverride
     const name = `listener.name.${listener.toLowerCase()}.${NETWORK_THREADS}`;
     const wanted = listenerThreadCount(name, after, node);
     if (wanted === null) continue;
-    const reason = stepReason(name, listenerThreadCount(name, before, node) ?? current.number(NETWORK_THREADS), wanted);
+    const reason = validateResize(
+      name,
+      listenerThreadCount(name, before, node) ?? current.number(NETWORK_THREADS),
+      wanted,
+    );
     if (reason !== null) return reason;
   }
   return null;
@@ -48,7 +52,7 @@ function listenerThreadCount(name: string, overrides: BrokerOverrides, node: Nod
   return Number.isInteger(count) ? count : null;
 }
 
-function stepReason(name: string, count: number, wanted: number): string | null {
+function validateResize(name: string, count: number, wanted: number): string | null {
   const lowest = Math.max(1, Math.floor(count / 2));
   const highest = count * 2;
   if (wanted === count || (wanted >= lowest && wanted <= highest)) return null;

@@ -90,14 +90,14 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
 /**
  * Maximum number of unknown names that get a warning of their own. Further names share one warning.
  */
-const UNKNOWN_MAX = 20;
+const MAX_UNKNOWN_WARNINGS = 20;
 
 /** Warns about names that are neither Kafka configs nor Holdfast configs. */
 export function warnAboutUnknown(names: readonly string[], problems: Problems): void {
   const unreported: string[] = [];
   let reported = 0;
   for (const name of names) {
-    if (!REMOVED.has(name) && !hasForeignPrefix(name) && ++reported > UNKNOWN_MAX) unreported.push(name);
+    if (!REMOVED.has(name) && !hasForeignPrefix(name) && ++reported > MAX_UNKNOWN_WARNINGS) unreported.push(name);
     else {
       const why = unknownReason(name);
       if (why !== null) problems.warn(name, `${why}${why.endsWith("?") ? " It" : "; it"} is ignored`);

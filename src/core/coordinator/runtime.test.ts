@@ -125,7 +125,7 @@ test("writes in the same turn of the event loop share a batch, and each sees the
 
 test("writes are split at the topic's batch size limit, and an oversized atomic write is rejected", () => {
   const lab = new Lab();
-  lab.logs.batchBytesMax = 1_000;
+  lab.logs.maxMessageBytes = 1_000;
   const outcomes = [1, 2, 3, 4].map((value) => lab.write(resultOf([entry(value, 300)])));
   const many = [5, 6, 7, 8].map((value) => entry(value, 300));
   const whole = lab.write(resultOf(many));

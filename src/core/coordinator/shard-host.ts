@@ -82,7 +82,7 @@ export class ShardHost<S extends CoordinatorShard>
   private loader: ShardLoader;
   private batch: RecordInput[];
   private batchBytes: number;
-  private batchBytesMax: number;
+  private maxBatchBytes: number;
   /** Offset of the next record. Includes the records in `batch`. */
   private nextOffset: number;
   private highWatermark: number;
@@ -113,7 +113,7 @@ export class ShardHost<S extends CoordinatorShard>
     this.replayed = { key: NOTHING, value: null, offset: -1, producerId: -1, producerEpoch: -1 };
     this.batch = [];
     this.batchBytes = 0;
-    this.batchBytesMax = 0;
+    this.maxBatchBytes = 0;
     this.nextOffset = 0;
     this.highWatermark = logs.highWatermark(options.topic, partition);
     this.checkEndOffset = 0;
@@ -333,18 +333,18 @@ export class ShardHost<S extends CoordinatorShard>
     const { topic } = this.options;
     const appendError = this.logs.appendError(topic, this.partition, this.leaderEpoch);
     if (appendError !== 0) return coordinatorError(appendError);
-    this.batchBytesMax = this.logs.maxBatchBytes(topic, this.partition) - BATCH_RESERVE_BYTES;
+    this.maxBatchBytes = this.logs.maxBatchBytes(topic, this.partition) - BATCH_RESERVE_BYTES;
     let bytes = 0;
     for (const record of result.records) {
-      const size = sizeOf(record);
-      if (size > this.batchBytesMax) return ErrorCode.UNKNOWN_SERVER_ERROR;
+      const size = estimateRecordBytes(record);
+      if (size > this.maxBatchBytes) return ErrorCode.UNKNOWN_SERVER_ERROR;
       bytes += size;
     }
-    if (bytes > this.batchBytesMax && result.isAtomic) return ErrorCode.UNKNOWN_SERVER_ERROR;
-    if (this.batchBytes + bytes > this.batchBytesMax) this.flush();
+    if (bytes > this.maxBatchBytes && result.isAtomic) return ErrorCode.UNKNOWN_SERVER_ERROR;
+    if (this.batchBytes + bytes > this.maxBatchBytes) this.flush();
     for (const record of result.records) {
-      const size = sizeOf(record);
-      if (this.batchBytes + size > this.batchBytesMax) this.flush();
+      const size = estimateRecordBytes(record);
+      if (this.batchBytes + size > this.maxBatchBytes) this.flush();
       // If the log rejected the flushed batch, the shard was unloaded.
       if (this.state !== "active") return ErrorCode.NOT_COORDINATOR;
       this.batch.push(record);
@@ -441,7 +441,7 @@ export class ShardHost<S extends CoordinatorShard>
   }
 }
 
-function sizeOf(record: CoordinatorRecord): number {
+function estimateRecordBytes(record: CoordinatorRecord): number {
   // The offset delta affects only the length of its own varint, so assume a large one.
   return recordBytes(record, 0, 1_000_000);
 }

@@ -37,8 +37,8 @@ const GROUP_NOT_FOUND_VERSION = 6;
  * every group. The comparison ignores case.
  */
 export function matches(group: Group, states: readonly string[], types: readonly string[]): boolean {
-  const isWantedState = states.length === 0 || states.some((state) => isSame(state, group.state));
-  return isWantedState && (types.length === 0 || types.some((type) => isSame(type, group.type)));
+  const isWantedState = states.length === 0 || states.some((state) => matchesIgnoringCase(state, group.state));
+  return isWantedState && (types.length === 0 || types.some((type) => matchesIgnoringCase(type, group.type)));
 }
 
 export function toListedGroup(group: Group): ListedGroup {
@@ -104,6 +104,6 @@ function notFound(groupId: string, version: number, reason: string): DescribedGr
   };
 }
 
-function isSame(filter: string, name: string): boolean {
+function matchesIgnoringCase(filter: string, name: string): boolean {
   return filter.trim().toLowerCase() === name.toLowerCase();
 }

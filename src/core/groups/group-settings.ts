@@ -8,7 +8,7 @@ export interface GroupSettings {
   readonly initialRebalanceDelayMs: number;
   readonly maxSize: number;
   /** Maximum length of the metadata in a committed offset, in characters. */
-  readonly offsetMetadataMax: number;
+  readonly maxOffsetMetadataLength: number;
   readonly offsetsRetentionMs: number;
   readonly offsetsRetentionCheckMs: number;
   readonly commitTimeoutMs: number;
@@ -39,7 +39,7 @@ export function coordinatorSettings(config: NodeConfig): GroupSettings {
     maxSessionTimeoutMs: config.number("group.max.session.timeout.ms"),
     initialRebalanceDelayMs: config.number("group.initial.rebalance.delay.ms"),
     maxSize: config.number("group.max.size"),
-    offsetMetadataMax: config.number("offset.metadata.max.bytes"),
+    maxOffsetMetadataLength: config.number("offset.metadata.max.bytes"),
     offsetsRetentionMs: config.number("offsets.retention.minutes") * 60_000,
     offsetsRetentionCheckMs: config.number("offsets.retention.check.interval.ms"),
     commitTimeoutMs: config.number("offsets.commit.timeout.ms"),

@@ -45,7 +45,7 @@ import { GroupOffsets } from "./offsets/group-offsets.js";
 const GROUP_NOT_FOUND_VERSION = 9;
 const EXPIRY_KEY = "expiry";
 /** Number of groups to check for expired offsets per turn of the event loop. */
-const GROUPS_IN_SLICE = 500;
+const GROUPS_PER_SLICE = 500;
 
 /**
  * The groups that are stored in one partition of `__consumer_offsets`, with their offsets (Kafka:
@@ -243,7 +243,7 @@ export class GroupShard implements CoordinatorShard {
   }
 
   commit(request: CommitRequest, results: CommitTopicResult[]): CoordinatorResult {
-    return commitOffsets(request, this.settings.offsetMetadataMax, this.rebalance.nowMs, results);
+    return commitOffsets(request, this.settings.maxOffsetMetadataLength, this.rebalance.nowMs, results);
   }
 
   /**
@@ -344,12 +344,12 @@ export class GroupShard implements CoordinatorShard {
    */
   private *deleteExpired(): Generator<CoordinatorResult, void> {
     let records: CoordinatorRecord[] = [];
-    let groupsLeft = GROUPS_IN_SLICE;
+    let groupsLeft = GROUPS_PER_SLICE;
     for (const group of this.groups.values()) {
       if (groupsLeft-- === 0) {
         yield resultOf(records, false);
         records = [];
-        groupsLeft = GROUPS_IN_SLICE;
+        groupsLeft = GROUPS_PER_SLICE;
       }
       const { nowMs } = this.rebalance;
       const hasNoOffsets = expireOffsets(group, this.offsets, nowMs, this.settings.offsetsRetentionMs, records);

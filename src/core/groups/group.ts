@@ -37,7 +37,7 @@ export interface Group {
    * Returns the start of an offset's retention period, in ms since 1970, or null if that period has
    * not started yet (KIP-211).
    */
-  ageStartMs(committed: CommittedOffset): number | null;
+  retentionStartMs(committed: CommittedOffset): number | null;
   /** Returns the records that delete the group, but not its offsets. */
   tombstones(): CoordinatorRecord[];
 }

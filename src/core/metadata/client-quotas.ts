@@ -57,14 +57,14 @@ export function clientQuotaOf(
   const id = clientIds.slice(0, 1);
   for (const each of users) {
     for (const other of clientIds) {
-      const limit = limitOf(quotas, name, [each, other]);
+      const limit = findLimit(quotas, name, [each, other]);
       if (limit !== undefined) return { limit, sharedBy: clientQuotaKey([...user, ...id]) };
     }
-    const limit = limitOf(quotas, name, [each]);
+    const limit = findLimit(quotas, name, [each]);
     if (limit !== undefined) return { limit, sharedBy: clientQuotaKey(user) };
   }
   for (const each of clientIds) {
-    const limit = limitOf(quotas, name, [each]);
+    const limit = findLimit(quotas, name, [each]);
     if (limit !== undefined) return { limit, sharedBy: clientQuotaKey(id) };
   }
   return null;
@@ -76,6 +76,10 @@ function part(entityType: QuotaEntityType, entityName: string | null): Part {
   return { entityType, entityName };
 }
 
-function limitOf(quotas: MetadataImage["clientQuotas"], name: QuotaName, entity: readonly Part[]): number | undefined {
+function findLimit(
+  quotas: MetadataImage["clientQuotas"],
+  name: QuotaName,
+  entity: readonly Part[],
+): number | undefined {
   return quotas.get(clientQuotaKey(entity.slice()))?.quotas.get(name);
 }

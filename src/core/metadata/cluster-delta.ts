@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.js";
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
-import { brokerOf, changedBroker, controllerOf } from "./registration.js";
+import { brokerOf, changedBroker, controllerFromRecord } from "./registration.js";
 
 /**
  * Registrations of brokers and controllers that changed since the previous image (Kafka:
@@ -47,7 +47,7 @@ export class ClusterDelta {
   }
 
   registerController(record: RegisterControllerRecord): void {
-    this.controllers = this.controllers.set(record.controllerId, controllerOf(record));
+    this.controllers = this.controllers.set(record.controllerId, controllerFromRecord(record));
     this.controllersChanged.add(record.controllerId);
   }
 

@@ -21,7 +21,7 @@ export class ImageConfigs {
   }
 
   valuesOf(topic: string, image: MetadataImage): TopicSettings {
-    return topicSettings(this.ofTopic(topic, image), this.overrides(image), this.config);
+    return topicSettings(this.topicOverrides(topic, image), this.overrides(image), this.config);
   }
 
   /**
@@ -29,7 +29,7 @@ export class ImageConfigs {
    * the topic gets the configs of an internal topic. Otherwise, retention would delete the
    * coordinator's state.
    */
-  private ofTopic(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
+  private topicOverrides(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
     const own = image.configs.of(ConfigResource.topic, topic);
     if (own.has("cleanup.policy")) return own;
     const spec = internalTopicSpec(topic, this.config);

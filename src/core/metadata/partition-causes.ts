@@ -77,7 +77,7 @@ function elrCause(change: Change): string {
   for (const id of before.elr) {
     if (after.elr.includes(id)) continue;
     if (after.isr.includes(id)) causes.add(`broker ${id} is in sync again`);
-    else if (isOtherProcess(id, delta, image))
+    else if (isNewIncarnation(id, delta, image))
       causes.add(`broker ${id} returned after an unclean shutdown and may lack records`);
     else causes.add("enough replicas are in sync again");
   }
@@ -88,7 +88,7 @@ function isUnclean({ before, after }: Change): boolean {
   return after.leaderRecoveryState === RECOVERING && before.leaderRecoveryState !== RECOVERING;
 }
 
-function isOtherProcess(id: number, delta: MetadataDelta, image: MetadataImage): boolean {
+function isNewIncarnation(id: number, delta: MetadataDelta, image: MetadataImage): boolean {
   const before = delta.image.cluster.brokers.get(id);
   const after = image.cluster.brokers.get(id);
   return before !== undefined && after !== undefined && before.incarnationId !== after.incarnationId;
@@ -104,7 +104,7 @@ function removalCause(id: number, { before, after, delta, image }: Change): stri
   const broker = image.cluster.brokers.get(id);
   if (broker === undefined) return `broker ${id} was unregistered`;
   if (broker.inControlledShutdown) return `controlled shutdown of broker ${id}`;
-  if (isOtherProcess(id, delta, image)) return `another process registered as broker ${id}`;
+  if (isNewIncarnation(id, delta, image)) return `another process registered as broker ${id}`;
   if (broker.fenced) return `broker ${id} was fenced`;
   if (after.replicas.includes(id) && directoryOf(before, id) !== directoryOf(after, id))
     return `broker ${id} lost its replica`;

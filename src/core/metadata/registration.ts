@@ -14,8 +14,8 @@ export function brokerOf(record: RegisterBrokerRecord): BrokerRegistration {
     id: record.brokerId,
     epoch: record.brokerEpoch,
     incarnationId: record.incarnationId,
-    listeners: listenersOf(record.endPoints),
-    features: featuresOf(record.features),
+    listeners: listenersFromRecord(record.endPoints),
+    features: featuresFromRecord(record.features),
     rack: record.rack,
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
@@ -37,13 +37,13 @@ export function changedBroker(before: BrokerRegistration, record: BrokerRegistra
   };
 }
 
-export function controllerOf(record: RegisterControllerRecord): ControllerRegistration {
+export function controllerFromRecord(record: RegisterControllerRecord): ControllerRegistration {
   return {
     id: record.controllerId,
     incarnationId: record.incarnationId,
     zkMigrationReady: record.zkMigrationReady,
-    listeners: listenersOf(record.endPoints),
-    features: featuresOf(record.features),
+    listeners: listenersFromRecord(record.endPoints),
+    features: featuresFromRecord(record.features),
   };
 }
 
@@ -72,7 +72,7 @@ export function defaultDirectory(broker: BrokerRegistration | undefined): Uuid {
   return broker.directories.length === 1 ? broker.directories[0] : DIRECTORY_UNASSIGNED;
 }
 
-function listenersOf(
+function listenersFromRecord(
   endpoints: readonly { name: string; host: string; port: number; securityProtocol: number }[],
 ): ReadonlyMap<string, Endpoint> {
   const listeners = new Map<string, Endpoint>();
@@ -80,7 +80,7 @@ function listenersOf(
   return listeners;
 }
 
-function featuresOf(
+function featuresFromRecord(
   features: readonly { name: string; minSupportedVersion: number; maxSupportedVersion: number }[],
 ): ReadonlyMap<string, VersionRange> {
   const ranges = new Map<string, VersionRange>();

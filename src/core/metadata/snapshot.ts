@@ -78,8 +78,8 @@ export function brokerRecord(broker: BrokerRegistration, metadataVersion: number
       isMigratingZkBroker: broker.isMigratingZkBroker,
       incarnationId: broker.incarnationId,
       brokerEpoch: broker.epoch,
-      endPoints: endpointsOf(broker.listeners),
-      features: rangesOf(broker.features),
+      endPoints: toRecordEndpoints(broker.listeners),
+      features: toRecordFeatures(broker.features),
       rack: broker.rack,
       fenced: broker.fenced,
       inControlledShutdown: broker.inControlledShutdown,
@@ -97,8 +97,8 @@ export function controllerRecord(controller: ControllerRegistration): MetadataRe
       controllerId: controller.id,
       incarnationId: controller.incarnationId,
       zkMigrationReady: controller.zkMigrationReady,
-      endPoints: endpointsOf(controller.listeners),
-      features: rangesOf(controller.features),
+      endPoints: toRecordEndpoints(controller.listeners),
+      features: toRecordFeatures(controller.features),
     },
   };
 }
@@ -127,13 +127,13 @@ export function partitionRecord(topicId: string, partition: PartitionImage, meta
   };
 }
 
-function endpointsOf(
+function toRecordEndpoints(
   listeners: ReadonlyMap<string, Endpoint>,
 ): { name: string; host: string; port: number; securityProtocol: number }[] {
   return [...listeners].map(([name, endpoint]) => ({ name, ...endpoint }));
 }
 
-function rangesOf(
+function toRecordFeatures(
   features: ReadonlyMap<string, VersionRange>,
 ): { name: string; minSupportedVersion: number; maxSupportedVersion: number }[] {
   return [...features].map(([name, { min, max }]) => ({ name, minSupportedVersion: min, maxSupportedVersion: max }));

@@ -43,11 +43,11 @@ export class TopicsDelta {
   }
 
   setPartition(record: PartitionRecord): void {
-    this.deltaOf(record.topicId).changedPartitions.set(record.partitionId, partitionOf(record));
+    this.getOrCreateDelta(record.topicId).changedPartitions.set(record.partitionId, partitionOf(record));
   }
 
   changePartition(record: PartitionChangeRecord): void {
-    const delta = this.deltaOf(record.topicId);
+    const delta = this.getOrCreateDelta(record.topicId);
     const before =
       delta.changedPartitions.get(record.partitionId) ??
       this.image.byId.get(record.topicId)?.partitions[record.partitionId];
@@ -76,13 +76,13 @@ export class TopicsDelta {
   clearElr(name: string): void {
     if (name === "") {
       for (const topic of this.image.byId.values()) {
-        if (!this.deleted.has(topic.id)) this.clearElrOf(topic.id, topic);
+        if (!this.deleted.has(topic.id)) this.clearTopicElr(topic.id, topic);
       }
-      for (const id of this.created.values()) this.clearElrOf(id, undefined);
+      for (const id of this.created.values()) this.clearTopicElr(id, undefined);
       return;
     }
     const id = this.created.get(name) ?? this.image.byName.get(name)?.id;
-    if (id !== undefined && !this.deleted.has(id)) this.clearElrOf(id, this.image.byId.get(id));
+    if (id !== undefined && !this.deleted.has(id)) this.clearTopicElr(id, this.image.byId.get(id));
   }
 
   apply(): TopicsImage {
@@ -103,18 +103,18 @@ export class TopicsDelta {
     return { byName, byId };
   }
 
-  private clearElrOf(id: Uuid, topic: TopicImage | undefined): void {
+  private clearTopicElr(id: Uuid, topic: TopicImage | undefined): void {
     const changed = this.changed.get(id)?.changedPartitions;
     for (const partition of topic?.partitions ?? []) {
       if (changed?.has(partition.index)) continue;
-      if (hasElr(partition)) this.deltaOf(id).changedPartitions.set(partition.index, withoutElr(partition));
+      if (hasElr(partition)) this.getOrCreateDelta(id).changedPartitions.set(partition.index, withoutElr(partition));
     }
     for (const partition of changed?.values() ?? []) {
       if (hasElr(partition)) changed?.set(partition.index, withoutElr(partition));
     }
   }
 
-  private deltaOf(topicId: Uuid): TopicDelta {
+  private getOrCreateDelta(topicId: Uuid): TopicDelta {
     let delta = this.changed.get(topicId);
     if (delta === undefined) {
       const topic = this.image.byId.get(topicId);

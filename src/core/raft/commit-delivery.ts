@@ -48,7 +48,7 @@ export class CommitDelivery extends LogRead {
   private pendingAt: number;
   private generation: number;
   private readGeneration: number;
-  private kraftLevel: number;
+  private kraftVersionLevel: number;
   /** Records decoded so far from the batch at `pendingAt`; null if decoding has not started. */
   private records: MetadataRecord[] | null;
   private sliceEndMs: number;
@@ -68,7 +68,7 @@ export class CommitDelivery extends LogRead {
     this.pendingAt = 0;
     this.generation = 0;
     this.readGeneration = 0;
-    this.kraftLevel = 0;
+    this.kraftVersionLevel = 0;
     this.records = null;
     this.sliceEndMs = 0;
   }
@@ -86,8 +86,8 @@ export class CommitDelivery extends LogRead {
   addVoters(): void {}
 
   addKraftVersion(_offset: number, level: number): void {
-    if (level === this.kraftLevel) return;
-    this.kraftLevel = level;
+    if (level === this.kraftVersionLevel) return;
+    this.kraftVersionLevel = level;
     this.listener.onKraftVersion(level);
   }
 

@@ -11,7 +11,7 @@ const RETRY_SPREAD_MS = 101;
  * Maximum number of times that the range of the random delay doubles. The range doubles with each
  * lost election round, because a round with slow disk syncs takes longer than the initial range.
  */
-const RETRY_DOUBLINGS_MAX = 3;
+const MAX_RETRY_DOUBLINGS = 3;
 
 /** Spreads the elections of several voters over time, to avoid split votes. */
 export class ElectionDelays {
@@ -53,7 +53,7 @@ export class ElectionDelays {
 
   /** Returns the random delay before the next election after a lost round. */
   retryDelay(): number {
-    const doublings = Math.min(Math.max(0, this.lostRounds - 1), RETRY_DOUBLINGS_MAX);
+    const doublings = Math.min(Math.max(0, this.lostRounds - 1), MAX_RETRY_DOUBLINGS);
     return RETRY_MIN_MS + this.random.below(RETRY_SPREAD_MS << doublings);
   }
 }

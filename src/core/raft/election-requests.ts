@@ -4,7 +4,7 @@ import { ErrorCode } from "../protocol/errors.js";
 import { METADATA_TOPIC } from "../storage/file-names.js";
 import type { AwakeClock } from "./awake-clock.js";
 import type { DurableElection } from "./durable-election.js";
-import { EPOCH_MAX, type Quorum } from "./quorum.js";
+import { MAX_EPOCH, type Quorum } from "./quorum.js";
 import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
@@ -87,7 +87,7 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   // A candidate has raised the epoch before its request, so its log cannot contain that epoch yet.
   // A request for a pre-vote comes before the epoch is raised.
   const isIllegal = preVote ? lastOffsetEpoch > replicaEpoch : lastOffsetEpoch >= replicaEpoch;
-  if (lastOffset < 0 || lastOffsetEpoch < 0 || isIllegal || replicaEpoch > EPOCH_MAX)
+  if (lastOffset < 0 || lastOffsetEpoch < 0 || isIllegal || replicaEpoch > MAX_EPOCH)
     return [ErrorCode.INVALID_REQUEST, false];
   if (replicaEpoch < quorum.epoch) return [ErrorCode.FENCED_LEADER_EPOCH, false];
   if (replicaId < 0 || replicaId === node.localVoter.id) return [ErrorCode.INVALID_REQUEST, false];
@@ -113,10 +113,10 @@ export function serveBeginQuorumEpoch(
   const { leaderId, leaderEpoch } = partition;
   let errorCode = epochError(node, leaderId, leaderEpoch);
   if (errorCode === ErrorCode.NONE) {
-    node.election.observe(leaderId, leaderEpoch, endpointsOf(node, leaderId, body.leaderEndpoints));
+    node.election.observe(leaderId, leaderEpoch, toRaftEndpoints(node, leaderId, body.leaderEndpoints));
     if (isMisdirected(node, body.voterId, partition.voterDirectoryId)) errorCode = ErrorCode.INVALID_VOTER_KEY;
   }
-  replyEpoch(node, request, errorCode);
+  replyToEpochRequest(node, request, errorCode);
 }
 
 /**
@@ -133,7 +133,7 @@ export function serveEndQuorumEpoch(
   const { leaderId, leaderEpoch } = partition;
   const errorCode = epochError(node, leaderId, leaderEpoch);
   if (errorCode === ErrorCode.NONE) {
-    node.election.observe(leaderId, leaderEpoch, endpointsOf(node, leaderId, body.leaderEndpoints));
+    node.election.observe(leaderId, leaderEpoch, toRaftEndpoints(node, leaderId, body.leaderEndpoints));
     const { state } = node.quorum;
     if (state.name === "follower" && state.leaderId === leaderId) {
       const preferred =
@@ -146,17 +146,17 @@ export function serveEndQuorumEpoch(
       node.quorum.onLeaderEnds(preferred, node.clock.nowMs());
     }
   }
-  replyEpoch(node, request, errorCode);
+  replyToEpochRequest(node, request, errorCode);
 }
 
 function epochError(node: ElectionRequestsOwner, leaderId: number, epoch: number): ErrorCode {
   if (epoch < node.quorum.epoch) return ErrorCode.FENCED_LEADER_EPOCH;
-  return leaderId < 0 || leaderId === node.localVoter.id || epoch > EPOCH_MAX
+  return leaderId < 0 || leaderId === node.localVoter.id || epoch > MAX_EPOCH
     ? ErrorCode.INVALID_REQUEST
     : ErrorCode.NONE;
 }
 
-function replyEpoch(
+function replyToEpochRequest(
   node: ElectionRequestsOwner,
   request: RaftRequest<typeof Apis.BeginQuorumEpoch | typeof Apis.EndQuorumEpoch>,
   errorCode: ErrorCode,
@@ -169,7 +169,7 @@ function replyEpoch(
   });
 }
 
-function endpointsOf(
+function toRaftEndpoints(
   node: ElectionRequestsOwner,
   leaderId: number,
   endpoints: readonly { readonly name: string; readonly host: string; readonly port: number }[],

@@ -197,12 +197,12 @@ export class Elections {
     api: A,
     body: Input<A["request"]>,
     call: CallHandler<A>,
-    versionMin = api.minVersion,
+    minVersion = api.minVersion,
   ): void {
     const { requestTimeoutMs } = this.node;
     peer.beginRequest(kind);
     this.node.election.whenDurable(() => {
-      if (isWanted()) peer.link.callNewest(api, body, call, api.maxVersion, requestTimeoutMs, versionMin);
+      if (isWanted()) peer.link.callNewest(api, body, call, api.maxVersion, requestTimeoutMs, minVersion);
       else peer.end(kind);
     });
   }

@@ -5,7 +5,7 @@ import type { Clock } from "../ports/index.js";
  * Maximum number of nodes to track. This limits memory use, because requests can contain any node
  * id.
  */
-const NODES_MAX = 10_000;
+const MAX_NODES = 10_000;
 
 /**
  * Tracks when each node last fetched the metadata log from this node. Every node fetches again as
@@ -28,7 +28,7 @@ export class FetchContacts {
   onFetch(nodeId: number): void {
     const known = this.byNode.get(nodeId);
     if (known !== undefined) known.onRequest();
-    else if (nodeId >= 0 && this.byNode.size < NODES_MAX) this.byNode.set(nodeId, new Contact(this.clock));
+    else if (nodeId >= 0 && this.byNode.size < MAX_NODES) this.byNode.set(nodeId, new Contact(this.clock));
   }
 
   onResponse(nodeId: number, awakeMs: number): void {

@@ -26,7 +26,7 @@ const NODE_ENDPOINTS_VERSION_MIN = 16;
  * Maximum number of fetches that wait for new records. Further fetches get an empty response
  * immediately.
  */
-const WAITING_MAX = 10_000;
+const MAX_WAITING_FETCHES = 10_000;
 
 interface DelayedFetch {
   readonly request: FetchRequest;
@@ -61,13 +61,13 @@ export class FetchService {
    * Whether the log has grown, or the high watermark has advanced, since the waiting fetches were
    * last checked.
    */
-  private hasNews: boolean;
+  private hasLogAdvanced: boolean;
 
   constructor(node: FetchServiceOwner, contacts: FetchContacts) {
     this.contacts = contacts;
     this.node = node;
     this.waiting = [];
-    this.hasNews = false;
+    this.hasLogAdvanced = false;
   }
 
   serve(request: FetchRequest): void {
@@ -88,7 +88,7 @@ export class FetchService {
       this.respond(request, ErrorCode.INVALID_REQUEST);
       return;
     }
-    this.contacts.onFetch(replicaOf(request));
+    this.contacts.onFetch(fetchingReplicaId(request));
     this.respondOrWait(
       { request, partition, deadlineMs: node.clock.nowMs() + Math.min(body.maxWaitMs, FETCH_WAIT_MS) },
       true,
@@ -96,11 +96,11 @@ export class FetchService {
   }
 
   onAppended(): void {
-    this.hasNews = true;
+    this.hasLogAdvanced = true;
   }
 
   onHighWatermark(): void {
-    this.hasNews = true;
+    this.hasLogAdvanced = true;
   }
 
   /**
@@ -113,11 +113,11 @@ export class FetchService {
     // triggers another call of this method.
     if (this.waiting.length === 0 || !this.node.gate.isOpen(now)) return next;
     const waiting = this.waiting;
-    const { hasNews } = this;
+    const { hasLogAdvanced } = this;
     this.waiting = [];
-    this.hasNews = false;
+    this.hasLogAdvanced = false;
     for (const each of waiting) {
-      if (hasNews || now >= each.deadlineMs) this.respondOrWait(each, false);
+      if (hasLogAdvanced || now >= each.deadlineMs) this.respondOrWait(each, false);
       else this.waiting.push(each);
     }
     for (const each of this.waiting) next = Math.min(next, each.deadlineMs);
@@ -158,13 +158,13 @@ export class FetchService {
       return;
     }
     if (mayWait) {
-      const replica = { id: replicaOf(request), directoryId: partition.replicaDirectoryId };
+      const replica = { id: fetchingReplicaId(request), directoryId: partition.replicaDirectoryId };
       const now = node.clock.nowMs();
       const mayAdvance = state.onFetch(replica, fetchOffset, raftLog.endOffset, now, node.ports.clock.wallMs());
       node.contact.onFetchedFrom(state);
       if (mayAdvance && state.advanceHighWatermark()) node.onHighWatermark(state.highWatermark);
     }
-    if (mayWait && this.waiting.length < WAITING_MAX && !node.gate.isOpen(node.clock.nowMs())) {
+    if (mayWait && this.waiting.length < MAX_WAITING_FETCHES && !node.gate.isOpen(node.clock.nowMs())) {
       this.waiting.push(fetch);
       return;
     }
@@ -173,7 +173,7 @@ export class FetchService {
       return;
     }
     const isStale = partition.highWatermark < state.highWatermark;
-    const mustWait = mayWait && !isStale && request.body.maxWaitMs > 0 && this.waiting.length < WAITING_MAX;
+    const mustWait = mayWait && !isStale && request.body.maxWaitMs > 0 && this.waiting.length < MAX_WAITING_FETCHES;
     if (mustWait) this.waiting.push(fetch);
     else this.respond(request, ErrorCode.NONE);
   }
@@ -212,7 +212,7 @@ export class FetchService {
       snapshotId: content.snapshotId,
       records: content.records ?? [],
     };
-    this.contacts.onResponse(replicaOf(request), node.clock.nowMs());
+    this.contacts.onResponse(fetchingReplicaId(request), node.clock.nowMs());
     node.election.reply(request, {
       responses: [{ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
       nodeEndpoints: request.version >= NODE_ENDPOINTS_VERSION_MIN ? node.peers.nodeEndpoints(request) : [],
@@ -220,7 +220,7 @@ export class FetchService {
   }
 }
 
-function replicaOf({ version, body }: FetchRequest): number {
+function fetchingReplicaId({ version, body }: FetchRequest): number {
   return version >= 15 ? body.replicaState.replicaId : body.replicaId;
 }
 

@@ -17,7 +17,7 @@ import type { Follower } from "./states/follower.js";
 import { VoterUpdate, type VoterUpdateOwner } from "./voter-update.js";
 
 /** First version of Fetch that has the replica's id in `replicaState`. */
-const FETCH_VERSION_MIN = 15;
+const MIN_FETCH_VERSION = 15;
 /** Delay between requests that search for the leader, in ms. */
 const SEARCH_MS = 50;
 /**
@@ -50,8 +50,8 @@ export interface FollowerFetchOwner extends LeaderSearchOwner, AutoJoinOwner, Vo
  */
 export class FollowerFetch {
   private readonly node: FollowerFetchOwner;
-  private readonly fetchBytesMax: number;
-  private readonly snapshotBytesMax: number;
+  private readonly maxFetchBytes: number;
+  private readonly maxSnapshotBytes: number;
   /**
    * Ticket (sequence number) of the fetch in flight. A response with another ticket belongs to a
    * fetch that was abandoned because the leader changed.
@@ -70,8 +70,8 @@ export class FollowerFetch {
 
   constructor(node: FollowerFetchOwner, fetchTimeoutMs: number) {
     this.node = node;
-    this.fetchBytesMax = node.options.config.number("controller.quorum.fetch.max.bytes");
-    this.snapshotBytesMax = node.options.config.number("controller.quorum.fetch.snapshot.max.bytes");
+    this.maxFetchBytes = node.options.config.number("controller.quorum.fetch.max.bytes");
+    this.maxSnapshotBytes = node.options.config.number("controller.quorum.fetch.snapshot.max.bytes");
     this.ticketInFlight = NONE;
     this.fetchPeer = null;
     this.lastTicket = NONE;
@@ -169,7 +169,7 @@ export class FollowerFetch {
       // contact.
       maxWaitMs: isToLeader && state.hasFetched ? FETCH_WAIT_MS : 0,
       minBytes: 0,
-      maxBytes: isToLeader ? this.fetchBytesMax : Math.min(SEARCH_BYTES, this.fetchBytesMax),
+      maxBytes: isToLeader ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
       topics: [{ topicId: METADATA_TOPIC_ID, topic: METADATA_TOPIC, partitions: [partition] }],
     };
     const sentAt = currentMoment(node.ports.clock);
@@ -177,7 +177,7 @@ export class FollowerFetch {
     const timeoutMs = isToLeader ? node.requestTimeoutMs + FETCH_WAIT_MS : SEARCH_TIMEOUT_MS;
     node.election.whenDurable(() => {
       this.startResponseTimeout(peer, state);
-      peer.link.callNewest(Apis.Fetch, body, call, Apis.Fetch.maxVersion, timeoutMs, FETCH_VERSION_MIN);
+      peer.link.callNewest(Apis.Fetch, body, call, Apis.Fetch.maxVersion, timeoutMs, MIN_FETCH_VERSION);
     });
   }
 
@@ -194,7 +194,7 @@ export class FollowerFetch {
     const body = {
       clusterId: node.options.clusterId,
       replicaId: node.localVoter.id,
-      maxBytes: this.snapshotBytesMax,
+      maxBytes: this.maxSnapshotBytes,
       topics: [{ name: METADATA_TOPIC, partitions: [partition] }],
     };
     const call = new FetchSnapshotCall(this, this.ticketInFlight, peer, download);
@@ -260,7 +260,7 @@ export class FollowerFetch {
     // An observer that was searching for the leader may use the response that named the leader.
     const isCurrent = state === sentIn || (sentIn.name === "unattached" && sentIn.epoch === leaderEpoch);
     if (!isUsable || !isCurrent || state.name !== "follower" || state.leaderId !== leaderId) {
-      this.onNotTheLeader(peer, errorCode, leaderId, now);
+      this.onNotLeader(peer, errorCode, leaderId, now);
       return;
     }
     node.contact.onFetched(call.sentAt);
@@ -269,7 +269,7 @@ export class FollowerFetch {
     node.pollSoon();
   }
 
-  private onNotTheLeader(peer: Peer, errorCode: number, leaderId: number, now: number): void {
+  private onNotLeader(peer: Peer, errorCode: number, leaderId: number, now: number): void {
     const { node } = this;
     const { state } = node.quorum;
     if (state.name === "follower" && !state.hasLostLeader && this.search.leaderOf(state) === peer) {

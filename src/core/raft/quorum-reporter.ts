@@ -32,7 +32,7 @@ export class QuorumReporter implements DeliveryOwner {
   /** Latest epoch for which the listener was notified that this node leads; −1 if there is none. */
   private leadingEpoch: number;
   /** Leader state of this node at the time of the last report; null if it was not the leader. */
-  private ledState: Leader | null;
+  private reportedLeaderState: Leader | null;
   private bytesAtSnapshot: number;
 
   constructor(owner: QuorumReporterOwner, listener: RaftListener) {
@@ -42,7 +42,7 @@ export class QuorumReporter implements DeliveryOwner {
     this.reportedLeaderId = null;
     this.reportedEpoch = -1;
     this.leadingEpoch = -1;
-    this.ledState = null;
+    this.reportedLeaderState = null;
     this.bytesAtSnapshot = 0;
   }
 
@@ -74,13 +74,13 @@ export class QuorumReporter implements DeliveryOwner {
   notifyListener(): void {
     const { owner } = this;
     const { state } = owner.quorum;
-    const led = this.ledState;
+    const led = this.reportedLeaderState;
     if (led !== null && led !== state) {
-      this.ledState = null;
+      this.reportedLeaderState = null;
       owner.onLeadershipLost();
       if (this.leadingEpoch === led.epoch) this.listener.onResigned(led.epoch);
     }
-    if (state.name === "leader") this.ledState = state;
+    if (state.name === "leader") this.reportedLeaderState = state;
     const { leaderId, epoch } = owner;
     if (leaderId !== this.reportedLeaderId || epoch !== this.reportedEpoch) {
       this.reportedLeaderId = leaderId;

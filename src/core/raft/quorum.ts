@@ -40,7 +40,7 @@ export interface QuorumTimes {
 }
 
 /** Highest epoch that is accepted from other nodes. The limit leaves room for future elections. */
-export const EPOCH_MAX = 2_147_000_000;
+export const MAX_EPOCH = 2_147_000_000;
 
 /** Result of comparing a report about the leader with the state of this replica. */
 export type Observation = "older" | "known" | "changed" | "conflict";
@@ -83,7 +83,7 @@ export class Quorum {
   /** Time at which this replica sent the fetch that the silent leader did not respond to. */
   silentSinceMs: number;
   /** The longest recent response time of a leader. */
-  private readonly slowest: SlowestResponse;
+  private readonly slowestResponse: SlowestResponse;
   /** Id of the only candidate that gets pre-votes until `reservedUntilMs`. */
   private reservedFor: number;
   private reservedUntilMs: number;
@@ -102,7 +102,7 @@ export class Quorum {
     this.endpointsOf = endpointsOf;
     this.silentLeaderId = null;
     this.silentSinceMs = 0;
-    this.slowest = new SlowestResponse();
+    this.slowestResponse = new SlowestResponse();
     this.reservedFor = -1;
     this.reservedUntilMs = Number.NEGATIVE_INFINITY;
     this.state = new Unattached(0, null, null, Number.POSITIVE_INFINITY);
@@ -192,9 +192,9 @@ export class Quorum {
         if (this.isVoter && nowMs >= state.fetchTimeoutAtMs) this.becomeProspective(nowMs);
         break;
       case "prospective":
-        if (!this.isVoter) this.loseProspective(nowMs);
+        if (!this.isVoter) this.onPreVoteLost(nowMs);
         else if (state.election.isWon) this.becomeCandidate(nowMs);
-        else if (nowMs >= state.timeoutAtMs || nowMs >= state.giveUpAtMs) this.loseProspective(nowMs);
+        else if (nowMs >= state.timeoutAtMs || nowMs >= state.giveUpAtMs) this.onPreVoteLost(nowMs);
         break;
       case "candidate":
         if (state.election.isWon) break;
@@ -291,7 +291,7 @@ export class Quorum {
   observe(leaderId: number | null, epoch: number, endpoints: readonly RaftEndpoint[], nowMs: number): Observation {
     const { state } = this;
     if (epoch < state.epoch) return "older";
-    if (epoch > EPOCH_MAX) return "conflict";
+    if (epoch > MAX_EPOCH) return "conflict";
     if (leaderId === this.local.id) {
       if (epoch === state.epoch && state.leaderId === leaderId) return "known";
       // This replica led the epoch but has lost its stored state, including its vote, so it must
@@ -357,7 +357,7 @@ export class Quorum {
     if (!state.canGrantVote(candidate, isUpToDate, true)) return false;
     if (nowMs < this.reservedUntilMs && this.reservedFor !== candidate.id) return false;
     if (state.name === "prospective") {
-      if (!isLonger && this.local.id < candidate.id && !state.election.isHopeless) return false;
+      if (!isLonger && this.local.id < candidate.id && !state.election.cannotWin) return false;
       this.leaveProspective(state, nowMs);
     }
     this.reservePreVotes(candidate.id, nowMs + PRE_VOTE_RESERVATION_MS);
@@ -427,7 +427,7 @@ export class Quorum {
   private checkRound(state: Prospective | Candidate, nowMs: number): void {
     if (state.name === "prospective" && state.election.isWon) {
       this.becomeCandidate(nowMs);
-    } else if (!state.election.isHopeless) {
+    } else if (!state.election.cannotWin) {
       state.giveUpAtMs = Number.POSITIVE_INFINITY;
     } else if (state.giveUpAtMs === Number.POSITIVE_INFINITY) {
       state.giveUpAtMs = nowMs + this.delays.retryDelay();
@@ -530,7 +530,7 @@ export class Quorum {
     return resigned;
   }
 
-  private loseProspective(nowMs: number): void {
+  private onPreVoteLost(nowMs: number): void {
     const { state } = this;
     assert(state.name === "prospective", "only a prospective replica loses a pre-vote");
     this.delays.onRoundLost();
@@ -553,7 +553,7 @@ export class Quorum {
    * been down.
    */
   private recordResponseTime(tookMs: number, nowMs: number): void {
-    if (tookMs < this.times.fetchTimeoutMs) this.slowest.add(tookMs - FETCH_WAIT_MS, nowMs);
+    if (tookMs < this.times.fetchTimeoutMs) this.slowestResponse.add(tookMs - FETCH_WAIT_MS, nowMs);
   }
 
   /**
@@ -564,7 +564,7 @@ export class Quorum {
     const { responseTimeoutMs, fetchTimeoutMs } = this.times;
     return responseTimeoutMs === null
       ? null
-      : Math.min(fetchTimeoutMs, this.slowest.timeoutMs(responseTimeoutMs, nowMs));
+      : Math.min(fetchTimeoutMs, this.slowestResponse.timeoutMs(responseTimeoutMs, nowMs));
   }
 
   /** Returns the delay before this voter starts an election after the leader has failed. */

@@ -38,7 +38,7 @@ const REQUESTS_BEFORE_READY_MAX = 10_000;
 /**
  * Maximum number of state changes that expired timeouts can cause in one turn of the event loop.
  */
-const TICKS_MAX = 4;
+const MAX_TICKS = 4;
 
 /**
  * One node of the quorum that replicates the metadata log (Kafka: KafkaRaftClient). It handles the
@@ -360,7 +360,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   private changeState(now: number): void {
     const { quorum } = this;
     this.election.storeChanges();
-    for (let i = 0; i < TICKS_MAX; i++) {
+    for (let i = 0; i < MAX_TICKS; i++) {
       if (this.stopListener !== null && quorum.state.name !== "leader") break;
       const before = quorum.state;
       if (this.election.isDurable) quorum.onOwnVoteDurable();

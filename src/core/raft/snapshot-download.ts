@@ -10,7 +10,7 @@ type SnapshotPart = ResponseOf<typeof Apis.FetchSnapshot>["topics"][number]["par
  * Maximum size of a snapshot, in bytes. A larger snapshot could not be read into memory in one
  * piece.
  */
-const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024;
+const MAX_SNAPSHOT_BYTES = 1024 * 1024 * 1024;
 
 /** The part of `RaftNode` that `SnapshotDownload` uses. */
 export interface SnapshotDownloadOwner {
@@ -85,7 +85,7 @@ export class SnapshotDownload implements DiskCompletion {
     if (this.step !== "idle") return false;
     if (snapshotId.endOffset !== this.id.offset || snapshotId.epoch !== this.id.epoch) return false;
     if (position !== this.position || bytes.length === 0) return false;
-    if (size > SNAPSHOT_BYTES_MAX || position + bytes.length > size) return false;
+    if (size > MAX_SNAPSHOT_BYTES || position + bytes.length > size) return false;
     if (this.size >= 0 && this.size !== size) return false;
     this.size = size;
     this.position += bytes.length;

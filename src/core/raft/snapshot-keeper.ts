@@ -131,7 +131,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       return;
     }
     this.ports.logger.info("Wrote a metadata snapshot.", { offset: id.offset, epoch: id.epoch });
-    this.removeOld();
+    this.removeOldSnapshots();
   }
 
   stop(): void {
@@ -144,16 +144,16 @@ export class SnapshotKeeper implements SnapshotWriteListener {
    * `metadata.max.retention.ms` are met, but always keeps the latest snapshot. Then removes the log
    * below the oldest remaining snapshot.
    */
-  private removeOld(): void {
+  private removeOldSnapshots(): void {
     const bytesMax = this.config.number("metadata.max.retention.bytes");
-    const ageMax = this.config.number("metadata.max.retention.ms");
+    const maxAgeMs = this.config.number("metadata.max.retention.ms");
     for (;;) {
       const [oldest, next] = this.store.all;
       if (oldest === undefined || next === undefined) return;
       let bytes = this.log.sizeInBytes;
       for (const snapshot of this.store.all) bytes += snapshot.bytes;
       const isTooLarge = bytesMax >= 0 && bytes > bytesMax;
-      if (!isBootstrapSnapshot(oldest) && !isTooLarge && !this.isOlderThan(oldest.path, ageMax)) return;
+      if (!isBootstrapSnapshot(oldest) && !isTooLarge && !this.isOlderThan(oldest.path, maxAgeMs)) return;
       this.store.remove(oldest);
       if (isBootstrapSnapshot(oldest)) continue;
       this.log.advanceStart(Math.min(next.offset, this.log.appendEndOffset));
@@ -162,12 +162,12 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     }
   }
 
-  private isOlderThan(path: string, ageMax: number): boolean {
-    if (ageMax < 0) return false;
+  private isOlderThan(path: string, maxAgeMs: number): boolean {
+    if (maxAgeMs < 0) return false;
     const { disk, clock } = this.ports;
     const file = disk.open(path, false);
     const age = clock.wallMs() - clock.clusterTimeOf(file.modifiedMs());
     file.close();
-    return age > ageMax;
+    return age > maxAgeMs;
   }
 }

@@ -67,7 +67,7 @@ export class VoterChanges {
     const leader = this.leaderFor(request);
     if (leader === null) return;
     const voter: ReplicaKey = { id: body.voterId, directoryId: body.voterDirectoryId };
-    const endpoints = endpointsOf(body.listeners);
+    const endpoints = toRaftEndpoints(body.listeners);
     const endpoint = endpoints.find((each) => each.name === node.peers.listenerName);
     let rejection: Rejection | null = null;
     if (voter.id < 0 || voter.directoryId === ZERO_UUID) {
@@ -175,7 +175,7 @@ export class VoterChanges {
       return;
     }
     const { minSupportedVersion: min, maxSupportedVersion: max } = body.kRaftVersionFeature;
-    const endpoints = endpointsOf(body.listeners);
+    const endpoints = toRaftEndpoints(body.listeners);
     const isMalformed =
       body.voterId < 0 ||
       body.voterDirectoryId === ZERO_UUID ||
@@ -387,7 +387,7 @@ class JoinerCall implements CallHandler<typeof Apis.ApiVersions> {
   }
 }
 
-function endpointsOf(
+function toRaftEndpoints(
   listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[],
 ): RaftEndpoint[] {
   return listeners.map(({ name, host, port }) => ({ name, host, port }));

@@ -58,7 +58,7 @@ function offeredMechanisms(
   return listenerMechanisms(config, listener).map(({ name, users, sessionMs }) => {
     const scram = scramMechanismOf(name);
     const start = () =>
-      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, saltKeyOf(image(), ports));
+      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, deriveSaltKey(image(), ports));
     return { name, sessionMs, start };
   });
 }
@@ -69,7 +69,7 @@ function offeredMechanisms(
  * broker's log directory. Only clients that may list the users can read that id. A key derived from
  * a credential would let attackers test guesses of that credential's password.
  */
-function saltKeyOf({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
+function deriveSaltKey({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
   const first = cluster.brokers.get(Math.min(...cluster.brokers.keys()));
   // Before metadata.version 3.7-IV2, brokers register without directories.
   if (first !== undefined) return textBytes(first.directories[0] ?? first.incarnationId);

@@ -26,7 +26,7 @@ export interface AclEntry {
   readonly implied: number;
 }
 
-function entryOf({ id, principal, host, operation, permissionType }: AccessControlEntryRecord): AclEntry {
+function toAclEntry({ id, principal, host, operation, permissionType }: AccessControlEntryRecord): AclEntry {
   const isAllow = permissionType === AclPermission.allow;
   const operations = operation === all ? EVERY_OPERATION : 1 << operation;
   const implied = isAllow ? (IMPLIED.get(operation) ?? 0) : 0;
@@ -47,17 +47,17 @@ class TypeIndex {
   }
 
   add(acl: AccessControlEntryRecord): void {
-    const byName = this.byNameOf(acl);
+    const byName = this.mapForPatternType(acl);
     const entries = byName.get(acl.resourceName);
-    if (entries !== undefined) entries.push(entryOf(acl));
+    if (entries !== undefined) entries.push(toAclEntry(acl));
     else {
-      byName.set(acl.resourceName, [entryOf(acl)]);
+      byName.set(acl.resourceName, [toAclEntry(acl)]);
       if (byName === this.prefixed) this.updatePrefixLengths();
     }
   }
 
   remove(acl: AccessControlEntryRecord): void {
-    const byName = this.byNameOf(acl);
+    const byName = this.mapForPatternType(acl);
     const entries = (byName.get(acl.resourceName) ?? []).filter(({ id }) => id !== acl.id);
     if (entries.length > 0) byName.set(acl.resourceName, entries);
     else {
@@ -66,7 +66,7 @@ class TypeIndex {
     }
   }
 
-  private byNameOf({ patternType }: AccessControlEntryRecord): Map<string, AclEntry[]> {
+  private mapForPatternType({ patternType }: AccessControlEntryRecord): Map<string, AclEntry[]> {
     return patternType === AclPattern.prefixed ? this.prefixed : this.literal;
   }
 

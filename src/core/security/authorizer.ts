@@ -1,5 +1,5 @@
 import type { NodeConfig } from "../config/node-config.js";
-import { superUsersOf } from "../config/super-users.js";
+import { parseSuperUsers } from "../config/super-users.js";
 import { ACL_WILDCARD } from "../metadata/acls.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { MetadataImage } from "../metadata/image.js";
@@ -14,7 +14,7 @@ const EVERY_USER = "User:*";
  */
 const PROBED_NAME = "hardcode";
 /** Maximum number of cached decisions. The cache is cleared when it reaches this size. */
-const DECISIONS_MAX = 100_000;
+const MAX_CACHED_DECISIONS = 100_000;
 
 /** The client that requests an operation. */
 export interface AuthorizedClient {
@@ -45,7 +45,7 @@ export function authorizerFrom(
 ): StandardAuthorizer | null {
   if (config.text("authorizer.class.name") === "") return null;
   return new StandardAuthorizer({
-    superUsers: superUsersOf(config.text("super.users")),
+    superUsers: parseSuperUsers(config.text("super.users")),
     allowEveryoneIfNoAclFound: config.boolean("allow.everyone.if.no.acl.found"),
     isComplete,
   });
@@ -110,7 +110,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     let decisions = this.decisionsFor(client);
     const known = decisions[resourceType]?.get(name);
     if (known !== undefined) return known;
-    if (this.decisionCount >= DECISIONS_MAX) {
+    if (this.decisionCount >= MAX_CACHED_DECISIONS) {
       this.clearCache();
       decisions = this.decisionsFor(client);
     }

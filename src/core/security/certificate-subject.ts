@@ -46,7 +46,7 @@ function attributeText(attribute: DerValue): string {
   const [type, value] = derValues(attribute.content);
   const id = objectIdText(type.content);
   const name = NAMES[id];
-  const text = name === undefined ? null : textOf(value);
+  const text = name === undefined ? null : decodeString(value);
   if (text === null) {
     const hex = [...value.encoded].map((byte) => byte.toString(16).padStart(2, "0")).join("");
     return `${name ?? id}=#${hex}`;
@@ -56,7 +56,7 @@ function attributeText(attribute: DerValue): string {
 }
 
 /** Returns the text of a value, or null if the value is not a string. */
-function textOf({ tag, content }: DerValue): string | null {
+function decodeString({ tag, content }: DerValue): string | null {
   if (TEXT_TAGS.has(tag)) return readText(content, 0, content.length);
   if (tag !== BMP_STRING) return null;
   let text = "";

@@ -36,11 +36,11 @@ export class BrokerLinks {
     api: A,
     body: Input<A["request"]>,
     handler: CallHandler<A>,
-    versionMin = api.minVersion,
+    minVersion = api.minVersion,
   ): void {
     const link = this.linkTo(brokerId, image);
     if (link === null) handler.onNoResponse("disconnected");
-    else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, versionMin);
+    else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, minVersion);
   }
 
   close(): void {

@@ -113,11 +113,11 @@ export class MarkerSender implements TurnTask, TimerTask {
       let outbox = this.outboxes.get(found.leader);
       if (outbox === undefined) this.outboxes.set(found.leader, (outbox = new Outbox(this, found.leader)));
       outbox.waiting.push(pending);
-      this.atTurnEnd();
+      this.scheduleTurnEnd();
     }
   }
 
-  private atTurnEnd(): void {
+  private scheduleTurnEnd(): void {
     if (this.isTurnScheduled) return;
     this.isTurnScheduled = true;
     this.ports.loop.atTurnEnd(this);
@@ -134,7 +134,7 @@ export class MarkerSender implements TurnTask, TimerTask {
     outbox.waiting = [];
     if (pending.length === 0) return;
     outbox.inFlight = pending;
-    const body = { markers: entriesOf(pending) };
+    const body = { markers: toMarkerEntries(pending) };
     this.links.call(outbox.brokerId, this.image, Apis.WriteTxnMarkers, body, outbox);
   }
 
@@ -147,7 +147,7 @@ export class MarkerSender implements TurnTask, TimerTask {
     outbox.inFlight = [];
     if (this.isStopped) return;
     for (const pending of inFlight) this.onResult(pending, errorOf(pending) ?? ErrorCode.NETWORK_EXCEPTION);
-    if (outbox.waiting.length > 0) this.atTurnEnd();
+    if (outbox.waiting.length > 0) this.scheduleTurnEnd();
   }
 
   private onResult(pending: PendingMarker, errorCode: number): void {
@@ -253,7 +253,7 @@ class Outbox implements CallHandler<typeof Apis.WriteTxnMarkers> {
 }
 
 /** Groups the markers into one entry for each transaction. */
-function entriesOf(all: readonly PendingMarker[]): MarkerEntry[] {
+function toMarkerEntries(all: readonly PendingMarker[]): MarkerEntry[] {
   const byEnding = new Map<Ending, Map<string, number[]>>();
   for (const { ending, topic, partition } of all) {
     let topics = byEnding.get(ending);

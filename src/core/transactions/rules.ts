@@ -159,7 +159,7 @@ export function addPartitions(
   if (request.producerId !== fields.producerId) return rejection(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
   if (request.producerEpoch !== fields.producerEpoch) return rejection(ErrorCode.PRODUCER_FENCED);
   const isOngoing = fields.state === "Ongoing";
-  if (isOngoing && hasAll(transaction, partitions)) return DONE;
+  if (isOngoing && hasAllPartitions(transaction, partitions)) return DONE;
   const next: TransactionFields = {
     ...fields,
     state: "Ongoing",
@@ -172,7 +172,7 @@ export function addPartitions(
   return { ...DONE, next };
 }
 
-function hasAll(transaction: Transaction, partitions: PartitionSets): boolean {
+function hasAllPartitions(transaction: Transaction, partitions: PartitionSets): boolean {
   for (const [topic, ids] of partitions) for (const id of ids) if (!transaction.has(topic, id)) return false;
   return true;
 }

@@ -31,7 +31,7 @@ import { type TransactionHost, TransactionShard } from "./transaction-shard.js";
  * Maximum time that a client's request waits for the previous transaction, in ms. After that, the
  * request fails with CONCURRENT_TRANSACTIONS.
  */
-const WAIT_MAX_MS = 1000;
+const MAX_WAIT_MS = 1000;
 
 /** Passes an unused producer id to `receive`, or −1 if none is available now. */
 export type ProducerIdSource = (receive: (producerId: number) => void) => void;
@@ -157,7 +157,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
       id,
       (transaction, { nowMs }) => addPartitions(transaction, request, partitions, isV2, nowMs),
       ({ errorCode }) => reply(errorCode),
-      isV2 ? this.settings.addRetryMaxMs : WAIT_MAX_MS,
+      isV2 ? this.settings.addRetryMaxMs : MAX_WAIT_MS,
     );
   }
 
@@ -216,7 +216,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     return this.runtime.shard(partition) ?? this.runtime.errorOf(partition);
   }
 
-  private handle(id: string, rule: Rule, reply: (response: TransactionResponse) => void, waitMs = WAIT_MAX_MS): void {
+  private handle(id: string, rule: Rule, reply: (response: TransactionResponse) => void, waitMs = MAX_WAIT_MS): void {
     new PendingRequest(this, id, rule, reply, waitMs).run(-1);
   }
 

@@ -166,7 +166,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
       completion = {
         timeoutMs: Number.POSITIVE_INFINITY,
         onCommitted: () => {
-          if (hasSubscribers) this.publishState(id, next, cause || causeOf(outcome, isOpen));
+          if (hasSubscribers) this.publishState(id, next, cause || outcomeCause(outcome, isOpen));
           const transaction = this.transactions.get(id);
           if (transaction === undefined || !hasFollowUp) return;
           transaction.isInitializing = false;
@@ -324,7 +324,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 }
 
-function causeOf({ errorCode, next }: Outcome, isOpen: boolean): string {
+function outcomeCause({ errorCode, next }: Outcome, isOpen: boolean): string {
   switch (next?.state) {
     case "Empty":
       return "a producer starts with this id";

@@ -117,23 +117,29 @@ export class Verifier implements TurnTask {
     const { image } = this.coordinator;
     this.waiting = new Map();
     for (const [brokerId, requests] of waiting) {
-      const body = { transactions: requests.map(entryOf) };
+      const body = { transactions: requests.map(toTransactionEntry) };
       this.links.call(
         brokerId,
         image,
         Apis.AddPartitionsToTxn,
         body,
         new PendingVerification(requests),
-        BATCH_VERSION_MIN,
+        MIN_BATCH_VERSION,
       );
     }
   }
 }
 
 /** First version of AddPartitionsToTxn that supports several transactions in a request. */
-const BATCH_VERSION_MIN = 4;
+const MIN_BATCH_VERSION = 4;
 
-function entryOf({ transactionalId, producerId, producerEpoch, partitions, addsPartitions }: VerificationRequest) {
+function toTransactionEntry({
+  transactionalId,
+  producerId,
+  producerEpoch,
+  partitions,
+  addsPartitions,
+}: VerificationRequest) {
   const topics = Array.from(partitions, ([name, ids]) => ({ name, partitions: [...ids] }));
   const entry: TransactionEntry = { transactionalId, producerId, producerEpoch, verifyOnly: !addsPartitions, topics };
   return entry;

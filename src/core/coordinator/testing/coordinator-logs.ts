@@ -27,24 +27,24 @@ export class TestCoordinatorLogs implements CoordinatorPort {
   /** Error that the next `append` returns, even if `appendError` returned none; 0 for none. */
   nextAppendError: number;
   /** Value of the topic's `max.message.bytes`. */
-  batchBytesMax: number;
+  maxMessageBytes: number;
   /** Sizes of the appended batches in bytes. */
   readonly batches: number[];
   private readonly manager: LogManager;
   private readonly topic: string;
-  private readonly led: Map<number, number>;
+  private readonly ledPartitions: Map<number, number>;
   private observer: CoordinatorObserver | null;
 
   constructor(topic: string, ports = new TestPorts()) {
     this.ports = ports;
     this.topic = topic;
     this.manager = openManager(ports);
-    this.led = new Map();
+    this.ledPartitions = new Map();
     this.observer = null;
     this.autoCommits = true;
     this.appendErrorCode = 0;
     this.nextAppendError = 0;
-    this.batchBytesMax = 1048588;
+    this.maxMessageBytes = 1048588;
     this.batches = [];
   }
 
@@ -54,7 +54,7 @@ export class TestCoordinatorLogs implements CoordinatorPort {
   }
 
   lead(partition: number, epoch: number): void {
-    this.led.set(partition, epoch);
+    this.ledPartitions.set(partition, epoch);
     const log = this.logOf(partition);
     log.startEpoch(epoch);
     this.observer?.onLeading(partition, epoch, log);
@@ -62,14 +62,14 @@ export class TestCoordinatorLogs implements CoordinatorPort {
   }
 
   resign(partition: number): void {
-    this.led.delete(partition);
+    this.ledPartitions.delete(partition);
     this.observer?.onStoppedLeading(partition);
     this.settle();
   }
 
   /** Commits all appended records. */
   commit(): void {
-    for (const partition of this.led.keys()) {
+    for (const partition of this.ledPartitions.keys()) {
       const log = this.logOf(partition);
       if (log.highWatermark === log.appendEndOffset) continue;
       log.setHighWatermark(log.appendEndOffset);
@@ -123,11 +123,11 @@ export class TestCoordinatorLogs implements CoordinatorPort {
   }
 
   appendError(_topic: string, partition: number, leaderEpoch: number): number {
-    return this.led.get(partition) === leaderEpoch ? this.appendErrorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    return this.ledPartitions.get(partition) === leaderEpoch ? this.appendErrorCode : ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
   maxBatchBytes(): number {
-    return this.batchBytesMax;
+    return this.maxMessageBytes;
   }
 
   log(_topic: string, partition: number): Log | null {
@@ -139,6 +139,6 @@ export class TestCoordinatorLogs implements CoordinatorPort {
   }
 
   leaderEpoch(_topic: string, partition: number): number {
-    return this.led.get(partition) ?? -1;
+    return this.ledPartitions.get(partition) ?? -1;
   }
 }

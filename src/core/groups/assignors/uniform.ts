@@ -90,7 +90,7 @@ function* unassignedPartitions(
 }
 
 /** A member with its partitions in the new assignment. */
-interface Holder {
+interface AssignedMember {
   /**
    * Partition numbers by topic id. When partitions move to another member, the last partition in
    * the list moves first.
@@ -102,7 +102,7 @@ interface Holder {
  * Maximum number of balancing rounds over all topics. By then, the assignment is balanced well
  * enough.
  */
-const ROUNDS_MAX = 16;
+const MAX_ROUNDS = 16;
 
 /**
  * Assigns partitions when the members subscribe to different topics. Their partition counts can
@@ -114,25 +114,25 @@ function assignDifferentTopics(
   members: readonly AssignorMember[],
   partitionCounts: ReadonlyMap<Uuid, number>,
 ): Map<string, Assigned> {
-  const holders = new Map<string, Holder>();
-  const loads = new Map<Holder, number>();
+  const holders = new Map<string, AssignedMember>();
+  const loads = new Map<AssignedMember, number>();
   const kept: Assigned = new Map();
   for (const { memberId, target, topics } of members) {
-    const holder: Holder = { assigned: new Map() };
+    const holder: AssignedMember = { assigned: new Map() };
     let load = 0;
     for (const [topicId, index] of keepablePartitions(target, topics, partitionCounts)) {
-      addToHolder(holder, topicId, index);
+      addToMember(holder, topicId, index);
       addPartition(kept, topicId, index);
       load++;
     }
     holders.set(memberId, holder);
     loads.set(holder, load);
   }
-  const subscribers = new Map<Uuid, Holder[]>();
+  const subscribers = new Map<Uuid, AssignedMember[]>();
   for (const [topicId, subscribed] of subscribersByTopic(members)) {
     subscribers.set(
       topicId,
-      subscribed.map(({ memberId }) => holders.get(memberId) as Holder),
+      subscribed.map(({ memberId }) => holders.get(memberId) as AssignedMember),
     );
   }
   // Start with the topics that have the most partitions per subscriber, because they leave the
@@ -141,16 +141,17 @@ function assignDifferentTopics(
     (partitionCounts.get(topicId) ?? 0) / (subscribers.get(topicId)?.length ?? 1);
   const topics = [...subscribers.keys()].sort((a, b) => perSubscriber(b) - perSubscriber(a));
   for (const topicId of topics) {
-    const order = new LoadOrder(subscribers.get(topicId) as Holder[], loads);
+    const order = new LoadOrder(subscribers.get(topicId) as AssignedMember[], loads);
     for (const [, index] of unassignedPartitions(kept, [topicId], partitionCounts)) {
-      const least = order.leastLoaded() as Holder;
-      addToHolder(least, topicId, index);
+      const least = order.leastLoaded() as AssignedMember;
+      addToMember(least, topicId, index);
       order.changeLoad(least, 1);
     }
   }
-  for (let round = 0; round < ROUNDS_MAX; round++) {
+  for (let round = 0; round < MAX_ROUNDS; round++) {
     let hasMoved = false;
-    for (const topicId of topics) if (balance(topicId, subscribers.get(topicId) as Holder[], loads)) hasMoved = true;
+    for (const topicId of topics)
+      if (balance(topicId, subscribers.get(topicId) as AssignedMember[], loads)) hasMoved = true;
     if (!hasMoved) break;
   }
   return new Map(
@@ -161,7 +162,7 @@ function assignDifferentTopics(
   );
 }
 
-function addToHolder({ assigned }: Holder, topicId: Uuid, index: number): void {
+function addToMember({ assigned }: AssignedMember, topicId: Uuid, index: number): void {
   const indexes = assigned.get(topicId);
   if (indexes === undefined) assigned.set(topicId, [index]);
   else indexes.push(index);
@@ -171,7 +172,7 @@ function addToHolder({ assigned }: Holder, topicId: Uuid, index: number): void {
  * Moves partitions of a topic from their most loaded owners to the least loaded subscribers until
  * their loads differ by at most 1. Returns whether any partition moved.
  */
-function balance(topicId: Uuid, subscribers: readonly Holder[], loads: Map<Holder, number>): boolean {
+function balance(topicId: Uuid, subscribers: readonly AssignedMember[], loads: Map<AssignedMember, number>): boolean {
   const all = new LoadOrder(subscribers, loads);
   const holdersOfTopic = new LoadOrder(
     subscribers.filter(({ assigned }) => assigned.has(topicId)),
@@ -185,7 +186,7 @@ function balance(topicId: Uuid, subscribers: readonly Holder[], loads: Map<Holde
     const indexes = from.assigned.get(topicId) as number[];
     holdersOfTopic.remove(from);
     holdersOfTopic.remove(to);
-    addToHolder(to, topicId, indexes.pop() as number);
+    addToMember(to, topicId, indexes.pop() as number);
     if (indexes.length === 0) from.assigned.delete(topicId);
     all.changeLoad(from, -1);
     all.changeLoad(to, 1);

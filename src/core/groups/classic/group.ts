@@ -325,7 +325,7 @@ export class ClassicGroup implements Group {
    * the time at which the group became empty. For a group with members, it is the commit time, but
    * only if the members are known not to subscribe to the topic.
    */
-  ageStartMs({ commitTimestampMs }: CommittedOffset): number | null {
+  retentionStartMs({ commitTimestampMs }: CommittedOffset): number | null {
     if (this.protocolType === null) return commitTimestampMs;
     if (this.state === "Empty") return this.stateTimestampMs < 0 ? commitTimestampMs : this.stateTimestampMs;
     const knowsTopics = this.isConsumerGroup && this.subscribedTopics !== null && this.state === "Stable";

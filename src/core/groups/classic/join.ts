@@ -146,7 +146,7 @@ export class ClassicJoin {
     // A new member sends no heartbeats while it waits, so a lost client would go unnoticed. Remove
     // the member if it waits too long.
     this.rebalance.restartSessionTimeout(group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
-    return this.rebalance.rebalanceOrCompleteJoin(group, `${memberId} joins; ${reasonOf(request)}`);
+    return this.rebalance.rebalanceOrCompleteJoin(group, `${memberId} joins; ${joinReason(request)}`);
   }
 
   private updateMember(
@@ -156,7 +156,7 @@ export class ClassicJoin {
     reply: Reply<JoinResponse>,
   ): CoordinatorResult {
     this.applyRequest(group, member, request, reply);
-    return this.rebalance.rebalanceOrCompleteJoin(group, `${member.memberId} rejoins; ${reasonOf(request)}`);
+    return this.rebalance.rebalanceOrCompleteJoin(group, `${member.memberId} rejoins; ${joinReason(request)}`);
   }
 
   private applyRequest(
@@ -192,7 +192,7 @@ export class ClassicJoin {
     rebalance.restartSessionTimeout(group, member);
     this.applyRequest(group, member, request, reply);
     if (group.state === "PreparingRebalance") return rebalance.completeIfAllJoined(group);
-    const reason = `static member ${instanceId} joins as ${newId}; ${reasonOf(request)}`;
+    const reason = `static member ${instanceId} joins as ${newId}; ${joinReason(request)}`;
     // The leader may already be assigning partitions to the old id, so start another rebalance.
     if (group.state === "CompletingRebalance") return rebalance.prepareRebalance(group, reason);
     if (group.protocolName !== group.chooseProtocol()) return rebalance.rebalanceOrCompleteJoin(group, reason);
@@ -239,7 +239,7 @@ export class ClassicJoin {
 }
 
 /** Returns the client's reason for joining, for the log (KIP-800). */
-function reasonOf(request: JoinRequest): string {
+function joinReason(request: JoinRequest): string {
   return `client reason: ${request.reason === null || request.reason === "" ? "not provided" : request.reason}`;
 }
 

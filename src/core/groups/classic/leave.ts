@@ -31,7 +31,7 @@ export function classicLeave(
 ): CoordinatorResult {
   let removedCount = 0;
   for (const { memberId, groupInstanceId } of request.members) {
-    const errorCode = leaveOne(group, memberId, groupInstanceId, rebalance);
+    const errorCode = leaveMember(group, memberId, groupInstanceId, rebalance);
     if (errorCode === 0) removedCount++;
     results.push({ memberId, groupInstanceId, errorCode });
   }
@@ -52,7 +52,7 @@ export function leaveReason(count: number): string {
   return count === 1 ? "a member left" : `${count} members left`;
 }
 
-function leaveOne(
+function leaveMember(
   group: ClassicGroup,
   memberId: string,
   instanceId: string | null,

@@ -71,11 +71,11 @@ export class ClassicRebalance {
     if (isInitial) {
       const delayMs = this.settings.initialRebalanceDelayMs;
       const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0);
-      this.scheduleInitial(group.groupId, delayMs, leftMs);
+      this.scheduleInitialDelay(group.groupId, delayMs, leftMs);
       return EMPTY_RESULT;
     }
     if (group.hasAllJoined) return this.completeJoin(group);
-    this.scheduleComplete(group);
+    this.scheduleJoinTimeout(group);
     return EMPTY_RESULT;
   }
 
@@ -101,7 +101,7 @@ export class ClassicRebalance {
     if (!group.electJoinedLeader() && group.members.size > 0) {
       // Only static members remain, and none of them has rejoined. Wait until they return or their
       // sessions expire.
-      this.scheduleComplete(group);
+      this.scheduleJoinTimeout(group);
       return EMPTY_RESULT;
     }
     group.beginGeneration(this.nowMs);
@@ -186,7 +186,7 @@ export class ClassicRebalance {
     }
   }
 
-  private scheduleComplete(group: ClassicGroup): void {
+  private scheduleJoinTimeout(group: ClassicGroup): void {
     const { groupId } = group;
     this.context.timers.schedule(joinKey(groupId), group.rebalanceTimeoutMs, () => this.onJoinTimeout(groupId));
   }
@@ -196,7 +196,7 @@ export class ClassicRebalance {
     return group === undefined || group.state !== "PreparingRebalance" ? EMPTY_RESULT : this.completeJoin(group);
   }
 
-  private scheduleInitial(groupId: string, delayMs: number, leftMs: number): void {
+  private scheduleInitialDelay(groupId: string, delayMs: number, leftMs: number): void {
     this.context.timers.schedule(joinKey(groupId), delayMs, () => this.onInitialDelayElapsed(groupId, delayMs, leftMs));
   }
 
@@ -206,7 +206,7 @@ export class ClassicRebalance {
     if (!group.newMemberAdded || leftMs === 0) return this.completeJoin(group);
     group.newMemberAdded = false;
     const nextMs = Math.min(this.settings.initialRebalanceDelayMs, leftMs);
-    this.scheduleInitial(groupId, nextMs, Math.max(leftMs - delayMs, 0));
+    this.scheduleInitialDelay(groupId, nextMs, Math.max(leftMs - delayMs, 0));
     return EMPTY_RESULT;
   }
 
@@ -227,7 +227,7 @@ export class ClassicRebalance {
     if (group === undefined || group.state === "Dead") return EMPTY_RESULT;
     if (group.pendingJoins.has(memberId)) {
       group.remove(memberId);
-      return this.completeIfNobodyMissing(group);
+      return this.completeIfNoMemberMissing(group);
     }
     const member = group.members.get(memberId);
     if (member === undefined || member.hasSatisfiedHeartbeat) return EMPTY_RESULT;
@@ -243,11 +243,11 @@ export class ClassicRebalance {
     if (group.state === "Stable" || group.state === "CompletingRebalance") {
       return this.rebalanceOrCompleteJoin(group, `the session of ${member.memberId} expired`);
     }
-    return this.completeIfNobodyMissing(group);
+    return this.completeIfNoMemberMissing(group);
   }
 
   /** Ends the join phase if all members have joined, even during the initial rebalance delay. */
-  private completeIfNobodyMissing(group: ClassicGroup): CoordinatorResult {
+  private completeIfNoMemberMissing(group: ClassicGroup): CoordinatorResult {
     return group.state === "PreparingRebalance" && group.hasAllJoined ? this.completeJoin(group) : EMPTY_RESULT;
   }
 }

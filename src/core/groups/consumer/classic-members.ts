@@ -16,7 +16,7 @@ import type { GroupSettings } from "../group-settings.js";
 import { newMemberId } from "../member-id.js";
 import { partitionsById, readSubscription, writeAssignment } from "./embedded-protocol.js";
 import { CONSUMER_PROTOCOL, type ConsumerGroup } from "./group.js";
-import { type ConsumerHeartbeats, isSameList, memberBefore } from "./heartbeat.js";
+import { type ConsumerHeartbeats, isSameList, memberBeforeHeartbeat } from "./heartbeat.js";
 import type { Sender } from "./identity.js";
 import { type ClassicMemberMetadata, type ConsumerMember, MemberState } from "./member.js";
 import { hasPartition } from "./partitions.js";
@@ -79,11 +79,11 @@ export class ClassicMembers {
     if (isFirst && groupInstanceId === null && client.version >= MEMBER_ID_REQUIRED_VERSION) {
       return reject(reply, memberId, ErrorCode.MEMBER_ID_REQUIRED);
     }
-    const sender = senderOf(group, memberId, groupInstanceId, isFirst);
+    const sender = findJoiningMember(group, memberId, groupInstanceId, isFirst);
     if (typeof sender === "number") return reject(reply, memberId, sender);
 
     const { topics } = this.context.image;
-    const before = memberBefore(sender, memberId);
+    const before = memberBeforeHeartbeat(sender, memberId);
     const names = [...new Set(subscription.topics)].sort();
     const updated: ClassicProtocolMember = {
       ...before,
@@ -119,7 +119,7 @@ export class ClassicMembers {
 
   /** Handles SyncGroup. Responds with the member's assignment. */
   sync(group: ConsumerGroup, request: SyncRequest, reply: Reply<SyncResponse>): CoordinatorResult {
-    const member = this.memberOf(group, request);
+    const member = this.findSender(group, request);
     const error = typeof member === "number" ? member : syncError(group, member, request);
     if (typeof member === "number" || error !== 0) {
       reply({ errorCode: error });
@@ -135,7 +135,7 @@ export class ClassicMembers {
 
   /** Handles Heartbeat. Returns an ErrorCode. REBALANCE_IN_PROGRESS makes the member rejoin. */
   heartbeat(group: ConsumerGroup, request: HeartbeatBody): number {
-    const member = this.memberOf(group, request);
+    const member = this.findSender(group, request);
     if (typeof member === "number") return member;
     this.restartSessionTimeout(group, member);
     const mustRejoin =
@@ -165,7 +165,7 @@ export class ClassicMembers {
    * Returns the classic-protocol member that sent the request, or an ErrorCode if it is unknown,
    * fenced or in another generation.
    */
-  private memberOf(group: ConsumerGroup, request: SyncRequest | HeartbeatBody): ClassicProtocolMember | number {
+  private findSender(group: ConsumerGroup, request: SyncRequest | HeartbeatBody): ClassicProtocolMember | number {
     const { memberId, groupInstanceId, generationId } = request;
     const owner = groupInstanceId === null ? memberId : group.staticMembers.get(groupInstanceId);
     const member = group.members.get(memberId);
@@ -181,7 +181,7 @@ export class ClassicMembers {
  * id replaces the previous owner of its instance id. An unknown member id is accepted, because
  * pending ids are lost when a classic group becomes a consumer group.
  */
-function senderOf(
+function findJoiningMember(
   group: ConsumerGroup,
   memberId: string,
   instanceId: string | null,

@@ -92,7 +92,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
     const { response, plan } = result;
     setResponse(response);
     if (memberEpoch < 0) return this.finish(plan, null);
-    if (existing instanceof ClassicGroup) this.makeRejoin(existing);
+    if (existing instanceof ClassicGroup) this.forceRejoin(existing);
     if (plan.group.members.get(memberId)?.classic) this.timeouts.cancelClassicTimeouts(groupId, memberId);
     this.restartSessionTimeout(groupId, memberId);
     this.regexes.resolveIfDue(groupId, plan.members.get(memberId)?.regex ?? "", client.mayDescribe);
@@ -202,7 +202,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
    * Makes the waiting members of a classic group rejoin, because the group has become a consumer
    * group.
    */
-  private makeRejoin(group: ClassicGroup): void {
+  private forceRejoin(group: ClassicGroup): void {
     for (const member of group.members.values()) {
       const { memberId, sessionTimeoutMs } = member;
       group.respondToJoin(member, joinErrorResponse(memberId, ErrorCode.REBALANCE_IN_PROGRESS));

@@ -8,7 +8,7 @@ import { partitionsById, readAssignment, readSubscription, writeAssignment } fro
 import { CONSUMER_PROTOCOL, ConsumerGroup, FIRST_EPOCH } from "./group.js";
 import { type ConsumerMember, MemberState, newMember } from "./member.js";
 import { metadataHash } from "./metadata-hash.js";
-import { type HeldPartitions, NO_PARTITIONS } from "./partitions.js";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "./partitions.js";
 import type { GroupPlan } from "./plan.js";
 import { currentAssignmentRecord, groupEpochRecord, memberRecord, targetEpochRecord, targetRecord } from "./records.js";
 import { Rejection } from "./rejection.js";
@@ -112,7 +112,7 @@ function claimPartitions(
   partitions: ReadonlyMap<string, ReadonlySet<number>>,
   epoch: number,
   taken: Set<string>,
-): HeldPartitions {
+): PartitionsWithEpochs {
   const held = new Map<string, Map<number, number>>();
   for (const [topicId, indexes] of partitions) {
     const free = [...indexes].filter((index) => !taken.has(`${topicId}-${index}`));

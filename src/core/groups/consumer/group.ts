@@ -5,7 +5,7 @@ import type { Group } from "../group.js";
 import type { CommitRequest, FetchRequest } from "../group-request.js";
 import type { CommittedOffset } from "../offsets/table.js";
 import { type ConsumerMember, MemberState } from "./member.js";
-import { type HeldPartitions, NO_PARTITIONS, type Partitions } from "./partitions.js";
+import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "./partitions.js";
 import { groupTombstones } from "./records.js";
 
 /**
@@ -212,7 +212,7 @@ export class ConsumerGroup implements Group {
     return 0;
   }
 
-  ageStartMs({ commitTimestampMs }: CommittedOffset): number {
+  retentionStartMs({ commitTimestampMs }: CommittedOffset): number {
     return this.isEmpty ? Math.max(commitTimestampMs, this.assignmentTimestampMs) : commitTimestampMs;
   }
 
@@ -221,7 +221,7 @@ export class ConsumerGroup implements Group {
     return groupTombstones(this.groupId, memberIds, [...this.regexes.keys()]);
   }
 
-  private setOwner(memberId: string, held: HeldPartitions): void {
+  private setOwner(memberId: string, held: PartitionsWithEpochs): void {
     for (const [topicId, epochs] of held) {
       let owners = this.owners.get(topicId);
       if (owners === undefined) this.owners.set(topicId, (owners = new Map()));

@@ -61,14 +61,14 @@ export class ConsumerHeartbeats {
 
     const plan = new GroupPlan(group);
     plan.records.push(...converted.records);
-    const before = memberBefore(sender, request.memberId);
+    const before = memberBeforeHeartbeat(sender, request.memberId);
     const member = this.step(plan, sender, updatedMember(before, client, request), owned);
     if (group !== existing && plan.reason === null) {
       plan.records.push(groupEpochRecord(group.groupId, plan.epoch, group.metadataHash));
     }
     const config = this.configs.consumerConfig(group.groupId, this.context.image);
     const includesAssignment =
-      request.memberEpoch === 0 || isFull(request) || !isSamePartitions(before.assigned, member.assigned);
+      request.memberEpoch === 0 || isFullHeartbeat(request) || !isSamePartitions(before.assigned, member.assigned);
     const response = {
       memberId: member.memberId,
       memberEpoch: member.epoch,
@@ -190,7 +190,7 @@ export class ConsumerHeartbeats {
  * Returns the member's state before the heartbeat. A new member has default values, or the values
  * of the static member that it replaces.
  */
-export function memberBefore({ existing, replaced }: Sender, memberId: string): ConsumerMember {
+export function memberBeforeHeartbeat({ existing, replaced }: Sender, memberId: string): ConsumerMember {
   return existing ?? { ...(replaced ?? newMember(memberId)), memberId };
 }
 
@@ -225,7 +225,7 @@ function updatedMember(
  * Returns whether the heartbeat contains all fields. Clients send such a heartbeat after they
  * missed a response, so the new response must include the assignment even if it has not changed.
  */
-function isFull({
+function isFullHeartbeat({
   rebalanceTimeoutMs,
   subscribedTopicNames,
   subscribedTopicRegex,

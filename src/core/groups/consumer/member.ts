@@ -1,5 +1,5 @@
 import type { MemberProtocol } from "../classic/member.js";
-import { type HeldPartitions, NO_PARTITIONS } from "./partitions.js";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "./partitions.js";
 
 /** States of a member (Kafka: MemberState). */
 export const MemberState = {
@@ -55,12 +55,12 @@ export interface ConsumerMember {
   /** Previous epoch of the member, which it still uses if it missed the last response. */
   readonly previousEpoch: number;
   readonly state: MemberState;
-  readonly assigned: HeldPartitions;
+  readonly assigned: PartitionsWithEpochs;
   /**
    * Partitions that the member must revoke. No other member can get them until this member has
    * confirmed the revocation.
    */
-  readonly revoking: HeldPartitions;
+  readonly revoking: PartitionsWithEpochs;
 }
 
 /** The fields of a member that are stored in a separate record (type 8). */

@@ -24,9 +24,9 @@ function hash(text: string): string {
     a = Math.imul(a ^ code, 0x01000193);
     b = Math.imul(b ^ code ^ (a >>> 15), 0x85ebca6b);
   }
-  return hexOf(a ^ (b >>> 13)) + hexOf(b ^ (a >>> 16));
+  return toHex(a ^ (b >>> 13)) + toHex(b ^ (a >>> 16));
 }
 
-function hexOf(word: number): string {
+function toHex(word: number): string {
   return (word >>> 0).toString(16).padStart(8, "0");
 }

@@ -4,19 +4,19 @@ import type { Uuid } from "../../base/uuid.js";
  * A set of partition numbers in one topic. A map with partition numbers as its keys is also
  * accepted.
  */
-interface Indexes {
+interface PartitionIndexes {
   readonly size: number;
   has(index: number): boolean;
   keys(): Iterable<number>;
 }
 
 /** Sets of partitions by topic id. Topics without partitions are omitted. */
-export type Partitions = ReadonlyMap<Uuid, Indexes>;
+export type Partitions = ReadonlyMap<Uuid, PartitionIndexes>;
 
 /** Partitions of a member, each with the epoch in which the member got it (KIP-1251). */
-export type HeldPartitions = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
+export type PartitionsWithEpochs = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
-export const NO_PARTITIONS: HeldPartitions = new Map();
+export const NO_PARTITIONS: PartitionsWithEpochs = new Map();
 
 /** The format of partitions in requests, responses and records. */
 interface ListedPartitions {

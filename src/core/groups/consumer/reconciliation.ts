@@ -1,12 +1,12 @@
 import type { Uuid } from "../../base/uuid.js";
 import { type ConsumerMember, type CurrentAssignment, MemberState } from "./member.js";
 import {
-  type HeldPartitions,
   hasPartition,
   haveCommonPartition,
   isSamePartitions,
   NO_PARTITIONS,
   type Partitions,
+  type PartitionsWithEpochs,
 } from "./partitions.js";
 
 /** The target assignment of a member, and functions that check its partitions. */
@@ -34,12 +34,12 @@ export function reconcile(
     return revokeUnsubscribed(member, next);
   const { assignmentEpoch, target } = next;
   const isWanted = (topicId: Uuid, index: number) => hasPartition(target, topicId, index) && next.isSubscribed(topicId);
-  const [kept, revoked] = divide(member.assigned, isWanted);
+  const [kept, revoked] = splitPartitions(member.assigned, isWanted);
   if (revoked.size > 0 && stillOwnsAny(owned, revoked)) {
     const { epoch } = member;
     return { epoch, previousEpoch: epoch, state: MemberState.unrevoked, assigned: kept, revoking: revoked };
   }
-  const [assigned, isComplete] = addFree(kept, next);
+  const [assigned, isComplete] = addFreePartitions(kept, next);
   const state = isComplete ? MemberState.stable : MemberState.unreleased;
   const hasAdvanced = member.epoch !== assignmentEpoch;
   if (!hasAdvanced && member.state === state && isSamePartitions(assigned, member.assigned)) return member;
@@ -73,7 +73,7 @@ function stillOwnsAny(owned: Partitions | null, revoked: Partitions): boolean {
  * earlier revocation is not confirmed yet.
  */
 function revokeUnsubscribed(member: ConsumerMember, next: ReconciliationTarget): CurrentAssignment {
-  const [kept, dropped] = divide(member.assigned, (topicId) => next.isSubscribed(topicId));
+  const [kept, dropped] = splitPartitions(member.assigned, (topicId) => next.isSubscribed(topicId));
   if (dropped.size === 0) return member;
   const revoking = new Map(member.revoking);
   for (const [topicId, epochs] of dropped)
@@ -82,10 +82,10 @@ function revokeUnsubscribed(member: ConsumerMember, next: ReconciliationTarget):
   return { epoch, previousEpoch, state, assigned: kept, revoking };
 }
 
-function divide(
-  held: HeldPartitions,
+function splitPartitions(
+  held: PartitionsWithEpochs,
   isKept: (topicId: Uuid, index: number) => boolean,
-): [kept: HeldPartitions, other: HeldPartitions] {
+): [kept: PartitionsWithEpochs, other: PartitionsWithEpochs] {
   const kept = new Map<Uuid, Map<number, number>>();
   const other = new Map<Uuid, Map<number, number>>();
   for (const [topicId, epochs] of held) {
@@ -103,7 +103,10 @@ function divide(
  * Adds the free partitions of the target assignment to `kept`. Returns whether the member then has
  * its whole target assignment.
  */
-function addFree(kept: HeldPartitions, next: ReconciliationTarget): [assigned: HeldPartitions, isComplete: boolean] {
+function addFreePartitions(
+  kept: PartitionsWithEpochs,
+  next: ReconciliationTarget,
+): [assigned: PartitionsWithEpochs, isComplete: boolean] {
   const assigned = new Map(kept);
   let isComplete = true;
   for (const [topicId, indexes] of next.target) {

@@ -1,7 +1,7 @@
 import { type CoordinatorRecord, record, tombstone } from "../../coordinator/coordinator-result.js";
 import { GroupRecords } from "../../protocol/group-records.js";
 import type { ConsumerMember } from "./member.js";
-import { type HeldPartitions, listPartitions, type Partitions } from "./partitions.js";
+import { listPartitions, type Partitions, type PartitionsWithEpochs } from "./partitions.js";
 
 const VERSION = 0;
 
@@ -45,12 +45,12 @@ export function currentAssignmentRecord(groupId: string, member: ConsumerMember)
     memberEpoch: epoch,
     previousMemberEpoch: previousEpoch,
     state,
-    assignedPartitions: listHeld(assigned),
-    partitionsPendingRevocation: listHeld(revoking),
+    assignedPartitions: listWithEpochs(assigned),
+    partitionsPendingRevocation: listWithEpochs(revoking),
   });
 }
 
-function listHeld(held: HeldPartitions) {
+function listWithEpochs(held: PartitionsWithEpochs) {
   return Array.from(held, ([topicId, epochs]) => {
     const partitions = [...epochs.keys()].sort((a, b) => a - b);
     return { topicId, partitions, assignmentEpochs: partitions.map((index) => epochs.get(index) as number) };

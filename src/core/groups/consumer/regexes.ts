@@ -9,7 +9,7 @@ import { Rejection } from "./rejection.js";
 /** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;
 /** Number of topic names to match per turn of the event loop. */
-const TOPICS_IN_SLICE = 500;
+const TOPICS_PER_SLICE = 500;
 
 /**
  * Provides groups to the resolver, and converts its plans to results for the coordinator's runtime.
@@ -70,7 +70,7 @@ export class RegexResolver {
     before.regexProgress = { isRunning: true, hasNewTopics: false, startedMs: this.context.ports.clock.monotonicMs() };
     const { topics, offset } = this.context.image;
     const found = new Map<string, ResolvedRegex>();
-    let remaining = TOPICS_IN_SLICE;
+    let remaining = TOPICS_PER_SLICE;
     for (const regex of usedRegexes(before)) {
       const compiled = this.context.ports.patterns.compile(regex);
       const matching: string[] = [];
@@ -78,7 +78,7 @@ export class RegexResolver {
         if (typeof compiled !== "string" && compiled.matches(name) && mayDescribe(name)) matching.push(name);
         if (--remaining > 0) continue;
         yield EMPTY_RESULT;
-        remaining = TOPICS_IN_SLICE;
+        remaining = TOPICS_PER_SLICE;
       }
       found.set(regex, { topics: matching.sort(), version: offset });
     }

@@ -3,7 +3,7 @@ import { GroupRecords } from "../../protocol/group-records.js";
 import { copyProtocols } from "../classic/member.js";
 import type { ConsumerGroup } from "./group.js";
 import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.js";
-import { type HeldPartitions, partitionsOf } from "./partitions.js";
+import { type PartitionsWithEpochs, partitionsOf } from "./partitions.js";
 
 /** The store of consumer groups that replayed records are applied to. */
 export interface ConsumerGroupStore {
@@ -45,7 +45,7 @@ export function replayConsumerRecord(
     case GroupRecords.ConsumerGroupMemberMetadata.type: {
       const { groupId, memberId } = decodeRecordKey(GroupRecords.ConsumerGroupMemberMetadata, key);
       const group = store.getOrCreateGroup(groupId, isTombstone);
-      if (!isTombstone) group?.setMember({ ...memberOf(group, memberId), ...metadataOf(value) });
+      if (!isTombstone) group?.setMember({ ...getOrCreateMember(group, memberId), ...decodeMemberMetadata(value) });
       else {
         group?.removeMember(memberId);
         store.onMemberRemoved(groupId, memberId);
@@ -77,7 +77,10 @@ export function replayConsumerRecord(
       const { groupId, memberId } = decodeRecordKey(GroupRecords.ConsumerGroupCurrentMemberAssignment, key);
       const group = store.getOrCreateGroup(groupId, isTombstone);
       if (group === null || (isTombstone && !group.members.has(memberId))) return;
-      group.setMember({ ...memberOf(group, memberId), ...(isTombstone ? NO_ASSIGNMENT : currentOf(value)) });
+      group.setMember({
+        ...getOrCreateMember(group, memberId),
+        ...(isTombstone ? NO_ASSIGNMENT : decodeCurrentAssignment(value)),
+      });
       store.onAssignment(group, memberId);
       return;
     }
@@ -95,11 +98,11 @@ export function replayConsumerRecord(
   }
 }
 
-function memberOf(group: ConsumerGroup, memberId: string): ConsumerMember {
+function getOrCreateMember(group: ConsumerGroup, memberId: string): ConsumerMember {
   return group.members.get(memberId) ?? newMember(memberId);
 }
 
-function metadataOf(bytes: Uint8Array): Omit<ConsumerMember, "memberId" | keyof CurrentAssignment> {
+function decodeMemberMetadata(bytes: Uint8Array): Omit<ConsumerMember, "memberId" | keyof CurrentAssignment> {
   const { value } = decodeRecordValue(GroupRecords.ConsumerGroupMemberMetadata, bytes);
   const classic = value.classicMemberMetadata;
   return {
@@ -118,15 +121,15 @@ function metadataOf(bytes: Uint8Array): Omit<ConsumerMember, "memberId" | keyof 
   };
 }
 
-function currentOf(bytes: Uint8Array): CurrentAssignment {
+function decodeCurrentAssignment(bytes: Uint8Array): CurrentAssignment {
   const { value } = decodeRecordValue(GroupRecords.ConsumerGroupCurrentMemberAssignment, bytes);
   const { memberEpoch: epoch } = value;
   return {
     epoch,
     previousEpoch: value.previousMemberEpoch,
     state: value.state as MemberState,
-    assigned: heldOf(value.assignedPartitions, epoch),
-    revoking: heldOf(value.partitionsPendingRevocation, epoch),
+    assigned: toPartitionsWithEpochs(value.assignedPartitions, epoch),
+    revoking: toPartitionsWithEpochs(value.partitionsPendingRevocation, epoch),
   };
 }
 
@@ -134,14 +137,14 @@ function currentOf(bytes: Uint8Array): CurrentAssignment {
  * Returns partitions with the epochs in which the member got them. Records from before Apache Kafka
  * 4.3 lack these epochs, so the member's epoch is used.
  */
-function heldOf(
+function toPartitionsWithEpochs(
   topics: readonly {
     readonly topicId: string;
     readonly partitions: readonly number[];
     readonly assignmentEpochs: readonly number[] | null;
   }[],
   memberEpoch: number,
-): HeldPartitions {
+): PartitionsWithEpochs {
   return new Map(
     topics.map(({ topicId, partitions, assignmentEpochs }) => [
       topicId,

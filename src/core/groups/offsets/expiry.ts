@@ -7,7 +7,7 @@ import type { GroupOffsets } from "./group-offsets.js";
 import type { CommittedOffset } from "./table.js";
 
 function isExpired(group: Group, committed: CommittedOffset, nowMs: number, retentionMs: number): boolean {
-  const startMs = group.ageStartMs(committed);
+  const startMs = group.retentionStartMs(committed);
   if (startMs === null) return false;
   if (committed.expireTimestampMs >= 0) return nowMs >= committed.expireTimestampMs;
   return nowMs - startMs >= retentionMs;

@@ -31,7 +31,7 @@ export function fetchOffsets(request: FetchRequest, offsets: GroupOffsets, requi
     for (const index of partitionIndexes) {
       const offset = partitions?.get(index);
       if (requireStable && offsets.isUnstable(groupId, name, index)) topic.partitions.push(unstableOffset(index));
-      else if (offset === undefined || isOfDifferentTopic(offset.topicId, topicId))
+      else if (offset === undefined || belongsToDeletedTopic(offset.topicId, topicId))
         topic.partitions.push(noOffset(index));
       else topic.partitions.push(fetchedOffset(index, offset));
     }
@@ -61,6 +61,6 @@ function fetchedOffset(partitionIndex: number, committed: CommittedOffset): Fetc
 /**
  * Returns whether an offset belongs to a deleted topic with the same name as the requested topic.
  */
-function isOfDifferentTopic(topicId: Uuid, wanted: Uuid): boolean {
+function belongsToDeletedTopic(topicId: Uuid, wanted: Uuid): boolean {
   return topicId !== ZERO_UUID && wanted !== ZERO_UUID && topicId !== wanted;
 }

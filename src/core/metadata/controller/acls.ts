@@ -22,7 +22,7 @@ import type { Input } from "./input.js";
 import type { ControllerDecision } from "./options.js";
 
 /** Maximum number of ACLs that one DeleteAcls request can remove, as in Apache Kafka. */
-const DELETED_MAX = 10_000;
+const MAX_DELETED_ACLS = 10_000;
 
 /** The ACLs as the active controller sees them, including uncommitted changes. */
 export class AclState {
@@ -139,9 +139,9 @@ export function deleteAcls(scope: HandlerScope, _version: number, request: Delet
     }
     filterResults.push({ errorCode: ErrorCode.NONE, errorMessage: "", matchingAcls });
   }
-  if (deleted.size > DELETED_MAX) {
+  if (deleted.size > MAX_DELETED_ACLS) {
     const errorCode = ErrorCode.INVALID_REQUEST;
-    const errorMessage = `Cannot remove more than ${DELETED_MAX} acls in a single delete operation.`;
+    const errorMessage = `Cannot remove more than ${MAX_DELETED_ACLS} acls in a single delete operation.`;
     return { records: [], response: { filterResults: request.filters.map(() => ({ errorCode, errorMessage })) } };
   }
   const records = [...deleted].map(

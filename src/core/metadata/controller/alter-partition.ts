@@ -4,7 +4,7 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { type LeaderRecoveryState, type PartitionImage, RECOVERED, RECOVERING } from "../image.js";
 import { mergePartitionChange, NO_LEADER_CHANGE } from "../partition.js";
 import { brokerEpochError } from "./broker-registration.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderTest } from "./elections.js";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import type { ControllerDecision } from "./options.js";
@@ -67,7 +67,7 @@ function alterOnePartition(
     topic.id,
     partition,
     effectiveMinIsr(scope, topic),
-    leaderTest(scope, partition),
+    leaderPredicate(scope, partition),
     {
       election: isUncleanElectionEnabled(scope, topic.name) ? "unclean" : "online",
       isr: members.map((member) => member.brokerId),

@@ -170,7 +170,7 @@ function addPartitions(
     return { code: ErrorCode.INVALID_PARTITIONS, message };
   }
   const additional = request.count - existing;
-  if (additional > ADDITIONAL_MAX) {
+  if (additional > MAX_ADDED_PARTITIONS) {
     const message = "Excessively large number of partitions per request.";
     return { code: ErrorCode.POLICY_VIOLATION, message };
   }
@@ -203,4 +203,4 @@ function addPartitions(
 }
 
 /** Maximum number of partitions that one request can add to a topic. */
-const ADDITIONAL_MAX = 10_000;
+const MAX_ADDED_PARTITIONS = 10_000;

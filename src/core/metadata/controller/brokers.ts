@@ -25,9 +25,13 @@ import type { ControllerDecision } from "./options.js";
  * | unfenced            | stay unfenced                | unfenced                                                   |
  * | controlled shutdown | (any)                        | shutdown now, once all brokers know that it leads nothing  |
  */
-type BrokerControl = "fenced" | "unfenced" | "controlled-shutdown" | "shutdown-now";
+type BrokerControlState = "fenced" | "unfenced" | "controlled-shutdown" | "shutdown-now";
 
-function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: BrokerHeartbeatRequest): BrokerControl {
+function nextControlState(
+  scope: HandlerScope,
+  broker: BrokerRegistration,
+  request: BrokerHeartbeatRequest,
+): BrokerControlState {
   const { state, sessions } = scope;
   const leads = state.leads.has(broker.id);
   if (sessions.isShuttingDown(broker.id)) {
@@ -80,7 +84,7 @@ export function brokerHeartbeat(
     return { records: [], response: { errorCode: ErrorCode.STALE_BROKER_EPOCH } };
   }
   sessions.touch(brokerId, brokerEpoch);
-  const before: BrokerControl = sessions.isShuttingDown(brokerId)
+  const before: BrokerControlState = sessions.isShuttingDown(brokerId)
     ? "controlled-shutdown"
     : broker.fenced
       ? "fenced"
@@ -89,11 +93,11 @@ export function brokerHeartbeat(
   // Handle only the failed directories now, because they determine which replicas the broker may
   // lead. The next heartbeat handles everything else.
   handleOfflineDirectories(scope, broker, request.offlineLogDirs, records);
-  const next = records.length > 0 ? before : nextControl(scope, broker, request);
+  const next = records.length > 0 ? before : nextControlState(scope, broker, request);
   if (next !== before) {
     if (next === "unfenced") unfenceBroker(scope, broker, records);
     else if (next === "controlled-shutdown") startControlledShutdown(scope, broker, records);
-    else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], causeOf(next, request)));
+    else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], stateChangeCause(next, request)));
   }
   sessions.setMetadataOffset(brokerId, request.currentMetadataOffset);
   // The broker stops now, so its next incarnation need not wait until the session expires.
@@ -119,7 +123,7 @@ export function brokerHeartbeat(
   };
 }
 
-function causeOf(next: BrokerControl, { wantFence }: BrokerHeartbeatRequest): string {
+function stateChangeCause(next: BrokerControlState, { wantFence }: BrokerHeartbeatRequest): string {
   if (next !== "fenced") return "it is shutting down";
   return wantFence ? "it requested to be fenced" : "it cannot reach most other brokers";
 }

@@ -41,7 +41,7 @@ export function alterClientQuotas(
     const entity = withoutRepeatedTypes(given);
     const key = clientQuotaKey(entity);
     const isRepeated = results.has(key) || new Set(ops.map((op) => op.key)).size < ops.length;
-    const errorMessage = isRepeated ? `Ignoring duplicate entity ${textOf(entity)}` : entryError(entity, ops);
+    const errorMessage = isRepeated ? `Ignoring duplicate entity ${formatEntity(entity)}` : entryError(entity, ops);
     const errorCode = errorMessage === null ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST;
     results.set(key, { errorCode, errorMessage, entity });
     if (errorMessage !== null) continue;
@@ -62,7 +62,7 @@ function withoutRepeatedTypes(entity: Entity): Entity {
   return [...names].map(([entityType, entityName]) => ({ entityType, entityName }));
 }
 
-function textOf(entity: Entity): string {
+function formatEntity(entity: Entity): string {
   return entity.map(({ entityType, entityName }) => `${entityType}=${entityName ?? "<default>"}`).join(", ");
 }
 

@@ -17,12 +17,12 @@ import { ControllerState } from "./state.js";
  * Maximum number of records that one user request may generate. These records are written as one
  * batch.
  */
-const RECORDS_MAX = 20_000;
+const MAX_RECORDS_PER_REQUEST = 20_000;
 /**
  * Maximum number of records to encode and replay in one turn of the event loop. Handling more could
  * block a busy node for so long that the quorum elects another leader.
  */
-const TURN_RECORDS = 500;
+const RECORDS_PER_TURN = 500;
 const TURN_MS = 8;
 /** Number of records to process between checks of the clock. */
 const CHECK_EVERY = 32;
@@ -136,7 +136,7 @@ export class Controller implements TimerTask {
       if (scope === null) return;
       const decided = handler.decide(scope, version, body as never, mutations);
       decision = "next" in decided ? yield* decided : decided;
-      const exceedsLimit = decision.records.length > RECORDS_MAX && handler.isSplittable === true;
+      const exceedsLimit = decision.records.length > MAX_RECORDS_PER_REQUEST && handler.isSplittable === true;
       isWritten = exceedsLimit || (yield* this.write(decision.records));
       if (exceedsLimit) {
         reply(errorResponse(handler.api, version, body, ErrorCode.POLICY_VIOLATION, TOO_MANY_CHANGES));
@@ -270,14 +270,14 @@ export class Controller implements TimerTask {
       return;
     }
     this.work = work;
-    this.proceed();
+    this.continueWork();
   }
 
   /**
    * Continues the current task, then the queued tasks, as far as this turn of the event loop
    * allows.
    */
-  private proceed(): void {
+  private continueWork(): void {
     while (this.work !== null) {
       const { work } = this;
       const isDone = this.runStep(work);
@@ -309,7 +309,7 @@ export class Controller implements TimerTask {
   }
 
   onTimer(): void {
-    this.proceed();
+    this.continueWork();
   }
 
   private appendDecision(decision: { records: readonly MetadataRecord[]; hasMore: boolean }): boolean {
@@ -321,7 +321,7 @@ export class Controller implements TimerTask {
    * event loop.
    */
   private *write(records: readonly MetadataRecord[]): Generator<void, boolean, void> {
-    if (records.length <= TURN_RECORDS) return this.append(records);
+    if (records.length <= RECORDS_PER_TURN) return this.append(records);
     const encoded: Uint8Array[] = [];
     yield* this.runInTurns(records.length, (i) => encoded.push(encodeMetadataRecord(records[i])));
     const first = this.appendBatch(records, encoded);
@@ -338,7 +338,7 @@ export class Controller implements TimerTask {
     let processed = 0;
     for (let i = 0; i < count; i++, processed++) {
       if (
-        processed === TURN_RECORDS ||
+        processed === RECORDS_PER_TURN ||
         (processed > 0 && processed % CHECK_EVERY === 0 && clock.monotonicMs() >= untilMs)
       ) {
         yield;

@@ -9,7 +9,7 @@ import { hasDirectories } from "../feature-levels.js";
 import type { BrokerRegistration, PartitionImage } from "../image.js";
 import { hasOnlineDirectory } from "../registration.js";
 import { brokerEpochError, registrationChange } from "./broker-registration.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderTest, updateLeadersAndIsrs } from "./elections.js";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate, updateLeadersAndIsrs } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import type { ControllerDecision } from "./options.js";
@@ -97,7 +97,7 @@ function assignReplica(
     topic.id,
     partition,
     effectiveMinIsr(scope, topic),
-    leaderTest(scope, partition, isAcceptable),
+    leaderPredicate(scope, partition, isAcceptable),
     {
       election: isUncleanElectionEnabled(scope, topic.name) ? "unclean" : "online",
       isr: isOffline ? partition.isr.filter((replica) => replica !== brokerId) : partition.isr,

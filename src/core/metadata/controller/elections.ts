@@ -16,7 +16,7 @@ import type { TopicState } from "./state.js";
 type Response = Input<ElectLeadersResponse>;
 
 /** Maximum number of elections in one run of a periodic task. */
-const ELECTIONS_MAX = 1000;
+const MAX_ELECTIONS = 1000;
 const PREFERRED = 0;
 const UNCLEAN = 1;
 
@@ -47,7 +47,7 @@ export function isUncleanElectionEnabled(scope: HandlerScope, topic: string): bo
  * Returns a function that tests whether a broker may lead the partition. The broker must be active,
  * and its replica must be in an online directory.
  */
-export function leaderTest(
+export function leaderPredicate(
   scope: HandlerScope,
   partition: PartitionImage,
   isAcceptable: (brokerId: number) => boolean = (id) => scope.state.isActive(id),
@@ -97,11 +97,18 @@ export function updateLeadersAndIsrs(
       election = isUncleanElectionEnabled(scope, topic.name) ? "unclean" : "online";
     }
     const partition = topic.partitions[key.partition];
-    const record = changePartition(state, topic.id, partition, minIsr, leaderTest(scope, partition, isAcceptable), {
-      election,
-      isr: without(partition.isr, leaving),
-      uncleanShutdown,
-    });
+    const record = changePartition(
+      state,
+      topic.id,
+      partition,
+      minIsr,
+      leaderPredicate(scope, partition, isAcceptable),
+      {
+        election,
+        isr: without(partition.isr, leaving),
+        uncleanShutdown,
+      },
+    );
     if (record !== null) records.push(record);
   }
 }
@@ -165,7 +172,7 @@ function electLeader(
     topic.id,
     partition,
     effectiveMinIsr(scope, topic),
-    leaderTest(scope, partition),
+    leaderPredicate(scope, partition),
     { election: electionType === UNCLEAN ? "unclean" : "preferred" },
   );
   if (record === null) {
@@ -184,7 +191,7 @@ function electLeader(
 export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord[]; hasMore: boolean } {
   const records: MetadataRecord[] = [];
   for (const key of scope.state.imbalanced.toArray()) {
-    if (records.length >= ELECTIONS_MAX) return { records, hasMore: true };
+    if (records.length >= MAX_ELECTIONS) return { records, hasMore: true };
     const topic = scope.state.topics.get(key.topicId) as TopicState;
     const partition = topic.partitions[key.partition];
     const record = changePartition(
@@ -192,7 +199,7 @@ export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord
       topic.id,
       partition,
       effectiveMinIsr(scope, topic),
-      leaderTest(scope, partition),
+      leaderPredicate(scope, partition),
       { election: "preferred" },
     );
     if (record !== null) records.push(record);
@@ -204,7 +211,7 @@ export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord
 export function electUncleanLeaders(scope: HandlerScope): { records: MetadataRecord[]; hasMore: boolean } {
   const records: MetadataRecord[] = [];
   for (const key of scope.state.leaderless.toArray()) {
-    if (records.length >= ELECTIONS_MAX) return { records, hasMore: true };
+    if (records.length >= MAX_ELECTIONS) return { records, hasMore: true };
     const topic = scope.state.topics.get(key.topicId) as TopicState;
     if (!isUncleanElectionEnabled(scope, topic.name)) continue;
     electLeader(scope, topic.name, key.partition, UNCLEAN, records);

@@ -11,7 +11,7 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import type { PartitionImage } from "../image.js";
 import { isReassigning } from "../partition.js";
 import { replicasError } from "./assignments.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderTest } from "./elections.js";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
@@ -125,7 +125,7 @@ function propose(
   targets: PartitionTargets,
 ): void {
   const minIsr = effectiveMinIsr(scope, topic);
-  const canLead = leaderTest(scope, partition);
+  const canLead = leaderPredicate(scope, partition);
   const record = changePartition(scope.state, topic.id, partition, minIsr, canLead, targets);
   if (record !== null) records.push(record);
 }

@@ -19,7 +19,7 @@ import type { ControllerDecision } from "./options.js";
  * First version of the request with the broker's previous epoch, which shows whether the broker was
  * shut down cleanly (KIP-966).
  */
-const PREVIOUS_EPOCH_VERSION_MIN = 3;
+const PREVIOUS_EPOCH_MIN_VERSION = 3;
 
 /**
  * Handles BrokerRegistration, which registers a broker or updates its registration. A new
@@ -41,7 +41,7 @@ export function registerBroker(
   const isAmendment = existing !== undefined && existing.incarnationId === request.incarnationId;
   const records: MetadataRecord[] = [];
   if (!isAmendment) {
-    const isClean = version >= PREVIOUS_EPOCH_VERSION_MIN && existing?.epoch === request.previousBrokerEpoch;
+    const isClean = version >= PREVIOUS_EPOCH_MIN_VERSION && existing?.epoch === request.previousBrokerEpoch;
     removeIncarnation(scope, request.brokerId, isClean, records);
   }
   const epoch = isAmendment ? existing.epoch : scope.nextOffset();

@@ -8,7 +8,7 @@ import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
 type Upsertion = AlterUserScramCredentialsRequest["upsertions"][number];
 
 /** First metadata.version whose log can contain SCRAM credentials (3.5-IV2). */
-const SCRAM_METADATA_VERSION_MIN = 11;
+const MIN_SCRAM_METADATA_VERSION = 11;
 
 /**
  * Handles AlterUserScramCredentials, which sets and deletes SCRAM credentials (KIP-554). An invalid
@@ -46,7 +46,7 @@ function commonError(
   mechanism: number,
   changes: ReadonlyMap<string, number>,
 ): ApiError | null {
-  if (state.metadataVersion < SCRAM_METADATA_VERSION_MIN) {
+  if (state.metadataVersion < MIN_SCRAM_METADATA_VERSION) {
     return { code: ErrorCode.UNSUPPORTED_VERSION, message: "The current metadata version does not support SCRAM." };
   }
   if ((changes.get(name) ?? 0) > 1) {

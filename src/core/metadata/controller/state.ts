@@ -22,7 +22,7 @@ import {
   withoutElr,
 } from "../partition.js";
 import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
-import { brokerOf, changedBroker, controllerOf, FENCE } from "../registration.js";
+import { brokerOf, changedBroker, controllerFromRecord, FENCE } from "../registration.js";
 import { AclState } from "./acls.js";
 import { PartitionIndex, PartitionSet } from "./partition-index.js";
 
@@ -175,7 +175,7 @@ export class ControllerState {
         break;
       }
       case "RegisterControllerRecord":
-        this.controllers.set(record.value.controllerId, controllerOf(record.value));
+        this.controllers.set(record.value.controllerId, controllerFromRecord(record.value));
         break;
       case "ConfigRecord":
         this.setConfig(record.value);

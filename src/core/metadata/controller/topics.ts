@@ -16,9 +16,9 @@ import { type ApiError, type ControllerDecision, isError } from "./options.js";
 import { collisionKey, hasCollisionCharacter } from "./state.js";
 
 /** Maximum number of partitions that one request can create. */
-const PARTITIONS_MAX = 10_000;
+const MAX_PARTITIONS_PER_REQUEST = 10_000;
 /** Maximum number of records to create in one turn of the event loop. */
-const TURN_RECORDS = 500;
+const RECORDS_PER_TURN = 500;
 
 type CreatableTopic = CreateTopicsRequest["topics"][number];
 type CreateResult = NonNullable<Input<CreateTopicsResponse>["topics"]>[number];
@@ -31,7 +31,7 @@ export function* createTopics(
 ): DecisionSteps {
   const names = new Map<string, number>();
   for (const topic of request.topics) names.set(topic.name, (names.get(topic.name) ?? 0) + 1);
-  if (partitionCount(scope, request) > PARTITIONS_MAX) {
+  if (partitionCount(scope, request) > MAX_PARTITIONS_PER_REQUEST) {
     const message = "Excessively large number of partitions per request.";
     const response = errorResponse(Apis.CreateTopics, version, request, ErrorCode.POLICY_VIOLATION, message);
     return { records: [], response };
@@ -134,7 +134,7 @@ function* createTopic(
   records.push({ kind: "TopicRecord", version: 0, value: { name: topic.name, topicId } }, ...configRecords);
   for (let i = 0; i < assignments.length; i++) {
     records.push(partitionRecord(scope, topicId, i, assignments[i]));
-    if (records.length % TURN_RECORDS === 0) yield;
+    if (records.length % RECORDS_PER_TURN === 0) yield;
   }
   const effective = scope.options.configs.effectiveTopicConfigs(
     overrides,

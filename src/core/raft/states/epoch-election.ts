@@ -48,7 +48,7 @@ export class EpochElection {
    * Whether too few voters can still grant a vote to form a majority. This can change when an
    * unreachable voter returns.
    */
-  get isHopeless(): boolean {
+  get cannotWin(): boolean {
     return this.voters.size - this.rejected.size - this.unreachable.size < this.voters.majority;
   }
 }

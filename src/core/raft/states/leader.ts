@@ -9,7 +9,7 @@ const CHECK_QUORUM_FACTOR = 1.5;
  * elect a successor immediately. Healthy voters fetch more often, because a fetch waits at most 250
  * ms.
  */
-const MAJORITY_AGE_MS_MAX = 800;
+const MAX_MAJORITY_AGE_MS = 800;
 const CAUGHT_UP_RECENTLY_MS = 3_600_000;
 
 /** The progress of another replica, as the leader sees it. */
@@ -177,7 +177,7 @@ export class Leader implements EpochState {
 
   /** Returns whether a majority fetched recently, so that another voter can take over. */
   hasSuccessor(nowMs: number): boolean {
-    return this.hasRecentMajority(nowMs, MAJORITY_AGE_MS_MAX);
+    return this.hasRecentMajority(nowMs, MAX_MAJORITY_AGE_MS);
   }
 
   /**
@@ -252,7 +252,7 @@ export class Leader implements EpochState {
     if (progress === undefined) {
       progress = new ReplicaProgress(replica.id, replica.directoryId);
       // Requests can contain any observer id, so limit the number of observers.
-      if (this.observers.size >= OBSERVERS_MAX) {
+      if (this.observers.size >= MAX_OBSERVERS) {
         const oldest = this.observers.keys().next().value;
         if (oldest !== undefined) this.observers.delete(oldest);
       }
@@ -262,7 +262,7 @@ export class Leader implements EpochState {
   }
 }
 
-const OBSERVERS_MAX = 10_000;
+const MAX_OBSERVERS = 10_000;
 
 function observerKey(replica: ReplicaKey): string {
   return `${replica.id}/${replica.directoryId}`;

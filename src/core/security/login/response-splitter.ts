@@ -12,22 +12,22 @@ export class ResponseSplitter {
   private header: Uint8Array;
   private headerBytes: number;
   /** Number of bytes of the current response that have not arrived yet. */
-  private left: number;
+  private remainingBytes: number;
   private isLogin: boolean;
 
   constructor() {
     this.header = new Uint8Array(HEADER_BYTES);
     this.headerBytes = 0;
-    this.left = 0;
+    this.remainingBytes = 0;
     this.isLogin = false;
   }
 
   push(bytes: Uint8Array, onLogin: (bytes: Uint8Array) => void, onOther: (bytes: Uint8Array) => void): void {
     for (let at = 0; at < bytes.length; ) {
       let part: Uint8Array;
-      if (this.left > 0) {
-        part = bytes.subarray(at, at + this.left);
-        this.left -= part.length;
+      if (this.remainingBytes > 0) {
+        part = bytes.subarray(at, at + this.remainingBytes);
+        this.remainingBytes -= part.length;
         at += part.length;
       } else {
         const found = bytes.subarray(at, at + HEADER_BYTES - this.headerBytes);
@@ -39,7 +39,7 @@ export class ResponseSplitter {
         // The receiver keeps the old array, so allocate a new one.
         this.header = new Uint8Array(HEADER_BYTES);
         this.headerBytes = 0;
-        this.left = Math.max(0, readInt32(part, 0) - CORRELATION_ID_BYTES);
+        this.remainingBytes = Math.max(0, readInt32(part, 0) - CORRELATION_ID_BYTES);
         this.isLogin = readInt32(part, CORRELATION_ID_BYTES) < 0;
       }
       if (this.isLogin) onLogin(part);

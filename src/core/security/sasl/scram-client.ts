@@ -79,7 +79,7 @@ export class ScramClient implements SaslClient {
 
   evaluate(token: Uint8Array, send: SendToken): void {
     const message = readText(token, 0, token.length);
-    if (this.serverSignature === null) this.onFirst(message, send);
+    if (this.serverSignature === null) this.onServerFirstMessage(message, send);
     else {
       const signature = fromBase64(message.replace(/^v=/, ""));
       if (signature === null || !isSameSecret(signature, this.serverSignature)) {
@@ -89,7 +89,7 @@ export class ScramClient implements SaslClient {
     }
   }
 
-  private onFirst(message: string, send: SendToken): void {
+  private onServerFirstMessage(message: string, send: SendToken): void {
     const match = SERVER_FIRST.exec(message);
     const salt = match === null ? null : fromBase64(match[2]);
     if (match === null || salt === null || !match[1].startsWith(this.nonce)) {

@@ -55,10 +55,10 @@ export class ScramServer implements SaslServer {
 
   evaluate(token: Uint8Array): Uint8Array {
     const message = readText(token, 0, token.length);
-    return textBytes(this.nonce === "" ? this.onFirst(message) : this.onFinal(message));
+    return textBytes(this.nonce === "" ? this.onClientFirstMessage(message) : this.onClientFinalMessage(message));
   }
 
-  private onFirst(message: string): string {
+  private onClientFirstMessage(message: string): string {
     const match = CLIENT_FIRST.exec(message);
     const user = match === null ? null : unescapeName(match[3]);
     if (match === null || user === null) throw new SaslFailure(`Invalid ${this.mechanism.name} client first message.`);
@@ -81,7 +81,7 @@ export class ScramServer implements SaslServer {
     return response;
   }
 
-  private onFinal(message: string): string {
+  private onClientFinalMessage(message: string): string {
     const match = CLIENT_FINAL.exec(message);
     if (match === null) throw new SaslFailure(`Invalid ${this.mechanism.name} client final message.`);
     const [, withoutProof, binding, nonce, proofText] = match;
