@@ -26,7 +26,7 @@ export class ControllerLink implements TimerTask {
   private readonly ports: Ports;
   private readonly location: ControllerLocation;
   private readonly clientId: string;
-  private readonly patienceMs: number;
+  private readonly graceMs: number;
   private peer: PeerLink | null;
   /** The previous connection, while its calls may still get responses. */
   private previous: PeerLink | null;
@@ -35,19 +35,19 @@ export class ControllerLink implements TimerTask {
   private timer: Timer | null;
   private retryMs: number;
   private isClosed: boolean;
-  /** Whether the quorum has lost its leader since `onLeaderChanged` last saw one. */
+  /** Whether the quorum has lost its leader since `onLeaderChanged` last reported a leader. */
   private hasLostLeader: boolean;
 
   /**
-   * After a reconnection to the same controller, calls in flight are resent unless their responses
-   * arrive on the old connection within `patienceMs`. It should not be 0 for calls that must not
-   * take effect twice.
+   * Creates a link. After a reconnection to the same controller, calls in flight are resent unless
+   * their responses arrive on the old connection within `graceMs`. Pass more than 0 if calls
+   * must not take effect twice.
    */
-  constructor(ports: Ports, location: ControllerLocation, clientId: string, patienceMs = 0) {
+  constructor(ports: Ports, location: ControllerLocation, clientId: string, graceMs = 0) {
     this.ports = ports;
     this.location = location;
     this.clientId = clientId;
-    this.patienceMs = patienceMs;
+    this.graceMs = graceMs;
     this.peer = null;
     this.previous = null;
     this.waiting = [];
@@ -86,8 +86,8 @@ export class ControllerLink implements TimerTask {
     this.retryMs = RETRY_MIN_MS;
     const peer = this.peer ?? this.previous;
     const isElsewhere = peer !== null && (peer.host !== endpoint.host || peer.port !== endpoint.port);
-    // If the same node leads again after a power failure, it no longer knows the old connection and
-    // never responds on it.
+    // If the same node is the leader again after a power failure, it has forgotten the old
+    // connection and will never respond on it.
     const mayBeDead = peer !== null && peer.pendingCount > 0 && this.hasLostLeader;
     this.hasLostLeader = false;
     if (isElsewhere) this.dropPeer();
@@ -104,7 +104,10 @@ export class ControllerLink implements TimerTask {
     this.renewPeer();
   }
 
-  /** Closes the link. Pending calls fail with `disconnected`, either now or in a later turn. */
+  /**
+   * Closes the link. Pending calls fail with `disconnected`, either now or in a later turn of the
+   * event loop.
+   */
   close(): void {
     this.isClosed = true;
     this.dropPeer();
@@ -142,7 +145,7 @@ export class ControllerLink implements TimerTask {
     const now = this.ports.clock.monotonicMs();
     const calls = this.waiting;
     this.waiting = [];
-    const peer = this.peerAt(endpoint);
+    const peer = this.linkTo(endpoint);
     for (const call of calls) {
       peer.callNewest(
         call.api,
@@ -154,7 +157,7 @@ export class ControllerLink implements TimerTask {
     }
   }
 
-  private peerAt(endpoint: HostPort): PeerLink {
+  private linkTo(endpoint: HostPort): PeerLink {
     const { peer } = this;
     if (peer !== null && peer.host === endpoint.host && peer.port === endpoint.port) return peer;
     if (peer !== null) this.dropPeer();
@@ -173,14 +176,14 @@ export class ControllerLink implements TimerTask {
   /** Makes the next call open a new connection. */
   private renewPeer(): void {
     const { peer } = this;
-    if (peer === null || peer.pendingCount === 0 || this.patienceMs === 0) {
+    if (peer === null || peer.pendingCount === 0 || this.graceMs === 0) {
       this.dropPeer();
       return;
     }
     this.previous?.close();
     this.previous = peer;
     this.peer = null;
-    this.ports.timers.schedule(this.patienceMs, { onTimer: () => peer.close() });
+    this.ports.timers.schedule(this.graceMs, { onTimer: () => peer.close() });
   }
 
   private dropPeer(): void {

@@ -57,13 +57,13 @@ export interface ConfigDefinition extends ConfigLimits {
   readonly synonyms: readonly string[];
 }
 
-interface Extras extends ConfigLimits {
+interface DefinitionOptions extends ConfigLimits {
   readonly updateMode?: UpdateMode;
   readonly isInternal?: true;
   readonly synonyms?: readonly string[];
 }
 
-/** `required` means that there is no default and null is not a valid value. */
+/** Marks a config that has no default and must not be null. */
 export const required = Symbol("required");
 type Default<T> = T | null | typeof required;
 
@@ -72,7 +72,7 @@ type Define<T> = (
   defaultValue: Default<T>,
   importance: Importance,
   documentation: string,
-  extras?: Extras,
+  extras?: DefinitionOptions,
 ) => ConfigDefinition;
 
 export const boolean = definer<boolean>("boolean");

@@ -45,7 +45,7 @@ import { GroupOffsets } from "./offsets/group-offsets.js";
 const GROUP_NOT_FOUND_VERSION = 9;
 const EXPIRY_KEY = "expiry";
 /** Number of groups to check for expired offsets per turn of the event loop. */
-const GROUPS_IN_SLICE = 500;
+const GROUPS_PER_SLICE = 500;
 
 /**
  * The groups that are stored in one partition of `__consumer_offsets`, with their offsets (Kafka:
@@ -160,7 +160,7 @@ export class GroupShard implements CoordinatorShard {
     const group = this.createGroup(request.groupId);
     const result = this.joins.join(group, client, request, reply);
     if (result !== EMPTY_RESULT) return result;
-    // Write the new group to the log even if this member does not join yet.
+    // Write the new group to the log even if the member has not completed its join.
     const completion = {
       onCommitted: () => {},
       onFailed: (errorCode: number, isLogged: boolean) => {
@@ -233,8 +233,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Like `commitError`, but for TxnOffsetCommit, which has the same error code for an unknown group
-   * in all versions.
+   * Returns an ErrorCode for a whole TxnOffsetCommit request. Unlike in `commitError`, the code for
+   * an unknown group is the same in all versions.
    */
   transactionalCommitError(request: CommitRequest): number {
     const group = this.groups.get(request.groupId);
@@ -243,12 +243,12 @@ export class GroupShard implements CoordinatorShard {
   }
 
   commit(request: CommitRequest, results: CommitTopicResult[]): CoordinatorResult {
-    return commitOffsets(request, this.settings.offsetMetadataMax, this.rebalance.nowMs, results);
+    return commitOffsets(request, this.settings.maxOffsetMetadataLength, this.rebalance.nowMs, results);
   }
 
   /**
-   * Returns an ErrorCode for a whole OffsetFetch request, or 0 if there is no error. For an unknown
-   * group, there is no error and there are no offsets.
+   * Returns an ErrorCode for a whole OffsetFetch request, or 0 if there is no error. An unknown
+   * group is not an error and simply has no offsets.
    */
   fetchError(request: FetchRequest): number {
     return this.groups.get(request.groupId)?.fetchError(request) ?? 0;
@@ -344,12 +344,12 @@ export class GroupShard implements CoordinatorShard {
    */
   private *deleteExpired(): Generator<CoordinatorResult, void> {
     let records: CoordinatorRecord[] = [];
-    let groupsLeft = GROUPS_IN_SLICE;
+    let groupsLeft = GROUPS_PER_SLICE;
     for (const group of this.groups.values()) {
       if (groupsLeft-- === 0) {
         yield resultOf(records, false);
         records = [];
-        groupsLeft = GROUPS_IN_SLICE;
+        groupsLeft = GROUPS_PER_SLICE;
       }
       const { nowMs } = this.rebalance;
       const hasNoOffsets = expireOffsets(group, this.offsets, nowMs, this.settings.offsetsRetentionMs, records);

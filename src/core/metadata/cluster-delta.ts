@@ -2,9 +2,12 @@ import { assert } from "../base/assert.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.js";
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
-import { brokerOf, changedBroker, controllerOf } from "./registration.js";
+import { brokerOf, changedBroker, controllerFromRecord } from "./registration.js";
 
-/** Registrations of brokers and controllers that changed since an image (Kafka: ClusterDelta). */
+/**
+ * Registrations of brokers and controllers that changed since the previous image (Kafka:
+ * ClusterDelta).
+ */
 export class ClusterDelta {
   readonly image: ClusterImage;
   readonly brokersChanged: Set<number>;
@@ -44,13 +47,13 @@ export class ClusterDelta {
   }
 
   registerController(record: RegisterControllerRecord): void {
-    this.controllers = this.controllers.set(record.controllerId, controllerOf(record));
+    this.controllers = this.controllers.set(record.controllerId, controllerFromRecord(record));
     this.controllersChanged.add(record.controllerId);
   }
 
   /**
-   * Removes a controller that a snapshot no longer contains. No record exists for this, because
-   * controllers do not unregister.
+   * Removes a controller that a snapshot no longer contains. There is no record type for this
+   * removal, because controllers do not unregister.
    */
   removeController(id: number): void {
     this.controllers = this.controllers.delete(id);

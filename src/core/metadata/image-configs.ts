@@ -21,15 +21,15 @@ export class ImageConfigs {
   }
 
   valuesOf(topic: string, image: MetadataImage): TopicSettings {
-    return topicSettings(this.ofTopic(topic, image), this.overrides(image), this.config);
+    return topicSettings(this.topicOverrides(topic, image), this.overrides(image), this.config);
   }
 
   /**
-   * Returns a topic's overrides. A coordinator's topic without a cleanup policy, which a user may
-   * have created, gets the configs of an internal topic. Otherwise, retention would delete the
+   * Returns a topic's overrides. If a user created a coordinator's topic without a cleanup policy,
+   * the topic gets the configs of an internal topic. Otherwise, retention would delete the
    * coordinator's state.
    */
-  private ofTopic(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
+  private topicOverrides(topic: string, image: MetadataImage): ReadonlyMap<string, string> {
     const own = image.configs.of(ConfigResource.topic, topic);
     if (own.has("cleanup.policy")) return own;
     const spec = internalTopicSpec(topic, this.config);

@@ -24,12 +24,12 @@ export interface DeliveryOwner {
 
 const READ_BYTES = 1024 * 1024;
 const SLICE_MS = 8;
-/** Number of records to decode between checks of the time. */
+/** Number of records to decode between checks of the clock. */
 const CHECK_EVERY = 64;
 
 /**
  * Delivers each committed batch to the listener once, as a whole and in log order. The work is
- * divided into slices, and one batch may take several.
+ * divided into slices, and one batch may take several slices.
  */
 export class CommitDelivery extends LogRead {
   private readonly ports: Ports;
@@ -48,7 +48,7 @@ export class CommitDelivery extends LogRead {
   private pendingAt: number;
   private generation: number;
   private readGeneration: number;
-  private kraftLevel: number;
+  private kraftVersionLevel: number;
   /** Records decoded so far from the batch at `pendingAt`; null if decoding has not started. */
   private records: MetadataRecord[] | null;
   private sliceEndMs: number;
@@ -68,12 +68,12 @@ export class CommitDelivery extends LogRead {
     this.pendingAt = 0;
     this.generation = 0;
     this.readGeneration = 0;
-    this.kraftLevel = 0;
+    this.kraftVersionLevel = 0;
     this.records = null;
     this.sliceEndMs = 0;
   }
 
-  /** Continues after a snapshot that ends at `offset`. */
+  /** Resumes delivery after a snapshot that ends at `offset`. */
   startAt(offset: number, kraftVersion: number): void {
     this.nextDelivery = offset;
     this.pending = [];
@@ -86,14 +86,14 @@ export class CommitDelivery extends LogRead {
   addVoters(): void {}
 
   addKraftVersion(_offset: number, level: number): void {
-    if (level === this.kraftLevel) return;
-    this.kraftLevel = level;
+    if (level === this.kraftVersionLevel) return;
+    this.kraftVersionLevel = level;
     this.listener.onKraftVersion(level);
   }
 
   /**
    * Delivers all records below `highWatermark`. Returns false if some of them must wait for a later
-   * turn. `onDeliveryReady` then reports when to call this method again.
+   * turn of the event loop. `onDeliveryReady` then reports when to call this method again.
    */
   deliver(highWatermark: number): boolean {
     this.sliceEndMs = this.ports.clock.monotonicMs() + SLICE_MS;

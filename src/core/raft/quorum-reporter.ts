@@ -31,10 +31,8 @@ export class QuorumReporter implements DeliveryOwner {
   private reportedEpoch: number;
   /** Latest epoch for which the listener was notified that this node leads; −1 if there is none. */
   private leadingEpoch: number;
-  /**
-   * State in which this node leads, or led at the time of the last report; null if it did not lead.
-   */
-  private ledState: Leader | null;
+  /** Leader state of this node at the time of the last report; null if it was not the leader. */
+  private reportedLeaderState: Leader | null;
   private bytesAtSnapshot: number;
 
   constructor(owner: QuorumReporterOwner, listener: RaftListener) {
@@ -44,7 +42,7 @@ export class QuorumReporter implements DeliveryOwner {
     this.reportedLeaderId = null;
     this.reportedEpoch = -1;
     this.leadingEpoch = -1;
-    this.ledState = null;
+    this.reportedLeaderState = null;
     this.bytesAtSnapshot = 0;
   }
 
@@ -58,7 +56,9 @@ export class QuorumReporter implements DeliveryOwner {
     this.bytesAtSnapshot = this.delivery.deliveredBytes;
   }
 
-  /** Passes a snapshot to the listener. It replaces everything that was delivered before. */
+  /**
+   * Passes a snapshot to the listener. The snapshot replaces everything that was delivered before.
+   */
   loadSnapshot(content: SnapshotContent): void {
     const { offset, epoch } = content.id;
     const { lastContainedLogTimestamp: timestamp } = content;
@@ -74,13 +74,13 @@ export class QuorumReporter implements DeliveryOwner {
   notifyListener(): void {
     const { owner } = this;
     const { state } = owner.quorum;
-    const led = this.ledState;
+    const led = this.reportedLeaderState;
     if (led !== null && led !== state) {
-      this.ledState = null;
+      this.reportedLeaderState = null;
       owner.onLeadershipLost();
       if (this.leadingEpoch === led.epoch) this.listener.onResigned(led.epoch);
     }
-    if (state.name === "leader") this.ledState = state;
+    if (state.name === "leader") this.reportedLeaderState = state;
     const { leaderId, epoch } = owner;
     if (leaderId !== this.reportedLeaderId || epoch !== this.reportedEpoch) {
       this.reportedLeaderId = leaderId;
@@ -98,7 +98,7 @@ export class QuorumReporter implements DeliveryOwner {
   onDeliveryReady(): void {
     const { owner } = this;
     if (!owner.isRunning) return;
-    // Continue in a later turn, so that requests are handled in between.
+    // Continue in a later turn of the event loop, so that requests are handled in between.
     owner.ports.timers.schedule(0, { onTimer: () => owner.pollSoon() });
   }
 

@@ -48,8 +48,8 @@ export interface VoterChangesOwner {
 
 /**
  * Handles changes to the set of voters on the leader (KIP-853; Kafka: AddVoterHandler,
- * RemoveVoterHandler, UpdateVoterHandler). Changes are made one at a time. Each waits until the
- * previous change and a record of the current epoch are committed, so that the majorities of
+ * RemoveVoterHandler, UpdateVoterHandler). Changes are made one at a time. Each change waits until
+ * the previous change and a record of the current epoch are committed, so that the majorities of
  * successive sets of voters overlap.
  */
 export class VoterChanges {
@@ -67,7 +67,7 @@ export class VoterChanges {
     const leader = this.leaderFor(request);
     if (leader === null) return;
     const voter: ReplicaKey = { id: body.voterId, directoryId: body.voterDirectoryId };
-    const endpoints = endpointsOf(body.listeners);
+    const endpoints = toRaftEndpoints(body.listeners);
     const endpoint = endpoints.find((each) => each.name === node.peers.listenerName);
     let rejection: Rejection | null = null;
     if (voter.id < 0 || voter.directoryId === ZERO_UUID) {
@@ -175,7 +175,7 @@ export class VoterChanges {
       return;
     }
     const { minSupportedVersion: min, maxSupportedVersion: max } = body.kRaftVersionFeature;
-    const endpoints = endpointsOf(body.listeners);
+    const endpoints = toRaftEndpoints(body.listeners);
     const isMalformed =
       body.voterId < 0 ||
       body.voterDirectoryId === ZERO_UUID ||
@@ -217,9 +217,9 @@ export class VoterChanges {
 
   /**
    * Raises kraft.version, unless `validateOnly` is true. This turns a static quorum into a dynamic
-   * one, with the endpoints and directories that the voters have sent to the leader (Kafka:
+   * quorum, with the endpoints and directories that the voters have sent to the leader (Kafka:
    * LeaderState.maybeAppendUpgradedKRaftVersion). Returns null if the upgrade is possible or the
-   * level is current. Otherwise, returns the reason as a sentence.
+   * quorum is already at that level. Otherwise, returns the reason as a sentence.
    */
   upgrade(level: number, validateOnly: boolean): string | null {
     const { node } = this;
@@ -243,7 +243,7 @@ export class VoterChanges {
     return null;
   }
 
-  /** Fails the pending change if it has timed out. Returns when to call again. */
+  /** Fails the pending change if it has timed out. Returns the time of the next poll. */
   poll(now: number): number {
     const { pending } = this;
     if (pending === null) return Number.POSITIVE_INFINITY;
@@ -267,7 +267,7 @@ export class VoterChanges {
       votersOffset !== null &&
       votersOffset < highWatermark
     ) {
-      node.ports.logger.info("This node is no longer a voter and resigns.", { epoch: state.epoch });
+      node.ports.logger.info("Resigning because this node is no longer a voter.", { epoch: state.epoch });
       node.quorum.becomeResigned(node.clock.nowMs());
       node.election.storeChanges();
     }
@@ -387,7 +387,7 @@ class JoinerCall implements CallHandler<typeof Apis.ApiVersions> {
   }
 }
 
-function endpointsOf(
+function toRaftEndpoints(
   listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[],
 ): RaftEndpoint[] {
   return listeners.map(({ name, host, port }) => ({ name, host, port }));

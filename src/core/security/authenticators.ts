@@ -58,18 +58,18 @@ function offeredMechanisms(
   return listenerMechanisms(config, listener).map(({ name, users, sessionMs }) => {
     const scram = scramMechanismOf(name);
     const start = () =>
-      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, saltKeyOf(image(), ports));
+      scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, deriveSaltKey(image(), ports));
     return { name, sessionMs, start };
   });
 }
 
 /**
- * Returns the secret from which the salts of unknown users are derived. Like real salts, they must
+ * Returns the secret from which the salts of unknown users are derived. Like real salts, these must
  * be the same on all brokers and after a restart, so the secret is the random id of the first
  * broker's log directory. Only clients that may list the users can read that id. A key derived from
- * a credential would let strangers test guesses of its password.
+ * a credential would let attackers test guesses of that credential's password.
  */
-function saltKeyOf({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
+function deriveSaltKey({ cluster }: MetadataImage, { random }: Pick<Ports, "random">): Uint8Array {
   const first = cluster.brokers.get(Math.min(...cluster.brokers.keys()));
   // Before metadata.version 3.7-IV2, brokers register without directories.
   if (first !== undefined) return textBytes(first.directories[0] ?? first.incarnationId);

@@ -3,7 +3,7 @@ import { ACL_WILDCARD, AclOperation, AclPattern, AclPermission } from "../metada
 import type { AccessControlEntryRecord } from "../metadata/records.js";
 
 const { all, read, write, delete: remove, alter, describe, describeConfigs, alterConfigs } = AclOperation;
-/** All operations that ACLs can allow, as bits: `1 << operation`. */
+/** Bit mask of all operations that ACLs can allow. Each operation's bit is `1 << operation`. */
 export const EVERY_OPERATION = 0xfff8;
 const DESCRIBE = 1 << describe;
 /** Operations that an allowed operation implies. A denied operation implies none. */
@@ -15,7 +15,7 @@ const IMPLIED: ReadonlyMap<number, number> = new Map<number, number>([
   [alterConfigs, 1 << describeConfigs],
 ]);
 
-/** An ACL in a form that is fast to evaluate. Operations are bits. */
+/** An ACL in a form that is fast to evaluate. Operations are stored as bit masks. */
 export interface AclEntry {
   readonly id: Uuid;
   readonly principal: string;
@@ -26,7 +26,7 @@ export interface AclEntry {
   readonly implied: number;
 }
 
-function entryOf({ id, principal, host, operation, permissionType }: AccessControlEntryRecord): AclEntry {
+function toAclEntry({ id, principal, host, operation, permissionType }: AccessControlEntryRecord): AclEntry {
   const isAllow = permissionType === AclPermission.allow;
   const operations = operation === all ? EVERY_OPERATION : 1 << operation;
   const implied = isAllow ? (IMPLIED.get(operation) ?? 0) : 0;
@@ -37,7 +37,7 @@ function entryOf({ id, principal, host, operation, permissionType }: AccessContr
 class TypeIndex {
   readonly literal: Map<string, AclEntry[]>;
   readonly prefixed: Map<string, AclEntry[]>;
-  /** Lengths of the prefixes in `prefixed`. A lookup only tries these. */
+  /** Lengths of the prefixes in `prefixed`. A lookup tries only these lengths. */
   private prefixLengths: readonly number[];
 
   constructor() {
@@ -47,17 +47,17 @@ class TypeIndex {
   }
 
   add(acl: AccessControlEntryRecord): void {
-    const byName = this.byNameOf(acl);
+    const byName = this.mapForPatternType(acl);
     const entries = byName.get(acl.resourceName);
-    if (entries !== undefined) entries.push(entryOf(acl));
+    if (entries !== undefined) entries.push(toAclEntry(acl));
     else {
-      byName.set(acl.resourceName, [entryOf(acl)]);
+      byName.set(acl.resourceName, [toAclEntry(acl)]);
       if (byName === this.prefixed) this.updatePrefixLengths();
     }
   }
 
   remove(acl: AccessControlEntryRecord): void {
-    const byName = this.byNameOf(acl);
+    const byName = this.mapForPatternType(acl);
     const entries = (byName.get(acl.resourceName) ?? []).filter(({ id }) => id !== acl.id);
     if (entries.length > 0) byName.set(acl.resourceName, entries);
     else {
@@ -66,7 +66,7 @@ class TypeIndex {
     }
   }
 
-  private byNameOf({ patternType }: AccessControlEntryRecord): Map<string, AclEntry[]> {
+  private mapForPatternType({ patternType }: AccessControlEntryRecord): Map<string, AclEntry[]> {
     return patternType === AclPattern.prefixed ? this.prefixed : this.literal;
   }
 

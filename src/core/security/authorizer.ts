@@ -1,5 +1,5 @@
 import type { NodeConfig } from "../config/node-config.js";
-import { superUsersOf } from "../config/super-users.js";
+import { parseSuperUsers } from "../config/super-users.js";
 import { ACL_WILDCARD } from "../metadata/acls.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { MetadataImage } from "../metadata/image.js";
@@ -9,12 +9,12 @@ import { type KafkaPrincipal, principalText } from "./principal.js";
 
 const EVERY_USER = "User:*";
 /**
- * Resource name that is unlikely to have an ACL of its own. Checking it shows the client's rights
- * on all resources without ACLs of their own.
+ * Resource name that is unlikely to have an ACL of its own. The client's rights on this name apply
+ * to every resource without its own ACLs.
  */
 const PROBED_NAME = "hardcode";
-/** Maximum number of cached decisions. When it is reached, the cache is cleared. */
-const DECISIONS_MAX = 100_000;
+/** Maximum number of cached decisions. The cache is cleared when it reaches this size. */
+const MAX_CACHED_DECISIONS = 100_000;
 
 /** The client that requests an operation. */
 export interface AuthorizedClient {
@@ -45,13 +45,13 @@ export function authorizerFrom(
 ): StandardAuthorizer | null {
   if (config.text("authorizer.class.name") === "") return null;
   return new StandardAuthorizer({
-    superUsers: superUsersOf(config.text("super.users")),
+    superUsers: parseSuperUsers(config.text("super.users")),
     allowEveryoneIfNoAclFound: config.boolean("allow.everyone.if.no.acl.found"),
     isComplete,
   });
 }
 
-/** Allowed operations as bits, by resource type and resource name. */
+/** Bit masks of allowed operations, by resource type and resource name. */
 type Decisions = Map<string, number>[];
 
 /**
@@ -103,13 +103,14 @@ export class StandardAuthorizer implements MetadataPublisher {
   }
 
   /**
-   * Returns the operations that the client may perform on the resource, as bits: `1 << operation`.
+   * Returns a bit mask of the operations that the client may perform on the resource. Each
+   * operation's bit is `1 << operation`.
    */
   allowedOperations(client: AuthorizedClient, resourceType: number, name: string): number {
     let decisions = this.decisionsFor(client);
     const known = decisions[resourceType]?.get(name);
     if (known !== undefined) return known;
-    if (this.decisionCount >= DECISIONS_MAX) {
+    if (this.decisionCount >= MAX_CACHED_DECISIONS) {
       this.clearCache();
       decisions = this.decisionsFor(client);
     }
@@ -140,8 +141,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private decideOnAny(client: AuthorizedClient, operation: number, resourceType: number): boolean {
     const bit = 1 << operation;
     const principal = principalText(client.principal);
-    // Ignore `implied`: an ACL for another operation that implies this operation does not count
-    // here.
+    // Ignore `implied`, because only ACLs for exactly this operation count here.
     const hasEntry = (isAllow: boolean, entries: readonly AclEntry[] = []): boolean =>
       entries.some(
         (entry) =>

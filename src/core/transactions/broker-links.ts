@@ -12,8 +12,8 @@ export interface BrokerLinkOptions {
 }
 
 /**
- * Connections to the other brokers of the cluster. There is one per broker, at the address in the
- * metadata.
+ * Connections to the other brokers of the cluster. There is one connection per broker, to the
+ * address in the metadata.
  */
 export class BrokerLinks {
   private readonly ports: Ports;
@@ -36,11 +36,11 @@ export class BrokerLinks {
     api: A,
     body: Input<A["request"]>,
     handler: CallHandler<A>,
-    versionMin = api.minVersion,
+    minVersion = api.minVersion,
   ): void {
     const link = this.linkTo(brokerId, image);
     if (link === null) handler.onNoResponse("disconnected");
-    else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, versionMin);
+    else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, minVersion);
   }
 
   close(): void {

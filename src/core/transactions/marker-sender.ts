@@ -16,12 +16,12 @@ export interface MarkerWriter {
   write(marker: Marker, topic: string, partition: number, reply: (errorCode: number) => void): void;
 }
 
-/** A marker that a partition must get. */
+/** A marker that has yet to be written to a partition. */
 interface PendingMarker {
   readonly ending: Ending;
   readonly topic: string;
   readonly partition: number;
-  /** Coordinator epoch of the last attempt; −1 before the first one. */
+  /** Coordinator epoch of the last attempt; −1 before the first attempt. */
   coordinatorEpoch: number;
 }
 
@@ -30,7 +30,7 @@ const RETRY_MS = 100;
 /**
  * Sends the markers of transactions to their partitions (Kafka: TransactionMarkerChannelManager).
  * Each broker gets one request at a time. Markers that are added during a request go into the next
- * one.
+ * request.
  */
 export class MarkerSender implements TurnTask, TimerTask {
   private readonly ports: Ports;
@@ -113,11 +113,11 @@ export class MarkerSender implements TurnTask, TimerTask {
       let outbox = this.outboxes.get(found.leader);
       if (outbox === undefined) this.outboxes.set(found.leader, (outbox = new Outbox(this, found.leader)));
       outbox.waiting.push(pending);
-      this.atTurnEnd();
+      this.scheduleTurnEnd();
     }
   }
 
-  private atTurnEnd(): void {
+  private scheduleTurnEnd(): void {
     if (this.isTurnScheduled) return;
     this.isTurnScheduled = true;
     this.ports.loop.atTurnEnd(this);
@@ -134,12 +134,12 @@ export class MarkerSender implements TurnTask, TimerTask {
     outbox.waiting = [];
     if (pending.length === 0) return;
     outbox.inFlight = pending;
-    const body = { markers: entriesOf(pending) };
+    const body = { markers: toMarkerEntries(pending) };
     this.links.call(outbox.brokerId, this.image, Apis.WriteTxnMarkers, body, outbox);
   }
 
   /**
-   * Called by an outbox when a request has ended. `errorOf` returns the result for a marker, or
+   * Called by an outbox when a request has completed. `errorOf` returns the result for a marker, or
    * undefined if there is none.
    */
   onRequestDone(outbox: Outbox, errorOf: (pending: PendingMarker) => number | undefined): void {
@@ -147,7 +147,7 @@ export class MarkerSender implements TurnTask, TimerTask {
     outbox.inFlight = [];
     if (this.isStopped) return;
     for (const pending of inFlight) this.onResult(pending, errorOf(pending) ?? ErrorCode.NETWORK_EXCEPTION);
-    if (outbox.waiting.length > 0) this.atTurnEnd();
+    if (outbox.waiting.length > 0) this.scheduleTurnEnd();
   }
 
   private onResult(pending: PendingMarker, errorCode: number): void {
@@ -253,7 +253,7 @@ class Outbox implements CallHandler<typeof Apis.WriteTxnMarkers> {
 }
 
 /** Groups the markers into one entry for each transaction. */
-function entriesOf(all: readonly PendingMarker[]): MarkerEntry[] {
+function toMarkerEntries(all: readonly PendingMarker[]): MarkerEntry[] {
   const byEnding = new Map<Ending, Map<string, number[]>>();
   for (const { ending, topic, partition } of all) {
     let topics = byEnding.get(ending);

@@ -53,8 +53,8 @@ export class ClassicJoin {
       case "Dead":
         return true;
       case "PreparingRebalance":
-        // Members that have rejoined keep their place. If the group has more members than a lowered
-        // maximum, the last ones to rejoin are therefore rejected.
+        // Members that have rejoined keep their place. If the maximum size was lowered, the last
+        // members to rejoin are therefore rejected.
         return (
           (group.members.get(memberId)?.awaitingJoin ?? null) !== null ||
           group.awaitingJoinCount < this.settings.maxSize
@@ -111,7 +111,7 @@ export class ClassicJoin {
         break;
       case "Stable":
         // A leader rejoins to start a new assignment, for example after a topic has changed. A
-        // follower does so if its metadata has changed.
+        // follower needs a new assignment only if its metadata has changed.
         if (group.isLeader(memberId) || !member.matches(request.protocols)) {
           return this.updateMember(group, request, member, reply);
         }
@@ -144,9 +144,9 @@ export class ClassicJoin {
     if (group.state === "PreparingRebalance" && group.previousState === "Empty") group.newMemberAdded = true;
     group.add(member, reply);
     // A new member sends no heartbeats while it waits, so a lost client would go unnoticed. Remove
-    // the member if the wait takes this long.
+    // the member if it waits too long.
     this.rebalance.restartSessionTimeout(group, member, NEW_MEMBER_JOIN_TIMEOUT_MS);
-    return this.rebalance.rebalanceOrCompleteJoin(group, `${memberId} joins; ${reasonOf(request)}`);
+    return this.rebalance.rebalanceOrCompleteJoin(group, `${memberId} joins; ${joinReason(request)}`);
   }
 
   private updateMember(
@@ -156,7 +156,7 @@ export class ClassicJoin {
     reply: Reply<JoinResponse>,
   ): CoordinatorResult {
     this.applyRequest(group, member, request, reply);
-    return this.rebalance.rebalanceOrCompleteJoin(group, `${member.memberId} rejoins; ${reasonOf(request)}`);
+    return this.rebalance.rebalanceOrCompleteJoin(group, `${member.memberId} rejoins; ${joinReason(request)}`);
   }
 
   private applyRequest(
@@ -192,7 +192,7 @@ export class ClassicJoin {
     rebalance.restartSessionTimeout(group, member);
     this.applyRequest(group, member, request, reply);
     if (group.state === "PreparingRebalance") return rebalance.completeIfAllJoined(group);
-    const reason = `static member ${instanceId} joins as ${newId}; ${reasonOf(request)}`;
+    const reason = `static member ${instanceId} joins as ${newId}; ${joinReason(request)}`;
     // The leader may already be assigning partitions to the old id, so start another rebalance.
     if (group.state === "CompletingRebalance") return rebalance.prepareRebalance(group, reason);
     if (group.protocolName !== group.chooseProtocol()) return rebalance.rebalanceOrCompleteJoin(group, reason);
@@ -217,7 +217,7 @@ export class ClassicJoin {
             leader: leaderBefore ?? "",
             generationId: group.generationId,
           };
-          // The group may have changed or ended since the write.
+          // The group may have changed or been deleted since the write.
           if (group.state === "Stable" && group.members.get(newId) === member) {
             group.setAwaitingJoin(member, null);
             reply(errorResponse);
@@ -239,7 +239,7 @@ export class ClassicJoin {
 }
 
 /** Returns the client's reason for joining, for the log (KIP-800). */
-function reasonOf(request: JoinRequest): string {
+function joinReason(request: JoinRequest): string {
   return `client reason: ${request.reason === null || request.reason === "" ? "not provided" : request.reason}`;
 }
 

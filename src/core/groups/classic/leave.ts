@@ -22,7 +22,7 @@ export function classicHeartbeat(group: ClassicGroup, request: HeartbeatBody, re
   return group.state === "PreparingRebalance" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
 }
 
-/** Handles LeaveGroup for classic groups. Adds the result of each member to `results`. */
+/** Handles LeaveGroup for classic groups. Adds the result for each member to `results`. */
 export function classicLeave(
   group: ClassicGroup,
   request: LeaveRequest,
@@ -31,7 +31,7 @@ export function classicLeave(
 ): CoordinatorResult {
   let removedCount = 0;
   for (const { memberId, groupInstanceId } of request.members) {
-    const errorCode = leaveOne(group, memberId, groupInstanceId, rebalance);
+    const errorCode = leaveMember(group, memberId, groupInstanceId, rebalance);
     if (errorCode === 0) removedCount++;
     results.push({ memberId, groupInstanceId, errorCode });
   }
@@ -52,7 +52,7 @@ export function leaveReason(count: number): string {
   return count === 1 ? "a member left" : `${count} members left`;
 }
 
-function leaveOne(
+function leaveMember(
   group: ClassicGroup,
   memberId: string,
   instanceId: string | null,

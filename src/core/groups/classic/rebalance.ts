@@ -71,23 +71,23 @@ export class ClassicRebalance {
     if (isInitial) {
       const delayMs = this.settings.initialRebalanceDelayMs;
       const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0);
-      this.scheduleInitial(group.groupId, delayMs, leftMs);
+      this.scheduleInitialDelay(group.groupId, delayMs, leftMs);
       return EMPTY_RESULT;
     }
     if (group.hasAllJoined) return this.completeJoin(group);
-    this.scheduleComplete(group);
+    this.scheduleJoinTimeout(group);
     return EMPTY_RESULT;
   }
 
-  /** Ends the first phase if all members have joined, except during the initial rebalance delay. */
+  /** Ends the join phase if all members have joined, except during the initial rebalance delay. */
   completeIfAllJoined(group: ClassicGroup): CoordinatorResult {
     const isDue = group.state === "PreparingRebalance" && group.previousState !== "Empty" && group.hasAllJoined;
     return isDue ? this.completeJoin(group) : EMPTY_RESULT;
   }
 
   /**
-   * Ends the first phase. Removes dynamic members that have not rejoined, and starts a new
-   * generation with the others.
+   * Ends the join phase. Removes dynamic members that have not rejoined, and starts a new
+   * generation with the remaining members.
    */
   completeJoin(group: ClassicGroup): CoordinatorResult {
     const { timers } = this.context;
@@ -101,7 +101,7 @@ export class ClassicRebalance {
     if (!group.electJoinedLeader() && group.members.size > 0) {
       // Only static members remain, and none of them has rejoined. Wait until they return or their
       // sessions expire.
-      this.scheduleComplete(group);
+      this.scheduleJoinTimeout(group);
       return EMPTY_RESULT;
     }
     group.beginGeneration(this.nowMs);
@@ -127,8 +127,8 @@ export class ClassicRebalance {
   }
 
   /**
-   * Schedules the end of a member's session after `withinMs`. `memberId` may also be an assigned id
-   * with which no member has joined yet.
+   * Schedules a member's session to expire after `withinMs`. `memberId` may also be an id that was
+   * assigned but has not been used to join yet.
    */
   scheduleSessionTimeout(groupId: string, memberId: string, withinMs: number): void {
     this.context.timers.schedule(heartbeatKey(groupId, memberId), withinMs, () =>
@@ -171,8 +171,8 @@ export class ClassicRebalance {
   }
 
   /**
-   * Returns the classic group with this id. It may be missing, because the group was deleted or
-   * became a consumer group.
+   * Returns the classic group with this id, or undefined if the group was deleted or became a
+   * consumer group.
    */
   private findClassicGroup(groupId: string): ClassicGroup | undefined {
     const group = this.groups.get(groupId);
@@ -181,12 +181,12 @@ export class ClassicRebalance {
 
   private respondToSyncs(group: ClassicGroup, responseOf: (member: ClassicMember) => SyncResponse): void {
     for (const member of group.members.values()) {
-      // The session timeout did not apply while the member waited, so restart it.
+      // The session timeout did not apply while the member waited, so restart the timeout.
       if (member.respondToSync(responseOf(member))) this.restartSessionTimeout(group, member);
     }
   }
 
-  private scheduleComplete(group: ClassicGroup): void {
+  private scheduleJoinTimeout(group: ClassicGroup): void {
     const { groupId } = group;
     this.context.timers.schedule(joinKey(groupId), group.rebalanceTimeoutMs, () => this.onJoinTimeout(groupId));
   }
@@ -196,7 +196,7 @@ export class ClassicRebalance {
     return group === undefined || group.state !== "PreparingRebalance" ? EMPTY_RESULT : this.completeJoin(group);
   }
 
-  private scheduleInitial(groupId: string, delayMs: number, leftMs: number): void {
+  private scheduleInitialDelay(groupId: string, delayMs: number, leftMs: number): void {
     this.context.timers.schedule(joinKey(groupId), delayMs, () => this.onInitialDelayElapsed(groupId, delayMs, leftMs));
   }
 
@@ -206,7 +206,7 @@ export class ClassicRebalance {
     if (!group.newMemberAdded || leftMs === 0) return this.completeJoin(group);
     group.newMemberAdded = false;
     const nextMs = Math.min(this.settings.initialRebalanceDelayMs, leftMs);
-    this.scheduleInitial(groupId, nextMs, Math.max(leftMs - delayMs, 0));
+    this.scheduleInitialDelay(groupId, nextMs, Math.max(leftMs - delayMs, 0));
     return EMPTY_RESULT;
   }
 
@@ -227,7 +227,7 @@ export class ClassicRebalance {
     if (group === undefined || group.state === "Dead") return EMPTY_RESULT;
     if (group.pendingJoins.has(memberId)) {
       group.remove(memberId);
-      return this.completeIfNobodyMissing(group);
+      return this.completeIfNoMemberMissing(group);
     }
     const member = group.members.get(memberId);
     if (member === undefined || member.hasSatisfiedHeartbeat) return EMPTY_RESULT;
@@ -243,11 +243,11 @@ export class ClassicRebalance {
     if (group.state === "Stable" || group.state === "CompletingRebalance") {
       return this.rebalanceOrCompleteJoin(group, `the session of ${member.memberId} expired`);
     }
-    return this.completeIfNobodyMissing(group);
+    return this.completeIfNoMemberMissing(group);
   }
 
-  /** Like `completeIfAllJoined`, but also during the initial rebalance delay. */
-  private completeIfNobodyMissing(group: ClassicGroup): CoordinatorResult {
+  /** Ends the join phase if all members have joined, even during the initial rebalance delay. */
+  private completeIfNoMemberMissing(group: ClassicGroup): CoordinatorResult {
     return group.state === "PreparingRebalance" && group.hasAllJoined ? this.completeJoin(group) : EMPTY_RESULT;
   }
 }

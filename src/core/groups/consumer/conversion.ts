@@ -8,7 +8,7 @@ import { partitionsById, readAssignment, readSubscription, writeAssignment } fro
 import { CONSUMER_PROTOCOL, ConsumerGroup, FIRST_EPOCH } from "./group.js";
 import { type ConsumerMember, MemberState, newMember } from "./member.js";
 import { metadataHash } from "./metadata-hash.js";
-import { type HeldPartitions, NO_PARTITIONS } from "./partitions.js";
+import { NO_PARTITIONS, type PartitionsWithEpochs } from "./partitions.js";
 import type { GroupPlan } from "./plan.js";
 import { currentAssignmentRecord, groupEpochRecord, memberRecord, targetEpochRecord, targetRecord } from "./records.js";
 import { Rejection } from "./rejection.js";
@@ -22,7 +22,7 @@ export interface ConvertedGroup {
 /**
  * Converts a classic group that has members to a consumer group when a member joins with the
  * consumer protocol. The members keep their partitions. The generation's assignment becomes the
- * target assignment, which all of them have already reached.
+ * target assignment, which all members have already reached.
  */
 export function toConsumerGroup(
   classic: ClassicGroup,
@@ -106,13 +106,13 @@ function convertMembers(
 
 /**
  * Returns the partitions that are not in `taken`, and adds them to `taken`. A faulty assignor may
- * have assigned a partition to several members, of which only the first one keeps it.
+ * have assigned a partition to several members, in which case only the first member keeps it.
  */
 function claimPartitions(
   partitions: ReadonlyMap<string, ReadonlySet<number>>,
   epoch: number,
   taken: Set<string>,
-): HeldPartitions {
+): PartitionsWithEpochs {
   const held = new Map<string, Map<number, number>>();
   for (const [topicId, indexes] of partitions) {
     const free = [...indexes].filter((index) => !taken.has(`${topicId}-${index}`));

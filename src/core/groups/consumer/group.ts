@@ -5,7 +5,7 @@ import type { Group } from "../group.js";
 import type { CommitRequest, FetchRequest } from "../group-request.js";
 import type { CommittedOffset } from "../offsets/table.js";
 import { type ConsumerMember, MemberState } from "./member.js";
-import { type HeldPartitions, NO_PARTITIONS, type Partitions } from "./partitions.js";
+import { NO_PARTITIONS, type Partitions, type PartitionsWithEpochs } from "./partitions.js";
 import { groupTombstones } from "./records.js";
 
 /**
@@ -60,7 +60,7 @@ export class ConsumerGroup implements Group {
   readonly protocolType = CONSUMER_PROTOCOL;
   readonly groupId: string;
   /**
-   * Group epoch. Increases when the members, their topics or the partitions of these topics change.
+   * Group epoch, which increases when the members, their topics or the topics' partitions change.
    */
   epoch: number;
   /** Hash of the partitions of all subscribed topics at `epoch`. */
@@ -80,13 +80,13 @@ export class ConsumerGroup implements Group {
   readonly targets: Map<string, Partitions>;
   readonly regexes: Map<string, ResolvedRegex>;
   /**
-   * Whether topics may have changed since `metadataHash` was last checked. This is not in the log,
-   * so it is true after a failover.
+   * Whether topics may have changed since `metadataHash` was last checked. This flag is not stored
+   * in the log, so it is true after a failover.
    */
   isMetadataStale: boolean;
   /**
-   * Progress of matching regular expressions. This is not in the log, so a new coordinator starts
-   * again.
+   * Progress of matching regular expressions. It is not stored in the log, so a new coordinator
+   * starts over.
    */
   regexProgress: RegexProgress;
   /** State that was last published to the event feed. */
@@ -212,7 +212,7 @@ export class ConsumerGroup implements Group {
     return 0;
   }
 
-  ageStartMs({ commitTimestampMs }: CommittedOffset): number {
+  retentionStartMs({ commitTimestampMs }: CommittedOffset): number {
     return this.isEmpty ? Math.max(commitTimestampMs, this.assignmentTimestampMs) : commitTimestampMs;
   }
 
@@ -221,7 +221,7 @@ export class ConsumerGroup implements Group {
     return groupTombstones(this.groupId, memberIds, [...this.regexes.keys()]);
   }
 
-  private setOwner(memberId: string, held: HeldPartitions): void {
+  private setOwner(memberId: string, held: PartitionsWithEpochs): void {
     for (const [topicId, epochs] of held) {
       let owners = this.owners.get(topicId);
       if (owners === undefined) this.owners.set(topicId, (owners = new Map()));
@@ -231,7 +231,7 @@ export class ConsumerGroup implements Group {
 
   /**
    * Removes a member from the indexes that `setMember` updates. Entries that now belong to another
-   * member stay.
+   * member are kept.
    */
   private release({ memberId, instanceId, assigned, revoking }: ConsumerMember): void {
     if (instanceId !== null && this.staticMembers.get(instanceId) === memberId) this.staticMembers.delete(instanceId);

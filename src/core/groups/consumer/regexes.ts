@@ -6,10 +6,10 @@ import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import { GroupPlan } from "./plan.js";
 import { Rejection } from "./rejection.js";
 
-/** Minimum interval between matching runs that new topics trigger, in ms. */
+/** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;
 /** Number of topic names to match per turn of the event loop. */
-const TOPICS_IN_SLICE = 500;
+const TOPICS_PER_SLICE = 500;
 
 /**
  * Provides groups to the resolver, and converts its plans to results for the coordinator's runtime.
@@ -30,9 +30,9 @@ export function regexRejection(regex: string, patterns: Patterns): Rejection | n
 }
 
 /**
- * Matches the members' regular expressions against topic names. The matching takes several turns,
- * so a member's first assignment contains only topics that are already known to match. Later
- * assignments contain the rest.
+ * Matches the members' regular expressions against topic names. The matching takes several turns of
+ * the event loop, so a member's first assignment contains only topics that are already known to
+ * match. Later assignments contain the rest.
  */
 export class RegexResolver {
   private readonly context: ShardContext;
@@ -70,7 +70,7 @@ export class RegexResolver {
     before.regexProgress = { isRunning: true, hasNewTopics: false, startedMs: this.context.ports.clock.monotonicMs() };
     const { topics, offset } = this.context.image;
     const found = new Map<string, ResolvedRegex>();
-    let remaining = TOPICS_IN_SLICE;
+    let remaining = TOPICS_PER_SLICE;
     for (const regex of usedRegexes(before)) {
       const compiled = this.context.ports.patterns.compile(regex);
       const matching: string[] = [];
@@ -78,7 +78,7 @@ export class RegexResolver {
         if (typeof compiled !== "string" && compiled.matches(name) && mayDescribe(name)) matching.push(name);
         if (--remaining > 0) continue;
         yield EMPTY_RESULT;
-        remaining = TOPICS_IN_SLICE;
+        remaining = TOPICS_PER_SLICE;
       }
       found.set(regex, { topics: matching.sort(), version: offset });
     }

@@ -15,7 +15,7 @@ import { type MutationQuota, UNLIMITED } from "./mutation-quota.js";
 import { type ApiError, type ControllerDecision, isError, NO_ERROR } from "./options.js";
 import { placeReplicas, type UsableBroker } from "./placement.js";
 
-/** Replicas of a new partition. `isr` is never empty, and its first replica leads. */
+/** Replicas of a new partition. `isr` is never empty, and its first replica is the leader. */
 export interface Assignment {
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
@@ -54,8 +54,8 @@ export function partitionRecord(
 
 /**
  * Returns the brokers that can get new replicas. Fenced brokers are included, because they may
- * return. Brokers in controlled shutdown are not, because they could stop before they create the
- * replica. A broker that is fenced is no longer in controlled shutdown.
+ * return. Brokers in controlled shutdown are excluded, because they could stop before they create
+ * the replica. A broker that is fenced is no longer in controlled shutdown.
  */
 function usableBrokers(scope: HandlerScope): UsableBroker[] {
   const usable: UsableBroker[] = [];
@@ -170,7 +170,7 @@ function addPartitions(
     return { code: ErrorCode.INVALID_PARTITIONS, message };
   }
   const additional = request.count - existing;
-  if (additional > ADDITIONAL_MAX) {
+  if (additional > MAX_ADDED_PARTITIONS) {
     const message = "Excessively large number of partitions per request.";
     return { code: ErrorCode.POLICY_VIOLATION, message };
   }
@@ -203,4 +203,4 @@ function addPartitions(
 }
 
 /** Maximum number of partitions that one request can add to a topic. */
-const ADDITIONAL_MAX = 10_000;
+const MAX_ADDED_PARTITIONS = 10_000;

@@ -25,9 +25,13 @@ import type { ControllerDecision } from "./options.js";
  * | unfenced            | stay unfenced                | unfenced                                                   |
  * | controlled shutdown | (any)                        | shutdown now, once all brokers know that it leads nothing  |
  */
-type BrokerControl = "fenced" | "unfenced" | "controlled-shutdown" | "shutdown-now";
+type BrokerControlState = "fenced" | "unfenced" | "controlled-shutdown" | "shutdown-now";
 
-function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: BrokerHeartbeatRequest): BrokerControl {
+function nextControlState(
+  scope: HandlerScope,
+  broker: BrokerRegistration,
+  request: BrokerHeartbeatRequest,
+): BrokerControlState {
   const { state, sessions } = scope;
   const leads = state.leads.has(broker.id);
   if (sessions.isShuttingDown(broker.id)) {
@@ -38,8 +42,8 @@ function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: B
   if (broker.fenced) {
     if (request.wantShutDown) return "shutdown-now";
     const registeredAt = state.registrationOffsets.get(broker.id) as number;
-    // The broker must have applied its last fencing. Otherwise, a broker that can send but not
-    // receive would lead without knowing later decisions.
+    // The broker must have applied the record that last fenced it. Otherwise, a broker that can
+    // send but not receive would become a leader without seeing later metadata changes.
     const fencedAt = Math.max(registeredAt, state.fencingOffsets.get(broker.id) ?? -1);
     const mayServe = !request.wantFence && request.currentMetadataOffset >= fencedAt;
     return mayServe && !isIsolated(scope, request) ? "unfenced" : "fenced";
@@ -50,8 +54,8 @@ function nextControl(scope: HandlerScope, broker: BrokerRegistration, request: B
 }
 
 /**
- * Returns whether the broker can reach this controller, but cannot reach most of the other brokers,
- * although they can reach the controller too. Such a broker cannot get its records committed. A
+ * Returns whether the broker can reach this controller but not most of the other brokers, which are
+ * themselves in contact with the controller. Such a broker cannot get its records committed. A
  * single broken link does not show which of its two brokers is at fault. If many brokers report
  * others as silent, the network between all of them is probably the cause, so fewer than half of
  * the brokers are fenced.
@@ -80,7 +84,7 @@ export function brokerHeartbeat(
     return { records: [], response: { errorCode: ErrorCode.STALE_BROKER_EPOCH } };
   }
   sessions.touch(brokerId, brokerEpoch);
-  const before: BrokerControl = sessions.isShuttingDown(brokerId)
+  const before: BrokerControlState = sessions.isShuttingDown(brokerId)
     ? "controlled-shutdown"
     : broker.fenced
       ? "fenced"
@@ -89,11 +93,11 @@ export function brokerHeartbeat(
   // Handle only the failed directories now, because they determine which replicas the broker may
   // lead. The next heartbeat handles everything else.
   handleOfflineDirectories(scope, broker, request.offlineLogDirs, records);
-  const next = records.length > 0 ? before : nextControl(scope, broker, request);
+  const next = records.length > 0 ? before : nextControlState(scope, broker, request);
   if (next !== before) {
     if (next === "unfenced") unfenceBroker(scope, broker, records);
     else if (next === "controlled-shutdown") startControlledShutdown(scope, broker, records);
-    else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], causeOf(next, request)));
+    else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], stateChangeCause(next, request)));
   }
   sessions.setMetadataOffset(brokerId, request.currentMetadataOffset);
   // The broker stops now, so its next incarnation need not wait until the session expires.
@@ -119,7 +123,7 @@ export function brokerHeartbeat(
   };
 }
 
-function causeOf(next: BrokerControl, { wantFence }: BrokerHeartbeatRequest): string {
+function stateChangeCause(next: BrokerControlState, { wantFence }: BrokerHeartbeatRequest): string {
   if (next !== "fenced") return "it is shutting down";
   return wantFence ? "it requested to be fenced" : "it cannot reach most other brokers";
 }
@@ -143,7 +147,9 @@ export function fenceBrokers(scope: HandlerScope, brokerIds: readonly number[], 
   return records;
 }
 
-/** Appends `more` to `records`. Passing all of them to one `push` call could overflow the stack. */
+/**
+ * Appends `more` to `records`. Passing many records to one `push` call could overflow the stack.
+ */
 function pushAll(records: MetadataRecord[], more: readonly MetadataRecord[]): void {
   for (const record of more) records.push(record);
 }

@@ -11,7 +11,7 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import type { PartitionImage } from "../image.js";
 import { isReassigning } from "../partition.js";
 import { replicasError } from "./assignments.js";
-import { effectiveMinIsr, isUncleanElectionEnabled, leaderTest } from "./elections.js";
+import { effectiveMinIsr, isUncleanElectionEnabled, leaderPredicate } from "./elections.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
@@ -23,7 +23,7 @@ type AlterResult = NonNullable<Input<AlterPartitionReassignmentsResponse>["respo
 /**
  * Handles AlterPartitionReassignments, which moves partitions to other brokers (KIP-455). The new
  * replicas are added first. Once AlterPartition reports that all of them are in the ISR, the old
- * ones are removed. If `replicas` is null, a pending reassignment is cancelled.
+ * replicas are removed. If `replicas` is null, a pending reassignment is cancelled.
  */
 export function alterPartitionReassignments(
   scope: HandlerScope,
@@ -102,8 +102,8 @@ function cancel(
   let isr = partition.isr.filter(stays);
   const mayBeUnclean = isUncleanElectionEnabled(scope, topic.name);
   if (isr.length === 0) {
-    // Only added replicas are in sync. Without them, a replica that may lack records would have to
-    // lead.
+    // Only the replicas being added are in sync. Without them, a replica that may lack records
+    // would have to lead.
     if (!mayBeUnclean || replicas.length === 0) {
       const message =
         `Unable to revert partition assignment for ${topic.name}:${partition.index} because it would require an ` +
@@ -125,7 +125,7 @@ function propose(
   targets: PartitionTargets,
 ): void {
   const minIsr = effectiveMinIsr(scope, topic);
-  const canLead = leaderTest(scope, partition);
+  const canLead = leaderPredicate(scope, partition);
   const record = changePartition(scope.state, topic.id, partition, minIsr, canLead, targets);
   if (record !== null) records.push(record);
 }

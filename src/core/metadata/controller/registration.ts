@@ -19,7 +19,7 @@ import type { ControllerDecision } from "./options.js";
  * First version of the request with the broker's previous epoch, which shows whether the broker was
  * shut down cleanly (KIP-966).
  */
-const PREVIOUS_EPOCH_VERSION_MIN = 3;
+const PREVIOUS_EPOCH_MIN_VERSION = 3;
 
 /**
  * Handles BrokerRegistration, which registers a broker or updates its registration. A new
@@ -41,7 +41,7 @@ export function registerBroker(
   const isAmendment = existing !== undefined && existing.incarnationId === request.incarnationId;
   const records: MetadataRecord[] = [];
   if (!isAmendment) {
-    const isClean = version >= PREVIOUS_EPOCH_VERSION_MIN && existing?.epoch === request.previousBrokerEpoch;
+    const isClean = version >= PREVIOUS_EPOCH_MIN_VERSION && existing?.epoch === request.previousBrokerEpoch;
     removeIncarnation(scope, request.brokerId, isClean, records);
   }
   const epoch = isAmendment ? existing.epoch : scope.nextOffset();
@@ -123,7 +123,7 @@ function directoriesError(scope: HandlerScope, brokerId: number, directories: re
   return null;
 }
 
-/** Returns whether the id is one of the first 100, which are reserved. */
+/** Returns whether the id is one of the 100 reserved UUIDs. */
 function isReservedUuid(id: Uuid): boolean {
   const bytes = new Uint8Array(16);
   uuidToBytes(id, bytes, 0);
@@ -153,8 +153,8 @@ function featuresError(scope: HandlerScope, request: BrokerRegistrationRequest):
 }
 
 /**
- * Makes a broker's old incarnation stop leading and leave every ISR. If its shutdown was not clean,
- * it also leaves every ELR.
+ * Removes a broker's old incarnation from all leader positions and ISRs. After an unclean shutdown,
+ * also removes it from all ELRs.
  */
 function removeIncarnation(scope: HandlerScope, brokerId: number, isClean: boolean, records: MetadataRecord[]): void {
   const { state } = scope;

@@ -22,7 +22,7 @@ import {
   withoutElr,
 } from "../partition.js";
 import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
-import { brokerOf, changedBroker, controllerOf, FENCE } from "../registration.js";
+import { brokerOf, changedBroker, controllerFromRecord, FENCE } from "../registration.js";
 import { AclState } from "./acls.js";
 import { PartitionIndex, PartitionSet } from "./partition-index.js";
 
@@ -36,7 +36,8 @@ const NO_CONFIGS: ReadonlyMap<string, string> = new Map();
 
 /**
  * The metadata as the active controller sees it, including uncommitted records. Handlers only read
- * it, and `replay` changes it. The indexes save handlers from iterating over all partitions.
+ * this state, and only `replay` changes it. The indexes save handlers from iterating over all
+ * partitions.
  */
 export class ControllerState {
   readonly topics: Map<Uuid, TopicState>;
@@ -70,7 +71,7 @@ export class ControllerState {
    */
   readonly fencingOffsets: Map<number, number>;
   readonly directoryOwners: Map<Uuid, number>;
-  /** Partitions by broker id. */
+  /** Partitions by the id of each broker in their ISR. */
   readonly inIsr: PartitionIndex<number>;
   readonly inElr: PartitionIndex<number>;
   readonly leads: PartitionIndex<number>;
@@ -174,7 +175,7 @@ export class ControllerState {
         break;
       }
       case "RegisterControllerRecord":
-        this.controllers.set(record.value.controllerId, controllerOf(record.value));
+        this.controllers.set(record.value.controllerId, controllerFromRecord(record.value));
         break;
       case "ConfigRecord":
         this.setConfig(record.value);
