@@ -12,8 +12,8 @@ export interface Clock extends MonotonicClock {
   /** Milliseconds since 1970-01-01 UTC, an integer. */
   wallMs(): number;
   /**
-   * Returns the part of `wallMs` that a test skipped, in ms. This time did not really pass, so
-   * liveness checks must ignore it.
+   * Returns the part of `wallMs` that a test skipped, in ms. Liveness checks must ignore this time,
+   * because it never actually passed.
    */
   skippedMs(): number;
   /**
@@ -54,20 +54,20 @@ export interface TurnTask {
 export interface Loop {
   /**
    * Calls `task.onTurnEnd()` once at the end of this turn, after handling the input that is ready
-   * now and before the loop sleeps. A task that is already scheduled for this turn must not be
-   * added again, so keep a flag.
+   * now and before the loop sleeps. The caller must not add a task that is already scheduled for
+   * this turn.
    */
   atTurnEnd(task: TurnTask): void;
   /**
-   * Names the work that begins now, such as a client's Metadata request, for the log message about
-   * a turn that takes too long. The name applies until the next call or the end of the turn. This
-   * is called for each request, so pass existing strings.
+   * Labels the work that is starting, such as a client's Metadata request, so that the log message
+   * about a slow turn can name it. The label applies until the next call or the end of the turn.
+   * Pass existing strings, because this method is called for each request.
    */
   beginWork(kind: string, name: string, clientId: string | null): void;
   /**
-   * Total time in ms during which the loop was stalled (garbage collection, a debugger, a sleeping
-   * laptop). Liveness deadlines are extended by the stalls since they were set, because a stalled
-   * node must not fence others.
+   * Returns the total time in ms during which the loop was stalled (garbage collection, a debugger,
+   * a sleeping laptop). Liveness deadlines are extended by the stalls since they were set, because
+   * a stalled node must not fence others.
    */
   stalledMs(): number;
   /**

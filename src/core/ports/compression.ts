@@ -3,7 +3,7 @@ export type CodecId = 1 | 2 | 3 | 4;
 
 /**
  * The compression codecs in their standard formats. The core handles the framing that Kafka's
- * clients add, such as that of Java's snappy.
+ * clients add, such as the framing of Java's snappy library.
  */
 export interface Compression {
   /** Returns whether this build supports the codec. Call it before `compress` and `decompress`. */

@@ -35,8 +35,8 @@ export interface Disk {
    */
   open(path: string, create: boolean): DiskFile;
   /**
-   * Maximum number of files to keep open between uses, so that enough file descriptors remain for
-   * other purposes. Changes with the number of connections.
+   * Maximum number of idle files to keep open, so that enough file descriptors remain for other
+   * purposes. The limit changes with the number of connections.
    */
   readonly openFilesMax: number;
   /**
@@ -55,8 +55,8 @@ export interface Disk {
   /** Returns the space on the directory's file system, or null if it is unknown. */
   space(directory: string): DiskSpace | null;
   /**
-   * Returns the id of the operating system's current boot. While it stays the same, the page cache
-   * keeps what was written.
+   * Returns the id of the operating system's current boot. As long as the id is unchanged, no
+   * writes have been lost from the page cache.
    */
   bootId(): string;
 }
@@ -96,8 +96,8 @@ export interface DiskFile {
   /** Reads up to `into.length` bytes, starting at `position`. */
   read(position: number, into: Uint8Array, completion: DiskReadCompletion): void;
   /**
-   * Writes all chunks in order, starting at `position`. They must not change until completion.
-   * After a short write, which is an error, the file's content is unknown.
+   * Writes all chunks in order, starting at `position`. The chunks must not change until
+   * completion. After a short write, which is an error, the file's content is unknown.
    */
   write(position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): void;
   /**

@@ -10,7 +10,10 @@ export interface Network {
    * plaintext listener.
    */
   listen(host: string, port: number, handler: ListenHandler, tls?: string): NetworkListener;
-  /** Connects, then calls `handler.onOpen` or `handler.onClose`. `tls` is as in `listen`. */
+  /**
+   * Connects, then calls `handler.onOpen` or `handler.onClose`. `tls` has the same meaning as in
+   * `listen`.
+   */
   connect(host: string, port: number, handler: ConnectionHandler, tls?: string): Connection;
 }
 

@@ -7,7 +7,7 @@ export interface Secrets {
   hmac(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array;
   /**
    * Derives a key from a password with PBKDF2 and passes it to `onDerived` in a later turn of the
-   * event loop, because this takes milliseconds.
+   * event loop, because the derivation takes milliseconds.
    */
   derive(derivation: KeyDerivation, onDerived: (key: Uint8Array) => void): void;
 }

@@ -29,7 +29,7 @@ function interpretedBytes(schema: Schema, version: number, value: unknown): Uint
   return w.bytes.slice(0, w.at);
 }
 
-test("every message survives encoding and decoding in every version, compiled and interpreted", () => {
+test("every message round-trips in every version, with both the compiled and the interpreted codec", () => {
   const random = new SeededRandom(1);
   for (const schema of ALL_SCHEMAS) {
     for (const version of versionsOf(schema)) {
@@ -196,7 +196,7 @@ test("an int64 beyond 2^53 is rejected, except the maximum", () => {
   assert.throws(() => decode(Sample, 0, bytes), ProtocolError);
 });
 
-test("tagged fields are written only if they differ from their default, and unknown tags are skipped", () => {
+test("tagged fields with default values are omitted, and unknown tags are skipped", () => {
   const plain = encode(Sample, 2, { name: "" });
   assert.equal(plain[plain.length - 1], 0);
   const bytes = encode(Sample, 2, { name: "", tagged: "ab" });
@@ -207,7 +207,7 @@ test("tagged fields are written only if they differ from their default, and unkn
   assert.equal(decode(Sample, 3, encode(Sample, 3, long)).tagged, long.tagged);
 });
 
-test("an array can be passed as encoded elements, in every version, compiled and interpreted", () => {
+test("both codecs accept an array of pre-encoded elements in every version", () => {
   const random = new SeededRandom(7);
   const schema = Apis.Metadata.response;
   const element = elementOf(schema, "topics");

@@ -97,8 +97,8 @@ const SCRATCH_BYTES_MAX = 4 * 1024 * 1024;
 let scratch: Writer | null = new Writer(SCRATCH_BYTES);
 
 /**
- * Returns an empty writer that copies records. Return it with `takeCopy` after use. If encoding
- * throws, the writer is lost and the next call creates another writer.
+ * Lends an empty writer that copies records. Release it with `takeCopy` after use. If encoding
+ * throws, the writer is abandoned and the next call creates a new one.
  */
 export function lendWriter(): Writer {
   const w = scratch ?? new Writer(SCRATCH_BYTES);
@@ -122,7 +122,7 @@ const SLAB_LEFT_MIN = 4 * 1024;
 let slab: Writer | null = null;
 
 /**
- * Returns a writer that keeps views of records instead of copying them. Return it with `takeChunks`
+ * Lends a writer that keeps views of records instead of copying them. Release it with `takeChunks`
  * after use.
  */
 export function lendChunkWriter(): Writer {

@@ -65,8 +65,8 @@ export function decodeRecordValue<V extends Schema>(
 }
 
 /**
- * Encodes a message with an int16 in front, which is usually the version. Coordinators' records,
- * the consumer protocol and the principal in an Envelope have this format.
+ * Encodes a message with an int16 prefix, which is usually the version. Coordinator records, the
+ * consumer protocol and the principal in an Envelope have this format.
  */
 export function encodePrefixed<S extends Schema>(
   prefix: number,

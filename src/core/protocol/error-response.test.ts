@@ -76,7 +76,7 @@ test("a Fetch error is reported for the partition, not the session", () => {
   assert.equal(response.responses[0].partitions[0].errorCode, ErrorCode.OFFSET_OUT_OF_RANGE);
 });
 
-test("the response to an empty request is empty, but the response to a request for all items contains the error", () => {
+test("an error response is empty for an empty request, but not for a request for all items", () => {
   const code = ErrorCode.NOT_CONTROLLER;
   assert.deepEqual(errorResponse(Apis.CreateTopics, 7, { topics: [] }, code), { topics: [] });
   const all = errorResponse(Apis.ElectLeaders, 0, { topicPartitions: null }, code);

@@ -3,8 +3,8 @@ import { errorMessage } from "./errors.js";
 import { type Field, type Fields, hasVersion } from "./schema.js";
 
 /**
- * Names that requests use for the value of a response's field. The first name that exists in the
- * request applies.
+ * Maps each response field to the request fields that can supply its value. The first of these
+ * fields that exists in the request is used.
  */
 const REQUEST_NAMES: Readonly<Record<string, readonly string[]>> = {
   partitionIndex: ["partitionIndex", "partition", "index", "partitionId"],
@@ -19,8 +19,8 @@ const REQUEST_NAMES: Readonly<Record<string, readonly string[]>> = {
   resourceType: ["resourceType"],
 };
 /**
- * Types of fields whose values a response repeats from the request. For other types, only fields in
- * `REQUEST_NAMES` are repeated.
+ * Field types whose values a response copies from the request. Fields of other types are copied
+ * only if they are listed in `REQUEST_NAMES`.
  */
 const NAMING_TYPES: readonly string[] = ["string", "uuid"];
 
@@ -74,8 +74,8 @@ function fillFields(
       const mapped = carriesError(field.fields, version)
         ? mapElements(field, name, version, requestFields, requested, error)
         : [];
-      // The request may be for everything, or the response may contain no matching array. If only
-      // elements can contain the error, return one element with it.
+      // There is nothing to mirror if the request asks for all items or has no matching array. If
+      // only elements have an error code, return a single element with the error.
       result[name] =
         mapped ?? (lacksErrorCode(fields, version) ? [fillFields(field.fields as Fields, version, {}, {}, error)] : []);
     }
@@ -83,7 +83,7 @@ function fillFields(
   return result;
 }
 
-/** Returns the fields of a response's element that repeat names of the requested element. */
+/** Returns the identifying fields that a response element copies from the request element. */
 function repeatedNames(
   fields: Fields,
   version: number,

@@ -17,7 +17,7 @@ function frameOf(chunks: readonly Uint8Array[]): Uint8Array {
   return frame;
 }
 
-test("a request survives encoding and decoding with each header version", () => {
+test("a request round-trips with each header version", () => {
   for (const version of [8, 9, 13]) {
     const records = new Uint8Array([1, 2, 3]);
     const place = version === 13 ? { topicId: "8aNN1LkPQkqxGVjk4m1bXw" } : { name: "orders" };
@@ -37,7 +37,7 @@ test("a missing client id is encoded as null", () => {
   assert.equal(decodeRequestHeader(frameOf(encodeRequest(Apis.ListGroups, 4, 1, null, {}))).clientId, null);
 });
 
-test("a response survives encoding and decoding", () => {
+test("a response round-trips through encoding and decoding", () => {
   for (const version of [0, 12]) {
     const frame = frameOf(encodeResponse(Apis.Metadata, version, -5, { brokers: [{ nodeId: 1, host: "h", port: 9 }] }));
     const { correlationId, body } = decodeResponse(Apis.Metadata, version, frame);
@@ -168,7 +168,7 @@ test("a frame received in several reads of one buffer is a view of that buffer",
   assert.equal(frame?.[99], 7);
 });
 
-test("frames are the same after `gather`, however the bytes are split", () => {
+test("`gather` does not change the frames, however the bytes are split", () => {
   const random = new SeededRandom(5);
   for (let round = 0; round < 200; round++) {
     const frames = Array.from({ length: 5 }, () => new Uint8Array(random.below(300)).map(() => random.below(256)));

@@ -43,7 +43,7 @@ export function encodeResponse<A extends Api>(
   return encodeFrame(ResponseHeader, api.responseHeaderVersion(version), header, api.response, version, body);
 }
 
-/** Returns the bytes that precede the frame on a connection, which contain its length. */
+/** Returns the length prefix that precedes `frame` on a connection. */
 export function frameLength(frame: Uint8Array): Uint8Array {
   const length = new Uint8Array(LENGTH_BYTES);
   writeInt32(length, 0, frame.length);
@@ -162,7 +162,10 @@ export class FrameReader {
     this.gatheredBytes = 0;
   }
 
-  /** Adds received data. The reader keeps the array unless `bufferedBytes` is 0 afterwards. */
+  /**
+   * Adds received data. The reader keeps a reference to `arrived` unless `bufferedBytes` is 0
+   * afterwards.
+   */
   push(arrived: Uint8Array): void {
     const bytes = this.gathered === null ? arrived : this.fill(this.gathered, arrived);
     if (bytes.length === 0) return;
@@ -268,7 +271,7 @@ export class FrameReader {
     return gathered;
   }
 
-  /** Copies the bytes that belong to the frame into it. Returns the remaining bytes. */
+  /** Copies as many of `bytes` into `frame` as it still needs. Returns the remaining bytes. */
   private fill(frame: Uint8Array, bytes: Uint8Array): Uint8Array {
     const missing = frame.length - this.gatheredBytes;
     const part = bytes.length <= missing ? bytes : bytes.subarray(0, missing);

@@ -89,7 +89,7 @@ export function metadataRecordSchema(kind: MetadataRecordKind): Schema {
 
 /**
  * Encodes a record of the metadata log (Kafka: MetadataRecordSerde). The frame version, the type
- * and the version are unsigned varints in front of the body.
+ * and the version are unsigned varints that precede the body.
  */
 export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   const { type, schema } = SCHEMAS[record.kind];

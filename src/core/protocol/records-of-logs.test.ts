@@ -34,7 +34,7 @@ test("a metadata record has Kafka's framing", () => {
   assert.deepEqual(decodeMetadataRecord(bytes), record);
 });
 
-test("every metadata record survives encoding and decoding in every version", () => {
+test("every metadata record round-trips in every version", () => {
   const random = new SeededRandom(6);
   for (const kind of METADATA_RECORD_KINDS) {
     const schema = metadataRecordSchema(kind);
@@ -45,7 +45,7 @@ test("every metadata record survives encoding and decoding in every version", ()
   }
 });
 
-test("input that is not exactly one metadata record throws ProtocolError", () => {
+test("decoding anything other than exactly one metadata record throws ProtocolError", () => {
   const bytes = encodeMetadataRecord({ kind: "NoOpRecord", version: 0, value: {} });
   const wrong = [
     [],
@@ -59,7 +59,7 @@ test("input that is not exactly one metadata record throws ProtocolError", () =>
   for (const each of wrong) assert.throws(() => decodeMetadataRecord(Uint8Array.from(each)), ProtocolError);
 });
 
-test("a coordinator's record starts with its type in the key and its version in the value", () => {
+test("a coordinator record has its type at the start of the key and its version at the start of the value", () => {
   const key = encodeRecordKey(GroupRecords.OffsetCommit, { group: "g", topic: "t", partition: 3 });
   assert.deepEqual([...key], [0, 1, 0, 1, 103, 0, 1, 116, 0, 0, 0, 3]);
   assert.equal(recordTypeOf(key), 1);
@@ -71,7 +71,7 @@ test("a coordinator's record starts with its type in the key and its version in 
   assert.equal(decoded.value.producerId, 5);
 });
 
-test("a coordinator's record with a wrong type, an unknown version or no content throws ProtocolError", () => {
+test("decoding a coordinator record with a wrong type, an unknown version or no content throws ProtocolError", () => {
   const key = encodeRecordKey(GroupRecords.GroupMetadata, { group: "g" });
   assert.throws(() => decodeRecordKey(GroupRecords.OffsetCommit, key), ProtocolError);
   assert.equal(recordTypeOf(new Uint8Array(1)), -1);

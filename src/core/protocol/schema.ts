@@ -78,8 +78,8 @@ export interface NullableOptions<T> extends FieldOptions<T | null> {
 }
 
 /**
- * A field in all versions of its message. `V` is the type of decoded values, `I` that of values to
- * encode.
+ * A field in all versions of its message. `V` is the type of decoded values, and `I` is the type of
+ * values to encode.
  */
 export interface Field<V = unknown, I = V> {
   readonly type: Primitive | "struct" | "array";
@@ -97,7 +97,7 @@ export interface Field<V = unknown, I = V> {
   readonly element: Primitive | null;
   /** Whether the elements of the array may be passed as `EncodedElements`. */
   readonly acceptsEncodedElements: boolean;
-  /** Never set, and only used for type inference. */
+  /** Marker for type inference; never set at run time. */
   readonly types?: readonly [V, I];
 }
 
@@ -112,7 +112,7 @@ export interface Schema<F extends Fields = Fields> {
   readonly minVersion: number;
   readonly maxVersion: number;
   readonly fields: F;
-  /** Codecs by `version - minVersion`. */
+  /** Codecs, indexed by `version - minVersion`. */
   readonly codecs: unknown[];
 }
 
@@ -131,8 +131,8 @@ type ElementValue<E> = E extends Primitive ? PrimitiveValues[E] : E extends Fiel
 type ElementInput<E> = E extends Primitive ? PrimitiveInputs[E] : E extends Fields ? InputOf<E> : never;
 
 /**
- * Java's Long.MAX_VALUE, which Kafka uses for "no limit". It is the only int64 beyond 2^53 that can
- * be decoded and encoded.
+ * Java's Long.MAX_VALUE, which Kafka uses for "no limit". It is the only int64 above 2^53 that the
+ * codecs support.
  */
 export const INT64_MAX = 2 ** 63;
 
@@ -265,8 +265,8 @@ export function encodableArray(versions: string): EncodableArrayOf {
 }
 
 /**
- * Returns a schema for one element of the array of structs at `path`. It is encoded in the same way
- * as within the array.
+ * Returns a schema for one element of the array of structs at `path`. The schema encodes the
+ * element exactly as the array would.
  */
 export function elementOf(schema: Schema, ...path: string[]): Schema {
   let { fields } = schema;

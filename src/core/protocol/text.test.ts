@@ -13,7 +13,7 @@ function randomText(random: SeededRandom): string {
   return text;
 }
 
-test("encoding and decoding strings has the same results as the runtime's own UTF-8 codec", () => {
+test("strings are encoded and decoded exactly as by the runtime's own UTF-8 codec", () => {
   const random = new SeededRandom(9);
   for (let i = 0; i < 500; i++) {
     const text = randomText(random);
@@ -30,7 +30,7 @@ test("a lone surrogate is written as a question mark, as in Java", () => {
   assert.equal(textSize("a\ud800b\udfff"), 4);
 });
 
-test("consecutive strings of equal length are not mixed up", () => {
+test("the string cache distinguishes consecutive strings of equal length", () => {
   for (let round = 0; round < 2; round++) {
     for (let i = 0; i < 5000; i++) {
       const text = `topic-${String(i).padStart(5, "0")}`;

@@ -48,7 +48,8 @@ const CHUNK = 4096;
 function readLatin1(b: Uint8Array, at: number, end: number): string {
   let text = "";
   for (; at < end; at += CHUNK) {
-    // The type only allows arrays of numbers, but the function accepts any array-like object.
+    // The declared parameter type is an array of numbers, but `String.fromCharCode.apply` accepts
+    // any array-like object.
     text += String.fromCharCode.apply(null, b.subarray(at, Math.min(end, at + CHUNK)) as unknown as number[]);
   }
   return text;
@@ -56,7 +57,7 @@ function readLatin1(b: Uint8Array, at: number, end: number): string {
 
 /**
  * Decodes UTF-8 like Java. For malformed surrogates, the number of U+FFFD characters differs from
- * that of the web's TextDecoder.
+ * what `TextDecoder` produces.
  */
 function readUtf8(b: Uint8Array, at: number, end: number): string {
   let text = "";

@@ -258,8 +258,8 @@ export function recordsSize(records: RecordsInput, field: string): number {
 }
 
 /**
- * Writes records at `at`. Depending on the writer, stores their views or copies them. For copies,
- * the buffer must have enough space. Returns the position after them.
+ * Writes records at `at` and returns the position after them. Depending on the writer, the records
+ * are either referenced or copied. If they are copied, the buffer must have enough space.
  */
 export function writeRecords(w: Writer, at: number, records: RecordsInput): number {
   if (records instanceof Uint8Array) return writeView(w, at, records);

@@ -10,7 +10,7 @@ const RESPONSE_BYTES = 1024 * 1024;
  * The limits double at this interval, so that a follower catches up even if producers never pause.
  */
 const DOUBLING_MS = 10_000;
-/** Time after its last record for which an in-sync partition counts as busy, in ms. */
+/** How long an in-sync partition counts as busy after its last record, in ms. */
 const BUSY_MS = 1000;
 
 /**

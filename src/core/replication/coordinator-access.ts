@@ -150,7 +150,7 @@ export class CoordinatorAccess implements CoordinatorPort {
       if (kind === "stopped") observer.onStoppedLeading(partition.index);
       else if (kind === "committed") {
         partition.hasPendingNotice = false;
-        // An observer must get no more calls after `onStoppedLeading`.
+        // An observer must not be called again after `onStoppedLeading`.
         if (partition.isLeader && partition.leaderEpoch === leaderEpoch) {
           observer.onHighWatermark(partition.index, partition.highWatermark);
         }

@@ -25,7 +25,7 @@ export interface CoordinatorObserver {
 /** The result of a coordinator's append. The next append reuses the object. */
 export interface CoordinatorAppend {
   /**
-   * 0 if the batch was appended. Otherwise nothing was appended, and the error is
+   * Error code; 0 if the batch was appended. Otherwise nothing was appended, and the error is
    * NOT_LEADER_OR_FOLLOWER (another leader or epoch), NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR or
    * the log's reason for rejecting the batch (MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE,
    * INVALID_PRODUCER_EPOCH, …).
@@ -40,9 +40,9 @@ export interface CoordinatorAppend {
   readonly endOffset: number;
 }
 
-/** Options for appending a batch of a transaction. */
+/** Options for appending a transactional batch. */
 export interface TransactionOptions {
-  /** For a marker: the `transaction.version` of the client whose transaction ends. */
+  /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion?: number;
   readonly guard?: ShownGuard;
 }
@@ -68,8 +68,8 @@ export interface CoordinatorPort {
   ): CoordinatorAppend;
   /**
    * Returns the error that `append` would return now for any batch: NOT_LEADER_OR_FOLLOWER,
-   * NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR or 0. Coordinators check it before they change their
-   * state, because they append the records of a turn later, as one batch.
+   * NOT_ENOUGH_REPLICAS, KAFKA_STORAGE_ERROR or 0. Coordinators call this method before they change
+   * their state, because they append the records of a turn later, as one batch.
    */
   appendError(topic: string, partition: number, leaderEpoch: number): number;
   /** Returns the maximum size of a batch in bytes, or 0 if this broker has no replica. */

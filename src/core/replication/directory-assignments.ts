@@ -15,8 +15,7 @@ const RETRY_MS = 500;
 
 interface AssignmentsOwner extends ReplicaContext {
   /**
-   * Called when the controller has recorded the directories of replicas, or that their logs are
-   * damaged.
+   * Called when the controller has recorded the replicas' directories or the damage to their logs.
    */
   onAssigned(): void;
 }

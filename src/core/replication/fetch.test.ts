@@ -56,8 +56,8 @@ test("a fetch does not wait for bytes that would not fit", () => {
   replicas.ports.settle();
   const read = (offset: number, minBytes: number, maxBytes: number) =>
     replicas.consumerFetch(offset, { maxWaitMs: 500, minBytes, maxBytes });
-  // Two batches fit, and the start of the third. Apache Kafka sends that part too, which is enough
-  // for `minBytes`.
+  // Two batches and the start of the third fit. Apache Kafka also sends the partial batch, which is
+  // enough to reach `minBytes`.
   assert.deepEqual(offsetsOf(read(0, 3000, 3000).only), [
     [0, 0],
     [1, 1],
@@ -79,7 +79,7 @@ test("a follower's waiting fetch returns a new high watermark within 25 ms, even
   assert.equal(waiting.only.highWatermark, 1);
 });
 
-test("if the first batch exceeds the size limit, a fetch returns only this batch", () => {
+test("a fetch returns only the first batch if that batch exceeds the size limit", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1, replicas: [1] });
   replicas.append(1);
@@ -148,7 +148,7 @@ test("a diverging follower truncates its log to the end of the common epoch", ()
   assert.equal(log.latestEpoch, 1);
 });
 
-test("a damaged log is fetched again from the first damaged offset, and later records are kept until they are replaced", () => {
+test("a damaged log keeps its later records until they are refetched from the first damaged offset", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, leaderEpoch: 1 });
   const { log } = partition;
@@ -201,7 +201,7 @@ test("DeleteRecords moves the log start offset, and earlier records can no longe
   assert.equal(replicas.deleteRecords(-1).parts[0].lowWatermark, 3);
 });
 
-test("a fetch reports that a partition's next batch did not fit, and returns it when the partition comes first", () => {
+test("a batch that does not fit into a fetch is returned once its partition is listed first", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1, replicas: [1] });
   const other = "KZH3TQyVTOCWWpLhbxpxjQ";
@@ -229,7 +229,7 @@ test("a fetch reports that a partition's next batch did not fit, and returns it 
   assert.equal(turned.isStarving, false);
 });
 
-test("DeleteRecords is rejected if the topic is only compacted", () => {
+test("DeleteRecords is rejected if the topic's cleanup policy is only compact", () => {
   const replicas = new TestReplicas({ minInsyncReplicas: 1 });
   const partition = replicas.create({ leader: 1, replicas: [1] });
   for (let i = 0; i < 4; i++) replicas.append(1);

@@ -3,15 +3,15 @@ import type { NodeConfig } from "../config/node-config.js";
 /** Settings for fetching as a follower: `replica.socket.timeout.ms` and `replica.fetch.…`. */
 export interface FetcherSettings {
   readonly requestTimeoutMs: number;
-  /** Whether the user has set `replica.socket.timeout.ms`, which is then used exactly. */
+  /** Whether the user has set `replica.socket.timeout.ms`. If so, the value is used unchanged. */
   readonly isTimeoutSet: boolean;
-  /** Maximum time for which the leader waits for `bytesMin`. */
+  /** Maximum time that the leader waits for `bytesMin`, in ms. */
   readonly waitMs: number;
   readonly bytesMin: number;
-  /** Maximum response size. A single batch may exceed it. */
+  /** Maximum response size, in bytes. A single batch may exceed this limit. */
   readonly bytesMax: number;
   readonly partitionBytesMax: number;
-  /** Maximum backoff after errors. */
+  /** Maximum backoff after errors, in ms. */
   readonly backoffMsMax: number;
 }
 

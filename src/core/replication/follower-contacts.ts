@@ -13,21 +13,21 @@ interface ContactsOwner extends ReplicaContext {
 }
 
 /**
- * Time since its last fetch after which a follower gets a liveness probe, in ms. Followers fetch
+ * Time without a fetch after which a follower is probed for liveness, in ms. Followers fetch
  * continuously, and a fetch waits for at most 500 ms.
  */
 const OVERDUE_MS = 1100;
 /**
- * A follower that does not respond to the probe within this time counts as silent. If it had lost
- * contact with the controller too, the controller would have fenced it by then.
+ * Timeout of a probe, in ms, after which the follower counts as silent. If the follower had also
+ * lost contact with the controller, it would have been fenced by then.
  */
 const PROBE_TIMEOUT_MS = 800;
-/** Interval between checks while a follower is silent or no controller responds. */
+/** Interval between checks while a follower is silent or no controller responds, in ms. */
 const CHECK_INTERVAL_MS = 250;
 
 /**
- * Minimum number of overdue followers for which this broker also probes all other brokers, because
- * it may itself be cut off.
+ * Number of overdue followers at which this broker also probes all other brokers, because it may be
+ * isolated itself.
  */
 const OVERDUE_FOLLOWERS_MIN = 2;
 
@@ -36,11 +36,11 @@ const OVERDUE_FOLLOWERS_MIN = 2;
  * follower is silent only to this broker, no other node notices. Therefore this broker requests
  * that the controller remove the follower from the ISRs of the partitions that this broker leads. A
  * follower that is merely slow still responds to the probe, and may lag for
- * `replica.lag.time.max.ms`. If the user has set that config, it is used exactly, without probes.
- * Silent followers are also reported to the controller, because a broker that reaches the
- * controller but few other brokers is itself cut off. A leader that reaches neither a controller
- * nor enough followers may have been replaced. It cannot commit anything, but its record of
- * producer sequences may be outdated, so it sends clients to other brokers until a controller
+ * `replica.lag.time.max.ms`. If the user has set that config, the value is used unchanged and no
+ * probes are sent. Silent followers are also reported to the controller, because a broker that
+ * reaches the controller but few other brokers is itself isolated. A leader that reaches neither a
+ * controller nor enough followers may have been replaced. It cannot commit anything, but its record
+ * of producer sequences may be outdated, so it sends clients to other brokers until a controller
  * responds.
  */
 export class FollowerContacts implements TimerTask, TurnTask {
@@ -64,8 +64,8 @@ export class FollowerContacts implements TimerTask, TurnTask {
   }
 
   /**
-   * Starts to monitor a follower. Called when this broker starts to lead a partition that the
-   * follower has a replica of.
+   * Starts monitoring a follower. Called when this broker becomes the leader of a partition with a
+   * replica on that follower.
    */
   monitor(brokerId: number): void {
     const known = this.followers.get(brokerId);
@@ -172,8 +172,8 @@ export class FollowerContacts implements TimerTask, TurnTask {
   }
 
   /**
-   * If several followers are overdue, probes the other brokers too, to find out whether this broker
-   * reaches any. Returns whether several are overdue.
+   * Probes the other brokers if several followers are overdue, to find out whether this broker can
+   * reach any broker. Returns whether several followers are overdue.
    */
   private probeOthers(now: number): boolean {
     if (this.isProbingDisabled) return false;
@@ -226,7 +226,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     return now + CHECK_INTERVAL_MS;
   }
 
-  /** Returns the probe for this address. A restarted broker may have another address. */
+  /** Returns the probe for this address. A restarted broker may have a different address. */
   private probeOf(follower: Follower, { host, port }: Endpoint): LivenessProbe {
     const { probe: known } = follower;
     if (known !== null && known.host === host && known.port === port) return known;
@@ -246,12 +246,12 @@ export class FollowerContacts implements TimerTask, TurnTask {
 
 class Follower {
   readonly contact: Contact;
-  /** Time of the last fetch, by `ReplicaManager.activeMs`. */
+  /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
   contactMs: number;
   probe: LivenessProbe | null;
   /** Whether the follower did not respond to a probe and has not fetched since. */
   isSilent: boolean;
-  /** Time at which the last probe timed out. */
+  /** Time at which the last probe timed out, in ms. */
   silentMs: number;
 
   constructor(manager: ContactsOwner) {

@@ -29,14 +29,14 @@ export function truncateToDiverging(log: Log, epoch: number, endOffset: number):
 /** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */
 export function appendFetchedRecords(partition: Partition, log: Log, records: Uint8Array): number {
   if (log.damage !== null && log.damage !== partition.truncatedDamage) {
-    // The data after the damage cannot be trusted. It was only kept until the leader's data
+    // The data after the damage cannot be trusted. It was kept only until the leader's data
     // arrived.
     log.truncateTo(nextFetchOffset(partition, log));
     partition.truncatedDamage = log.damage;
   }
   let result = log.appendAsFollower(records, partition.leaderEpoch);
   if (result.error === ErrorCode.OFFSET_OUT_OF_RANGE && log.appendEndOffset === log.logStartOffset) {
-    // The leader's log starts in the middle of a batch. Because this log is empty, it can take the
+    // The leader's log starts in the middle of a batch. Because this log is empty, it can store the
     // whole batch and then start at the same offset.
     const start = log.logStartOffset;
     log.truncateFullyAndStartAt(result.firstOffset);

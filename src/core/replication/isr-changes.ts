@@ -18,7 +18,7 @@ function canPropose({ proposal, recoveryState }: Partition): boolean {
   return proposal === null && recoveryState !== RECOVERING;
 }
 
-/** Proposes to add a follower to the ISR if it has caught up. */
+/** Proposes adding a follower to the ISR if the follower has caught up. */
 export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log): void {
   if (replica.inMaximalIsr || !canPropose(partition)) return;
   if (replica.endOffset < log.highWatermark || replica.endOffset < partition.epochStartOffset) return;
@@ -29,8 +29,7 @@ export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log
 
 /**
  * Returns whether a follower is about to join the ISR. The high watermark waits for such a
- * follower, because otherwise the high watermark would stay ahead of the follower, which could then
- * never join.
+ * follower, which otherwise could never catch up with it and join.
  */
 export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log: Log): boolean {
   const { manager, recoveryState } = partition;
@@ -42,7 +41,7 @@ export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log:
   );
 }
 
-/** Proposes to remove followers from the ISR that have lagged for `replica.lag.time.max.ms`. */
+/** Proposes removing followers that have lagged for `replica.lag.time.max.ms` from the ISR. */
 export function shrinkIsr(partition: Partition, nowMs: number): void {
   const { log, isr, replicas } = partition;
   if (!partition.isLeader || log === null || !canPropose(partition)) return;
@@ -58,7 +57,7 @@ export function shrinkIsr(partition: Partition, nowMs: number): void {
 }
 
 /**
- * Proposes to remove unreachable followers from the ISR, unless that would leave fewer than
+ * Proposes removing unreachable followers from the ISR, unless that would leave fewer than
  * `min.insync.replicas` members or only the leader. The high watermark waits for them until the
  * controller agrees. If none of them is in the ISR, the high watermark can advance immediately,
  * because it no longer waits for them to join.

@@ -14,7 +14,9 @@ export class IsrProposal {
    */
   readonly partitionEpoch: number;
   readonly isr: readonly number[];
-  /** All members of the current and the proposed ISR. The high watermark waits for all of them. */
+  /**
+   * Union of the current and the proposed ISR. The high watermark waits for all of these replicas.
+   */
   readonly maximalIsr: readonly number[];
   readonly leaderRecoveryState: number;
 

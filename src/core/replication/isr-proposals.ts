@@ -12,8 +12,8 @@ type PartitionResult = ResponseOf<AlterPartition>["topics"][number]["partitions"
 const RETRY_MS = 50;
 
 /**
- * Requests ISR changes from the controller (AlterPartition, KIP-497). All waiting changes go into
- * one request, and only one request is in progress (Kafka: AlterPartitionManager).
+ * Requests ISR changes from the controller (AlterPartition, KIP-497). Pending changes are combined
+ * into one request, and only one request is in flight at a time (Kafka: AlterPartitionManager).
  */
 export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterPartition> {
   private readonly manager: ReplicaContext;
@@ -151,7 +151,7 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
         partition.advanceHighWatermark();
         break;
       default:
-        // The controller has newer metadata that has not arrived here yet. Until it does, the high
+        // The controller has newer metadata than this broker. Until that metadata arrives, the high
         // watermark waits for all members of the maximal ISR.
         this.manager.ports.logger.info("The controller rejected an ISR change.", {
           topic: partition.topic,

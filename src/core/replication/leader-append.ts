@@ -16,14 +16,17 @@ export interface BatchToAppend extends SentBatch {
 
 /** Options of an append. */
 export interface AppendOptions {
-  /** Acknowledgement that the producer requests: −1 (all), 0 or 1. */
+  /** The producer's `acks` setting: −1 (all), 0 or 1. */
   readonly acks: number;
   readonly origin: AppendOrigin;
   /** Version of the Produce request. Old versions must not use zstd. */
   readonly requestVersion: number;
-  /** For transaction markers: `transaction.version` of the client. */
+  /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion: number;
-  /** Batches that were rejected on the same connection; null if the broker itself appends. */
+  /**
+   * Batches that were rejected on the same connection; null if the append comes from the broker
+   * itself.
+   */
   readonly rejectedBatches: RejectedBatches | null;
 }
 
@@ -37,7 +40,7 @@ export interface AppendOutcome {
   readonly endOffset: number;
   readonly logAppendTime: number;
   readonly logStartOffset: number;
-  /** List that the producer's request must wait in; null if it can be acknowledged immediately. */
+  /** Wait list for the producer's request; null if the request can be acknowledged immediately. */
   readonly waits: AppendWaits | null;
 }
 

@@ -22,7 +22,7 @@ interface Change {
   readonly image: PartitionImage | null;
 }
 
-/** Maximum time to spend per turn, in ms. */
+/** Maximum time to spend per event loop turn, in ms. */
 const SLICE_MS = 8;
 /** Number of partitions to update between checks of the clock. */
 const CHECK_EVERY = 16;
@@ -85,7 +85,7 @@ export class MetadataChanges implements TimerTask {
     if (!this.isWaiting) this.run();
   }
 
-  /** Calls `task` when all changes so far are applied, which may be immediately. */
+  /** Calls `task` once all pending changes have been applied, which may be immediately. */
   whenApplied(task: () => void): void {
     if (this.isWaiting) this.appliedTasks.push(task);
     else task();

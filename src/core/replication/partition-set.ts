@@ -44,7 +44,7 @@ export class PartitionSet {
       this.byId.set(partition.topicId, partitions);
       this.byName.set(partition.topic, partitions);
     }
-    // Fills holes, so that V8 keeps a fast array.
+    // Fill the holes, so that V8 keeps its fast array representation.
     while (partitions.length < partition.index) partitions.push(undefined);
     partitions[partition.index] = partition;
     this.list = null;

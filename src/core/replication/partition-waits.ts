@@ -1,10 +1,10 @@
 import type { RemoteReplica } from "./remote-replica.js";
 
-/** A batch whose producer waits for the acknowledgement. */
+/** A batch whose producer is waiting for an acknowledgement. */
 export interface AppendWait {
   /** Offset after the last record of the batch. */
   readonly endOffset: number;
-  /** Called once, when the wait ends with this error or `NONE`. */
+  /** Called once when the wait ends. `error` is `NONE` on success. */
   onAppendDone(error: number): void;
 }
 
@@ -37,7 +37,7 @@ export class AppendWaits {
     if (at >= 0) this.waits.splice(at, 1);
   }
 
-  /** Ends the waits for offsets up to `offset`. */
+  /** Completes the waits for offsets up to `offset`. */
   completeTo(offset: number, error: number): void {
     const { waits } = this;
     let done = 0;
@@ -45,7 +45,7 @@ export class AppendWaits {
     if (done > 0) waits.splice(0, done);
   }
 
-  /** Ends all waits with `error`. */
+  /** Fails all waits with `error`. */
   fail(error: number): void {
     for (const wait of this.waits.splice(0)) wait.onAppendDone(error);
   }
@@ -70,7 +70,7 @@ export interface WaitingFetch {
 export interface FollowerPart {
   readonly replica: RemoteReplica | null;
   readonly watched: { readonly operation: WaitingFetch | null } | null;
-  /** Marks the partition, so that the waiting or the next fetch checks it. */
+  /** Marks the partition as changed, so that the waiting fetch or the next fetch checks it. */
   markStale(): void;
   /** Called when records have been appended at `offset`. */
   onAppended(offset: number): void;

@@ -48,7 +48,7 @@ test("with ack.after=fsync, a committed record is synced on the leader", () => {
   assert.equal(partition.highWatermark, 1);
 });
 
-test("an append with acks=1 completes after the leader's write, and one with acks=0 immediately", () => {
+test("an append completes after the leader's write with acks=1, and immediately with acks=0", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   const none = replicas.append(0);
@@ -72,7 +72,7 @@ test("with too few in-sync replicas, acks=all is rejected and the high watermark
   assert.equal(partition.highWatermark, 0);
 });
 
-test("min.insync.replicas above the number of replicas requires all of them", () => {
+test("if min.insync.replicas exceeds the number of replicas, all replicas must be in sync", () => {
   const replicas = new TestReplicas({ minInsyncReplicas: 2 });
   replicas.create({ leader: 1, replicas: [1] });
   const append = replicas.append(-1);
@@ -186,7 +186,7 @@ test("the high watermark waits for a slow follower until the controller has remo
   assert.equal(append.only.error, ErrorCode.REQUEST_TIMED_OUT, "the request had timed out before");
 });
 
-test("the high watermark only waits for a returning follower once it has nearly caught up", () => {
+test("the high watermark waits for a returning follower only once it has nearly caught up", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1 });
   const fetchFromBoth = (offset: number): void => {
@@ -210,8 +210,8 @@ test("the high watermark only waits for a returning follower once it has nearly 
   replicas.ports.settle();
   replicas.replicaFetch(2, 11);
   assert.equal(partition.highWatermark, 11, "the high watermark does not wait for follower 3");
-  // Follower 3 had caught up to the log end offset at its last fetch, so the high watermark waits
-  // for it.
+  // Follower 3 had reached the log end offset at its last fetch, so the high watermark waits for
+  // it.
   replicas.replicaFetch(3, 10);
   replicas.append(-1);
   replicas.ports.settle();
@@ -292,7 +292,7 @@ test("a leader whose write failed stops leading, and the producer gets KAFKA_STO
   assert.equal(replicas.replicaFetch(2, 0).only.errorCode, ErrorCode.KAFKA_STORAGE_ERROR);
 });
 
-test("a deleted topic loses its log, and a new topic with the same name starts with an empty log", () => {
+test("a topic that is deleted and recreated starts with an empty log", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1, isr: [1], replicas: [1] });
   replicas.append(1);

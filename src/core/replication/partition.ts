@@ -19,7 +19,7 @@ import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
 /** The part of `ReplicaManager` that a partition uses. */
 export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
-  /** `replica.lag.time.max.ms`. */
+  /** Value of `replica.lag.time.max.ms`. */
   readonly lagMaxMs: number;
   readonly followers: {
     readonly isIsolated: boolean;
@@ -39,12 +39,11 @@ export interface PartitionOwner extends ReplicaContext {
 }
 
 /**
- * A partition with a replica on this broker (Kafka: Partition). The replica leads or follows. It
- * does neither if there is no leader, if its directory is offline, or if it was elected although
- * its log is damaged.
- * On the leader, the high watermark is at most the leader's written end (synced with
- * `ack.after=fsync`) and the reported end of each follower in the maximal ISR. Followers may be
- * ahead of the leader's written end.
+ * A partition with a replica on this broker (Kafka: Partition). The replica is either the leader or
+ * a follower. It is neither if there is no leader, if its directory is offline, or if it was
+ * elected although its log is damaged. On the leader, the high watermark is at most the leader's
+ * written end (synced with `ack.after=fsync`) and the reported end of each follower in the maximal
+ * ISR. Followers may be ahead of the leader's written end.
  */
 export class Partition implements LogListener {
   readonly topic: string;
@@ -69,12 +68,12 @@ export class Partition implements LogListener {
   recoveryState: LeaderRecoveryState;
   /** Requested ISR change that has no result yet; null if there is none. */
   proposal: IsrProposal | null;
-  /** The other replicas, as the leader knows them. Empty if this broker does not lead. */
+  /** The leader's view of the other replicas. Empty if this broker is not the leader. */
   replicas: readonly RemoteReplica[];
   /** `min.insync.replicas` of the topic. */
   minInsyncReplicas: number;
 
-  /** Damage at which the log was truncated, until the data is fetched again; null if none. */
+  /** Damage that caused the log to be truncated, kept until the data is refetched; null if none. */
   truncatedDamage: LogDamage | null;
   /** The partition's entry in the fetcher; null if this broker does not follow a leader. */
   fetchState: FetcherPart | null;
@@ -131,7 +130,7 @@ export class Partition implements LogListener {
     return this.proposal?.maximalIsr ?? this.isr;
   }
 
-  /** The minimum of min.insync.replicas and the number of replicas. */
+  /** The lower of `min.insync.replicas` and the number of replicas. */
   get effectiveMinIsr(): number {
     return Math.min(this.minInsyncReplicas, this.image.replicas.length);
   }
@@ -177,8 +176,8 @@ export class Partition implements LogListener {
     this.advanceHighWatermark();
     if (isNewEpoch) this.wakeAll();
     if (this.recoveryState === RECOVERING && this.proposal === null) {
-      // Recovery was completed when the log was opened. The ISR may only grow once the controller
-      // knows this.
+      // Recovery was completed when the log was opened. The ISR must not grow until the controller
+      // has been notified of the recovery.
       this.propose(this.isr, this.isr, "recovered");
     }
   }
@@ -261,7 +260,10 @@ export class Partition implements LogListener {
     for (const part of this.followerParts) if (part.replica?.inMaximalIsr === false) part.markStale();
   }
 
-  /** Requests an ISR change. Until it is decided, the high watermark waits for all of `maximal`. */
+  /**
+   * Requests an ISR change. Until the controller responds, the high watermark waits for all
+   * replicas in `maximal`.
+   */
   propose(isr: readonly number[], maximal: readonly number[], cause: string): void {
     this.proposal = new IsrProposal(this, isr, maximal);
     this.markMaximalIsr();
@@ -310,7 +312,8 @@ export class Partition implements LogListener {
 
   /**
    * Advances the high watermark to the lowest end offset of the leader, the maximal ISR and the
-   * followers that are about to join it. Completes the operations that waited for this.
+   * followers that are about to join it. Completes the operations that were waiting for the new
+   * high watermark.
    */
   advanceHighWatermark(): void {
     const log = this.log;
@@ -373,7 +376,7 @@ export class Partition implements LogListener {
     for (const fetch of this.consumerFetches) this.manager.operations.wake(fetch);
   }
 
-  /** Whether this broker may act as leader. It may not if it could have been replaced. */
+  /** Whether this broker may act as leader; false if it may have been replaced. */
   get isActiveLeader(): boolean {
     return this.isLeader && !this.manager.followers.mustStepDown(this);
   }
@@ -450,8 +453,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Called when `localEndOffset` moved, or when `holdfast.ack.after` or `min.insync.replicas`
-   * changed.
+   * Called when `localEndOffset` has advanced, or when `holdfast.ack.after` or
+   * `min.insync.replicas` changed.
    */
   onLocalEndMoved(): void {
     if (this.log === null) return;

@@ -1,4 +1,4 @@
-/** State of a follower, as its leader knows it from the follower's fetches (Kafka: Replica). */
+/** The leader's view of a follower, based on the follower's fetches (Kafka: Replica). */
 export class RemoteReplica {
   readonly brokerId: number;
   /**
@@ -8,14 +8,14 @@ export class RemoteReplica {
   endOffset: number;
   logStartOffset: number;
   /**
-   * Time when the follower last had all of the leader's records, by `ReplicaManager.activeMs`,
-   * which excludes stalls of the event loop.
+   * Time when the follower last had all of the leader's records, measured with
+   * `ReplicaManager.activeMs`, which excludes stalls of the event loop.
    */
   lastCaughtUpMs: number;
   lastFetchMs: number;
   /** The leader's end offset at the follower's last fetch. */
   lastFetchLeaderEnd: number;
-  /** Broker epoch in the follower's last fetch, or −1. */
+  /** Broker epoch of the follower's last fetch; −1 if the follower sent none. */
   brokerEpoch: number;
   /**
    * Whether the follower is in the ISR or in the proposed ISR. The high watermark must not pass the
@@ -64,7 +64,7 @@ export class RemoteReplica {
 
   /**
    * Updates `lastCaughtUpMs` of a follower that last fetched at `fetchedMs`, if it has all records
-   * below `leaderEnd`. The leader's end must not have changed since that fetch.
+   * below `leaderEnd`. The leader's end offset must not have changed since that fetch.
    */
   updateCaughtUp(leaderEnd: number, fetchedMs: number): void {
     if (this.endOffset === leaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);

@@ -25,7 +25,7 @@ export interface FetcherOwner extends ReplicaContext {
   onRefetched(partition: Partition, log: Log): void;
 }
 
-/** The fetcher's state of a partition (Kafka: PartitionFetchState). */
+/** The fetcher's state for one partition (Kafka: PartitionFetchState). */
 export class PartitionFetchState {
   readonly partition: Partition;
   readonly fetcher: ReplicaFetcher;
@@ -38,9 +38,7 @@ export class PartitionFetchState {
   sentLeaderEpoch: number;
   sentLastEpoch: number;
   sentLogStart: number;
-  /**
-   * Time before which the partition is not fetched after an error, in ms of the monotonic clock.
-   */
+  /** Time until which fetching the partition is paused after an error, in monotonic ms. */
   pausedUntilMs: number;
   errors: number;
   /**
@@ -77,8 +75,8 @@ const BACKOFF_MS = 20;
  */
 const PAUSE_MS = 2;
 /**
- * Maximum time in ms that the leader holds a fetch which omits partitions that are being written or
- * reset. It is short, so that the next fetch can include them soon.
+ * Maximum wait of a fetch that omits partitions because they are being written or reset, in ms. The
+ * wait is short, so that the next fetch can include those partitions soon.
  */
 const LEFT_OUT_MS = 20;
 /** How long a slow log may delay the fetches of the leader's other partitions, in ms. */
@@ -94,11 +92,10 @@ const SILENCE_MS = 1000;
 
 /**
  * Fetches from one leader (Kafka: ReplicaFetcherThread). Each fetch covers all partitions that this
- * broker follows there, and a fetch session lets requests list only changes. The next fetch is sent
- * only after the data of the previous fetch has been written (or synced), because the fetch offsets
- * tell the leader which records this replica has.
- * Longer than 500 lines because the session, the pauses and the connection decide together when the
- * next fetch is sent.
+ * broker replicates from that leader, and a fetch session lets requests list only changes. The next
+ * fetch is sent only after the data of the previous fetch has been written (or synced), because the
+ * fetch offsets tell the leader which records this replica has. Longer than 500 lines because the
+ * session, the pauses and the connection decide together when the next fetch is sent.
  */
 export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   readonly brokerId: number;
@@ -453,7 +450,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       return;
     }
     this.isRefused = why === "refused";
-    // Waiting for the timeout was already a long pause.
+    // The timeout has already caused a long delay, so do not increase the backoff.
     const doublings = why === "timeout" ? 0 : Math.min(this.failures, 10);
     const delay = Math.min(BACKOFF_MS * 2 ** doublings, this.settings.backoffMsMax);
     this.failures++;
@@ -503,8 +500,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   }
 
   /**
-   * Releases the buffers of earlier responses. Returns whether none of them is still in use. This
-   * is normally the case, because the current response was requested after their data was written.
+   * Releases the buffers of earlier responses. Returns whether all of them are now unused. This is
+   * normally the case, because the current response was requested after their data was written.
    */
   private releaseReceived(): boolean {
     const { received } = this;
@@ -565,8 +562,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (data.logStartOffset > log.logStartOffset && data.logStartOffset <= log.appendEndOffset) {
       log.advanceStart(data.logStartOffset);
     }
-    // This must follow the append, because only now does the log match the leader's log up to its
-    // own log end offset.
+    // This step must follow the append, because only now does the log match the leader's log up to
+    // its own log end offset.
     partition.followHighWatermark(data.highWatermark);
     const isCaughtUp = log.appendEndOffset >= data.highWatermark;
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);

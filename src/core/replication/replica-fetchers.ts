@@ -39,8 +39,8 @@ export class ReplicaFetchers {
   }
 
   /**
-   * Called when registrations have changed. A leader that restarted or has another address gets a
-   * new connection.
+   * Called when broker registrations have changed. A leader that restarted or changed its address
+   * gets a new connection.
    */
   onBrokersChanged(ids: ReadonlySet<number>, image: MetadataImage): void {
     for (const id of ids) {

@@ -36,7 +36,7 @@ class TestController implements ControllerRequests {
     this.requests.push({ api, body, handler: handler as CallHandler });
   }
 
-  /** Proposed ISRs of the requests without a response. */
+  /** ISRs proposed by the unanswered requests. */
   get isrs(): number[][] {
     const isrs: number[][] = [];
     for (const { api, body } of this.requests) {
@@ -100,7 +100,7 @@ class TestDeletion extends DeleteRecordsOperation {
 
 /**
  * Broker 1 on an in-memory disk. By default, `create` creates the topic `t` with one partition,
- * whose replicas are on brokers 1, 2 and 3. The test plays the other brokers.
+ * whose replicas are on brokers 1, 2 and 3. The test simulates the other brokers.
  */
 export class TestReplicas {
   readonly ports: TestPorts;
@@ -245,7 +245,7 @@ export class TestReplicas {
     return operation;
   }
 
-  /** Fetches as a follower that has everything below `offset`. */
+  /** Fetches as a follower that has all records below `offset`. */
   replicaFetch(
     replicaId: number,
     offset: number,

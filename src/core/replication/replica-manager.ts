@@ -48,7 +48,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly sessions: FetchSessions;
   readonly followers: FollowerContacts;
   readonly topicStats: TopicStatsTable;
-  /** `replica.lag.time.max.ms`. */
+  /** Value of `replica.lag.time.max.ms`. */
   readonly lagMaxMs: number;
   /** The last published metadata image. Partitions may not have applied all of it yet. */
   image: MetadataImage;
@@ -99,9 +99,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Opens, creates and sets aside logs according to the image, then starts to lead and follow. Call
-   * it once, when the logs are loaded and the metadata contains this broker's registration. Before
-   * that, `onMetadata` does nothing. Afterwards, `hooks.onStarted` is called.
+   * Opens, creates and sets aside logs according to the image, then starts leading and following.
+   * Call this method once, when the logs are loaded and the metadata contains this broker's
+   * registration. Before that, `onMetadata` does nothing. Afterwards, `hooks.onStarted` is called.
    */
   start(image: MetadataImage): void {
     this.isStarted = true;
@@ -123,7 +123,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.fetchers.closeIdle();
   }
 
-  /** Calls `task` when all metadata so far is applied to the partitions, often immediately. */
+  /**
+   * Calls `task` once the partitions have applied all metadata received so far, often immediately.
+   */
   whenMetadataApplied(task: () => void): void {
     this.changes.whenApplied(task);
   }
@@ -134,8 +136,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Called when the controller has recorded the directories of replicas, or that their logs are
-   * damaged.
+   * Called when the controller has recorded the replicas' directories or the damage to their logs.
    */
   onAssigned(): void {
     if (this.hasNotifiedStarted || !this.isFirstImageApplied || this.assignments.hasUnreportedLoss) return;
@@ -162,8 +163,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Stops fetching, leading and responding. Operations in progress end with NOT_LEADER_OR_FOLLOWER.
-   * Logs stay open.
+   * Stops fetching, leading and responding. Operations in progress fail with
+   * NOT_LEADER_OR_FOLLOWER. Logs stay open.
    */
   stop(): void {
     if (this.isStopped) return;
@@ -201,7 +202,10 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     return this.partitionSet.findById(topicId, index);
   }
 
-  /** Returns the replica for a part of a request, by topic id if it has one, or else by name. */
+  /**
+   * Returns the replica for one part of a request, by topic id if the part has one and otherwise by
+   * name.
+   */
   partitionOf({ topic, topicId, index }: Pick<AppendPart, "topic" | "topicId" | "index">): Partition | null {
     return topicId !== "" ? this.partitionById(topicId, index) : this.partition(topic, index);
   }
@@ -229,7 +233,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
 
   /**
    * Returns the leader to report to clients, which is normally the one in the metadata. Without a
-   * controller, it is this broker if it serves reads for a dead leader, and `NO_LEADER` if this
+   * controller, returns this broker if it serves reads for a dead leader, and `NO_LEADER` if this
    * broker leads but may have been replaced.
    */
   effectiveLeader(topicId: Uuid, image: PartitionImage): number {
@@ -295,7 +299,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     operation.begin(this);
   }
 
-  // --- the end of a turn: responds to everything that completed in it
+  // --- end of turn: respond to the operations that have completed
 
   atTurnEnd(): void {
     if (this.isTurnScheduled) return;

@@ -7,7 +7,7 @@ import type { Api } from "../protocol/apis.js";
 import type { Input } from "../protocol/schema.js";
 import type { LogManager } from "../storage/log-manager.js";
 
-/** Sends requests to the active controller, for example with the server's ControllerChannel. */
+/** A client for requests to the active controller, such as the server's `ControllerChannel`. */
 export interface ControllerRequests {
   /** Broker epoch; −1 if this broker is not registered. */
   readonly brokerEpoch: number;
@@ -29,7 +29,7 @@ export interface TopicConfigs {
   valuesOf(topic: string, image: MetadataImage): Pick<TopicSettings, "log" | "minInsyncReplicas">;
 }
 
-/** Reports replication events to the rest of the broker. All methods are optional. */
+/** Callbacks that report replication events to the rest of the broker. All methods are optional. */
 export interface ReplicationHooks {
   /**
    * Called after each failed fetch from a broker. `why` is `refused` if the broker's process has

@@ -1,12 +1,13 @@
 /**
  * Traffic that this broker has served as the leader of a topic's partitions since it started
- * (Kafka: BrokerTopicMetrics). Uses plain fields, because it is on the hot path.
+ * (Kafka: BrokerTopicMetrics). The counters are plain fields, because they are updated on the hot
+ * path.
  */
 export class TopicStats {
   readonly topic: string;
   recordsIn: number;
   bytesIn: number;
-  /** Bytes sent to consumers, but not to followers. */
+  /** Bytes sent to consumers, excluding followers. */
   bytesOut: number;
   /** Appends to partitions, and how many of them failed. */
   produceRequests: number;

@@ -11,13 +11,13 @@ const ACK_AFTER = "holdfast.ack.after";
 
 const CLUSTER = configKey(ConfigResource.broker, "");
 
-/** Returns the record that gives a new cluster the setting of its first active controller. */
+/** Returns the record that initializes a new cluster's setting from its first active controller. */
 export function ackAfterRecord({ ackAfter }: NodeConfig): MetadataRecord {
   const value = { resourceType: ConfigResource.broker, resourceName: "", name: ACK_AFTER, value: ackAfter };
   return { kind: "ConfigRecord", version: 0, value };
 }
 
-/** Returns the cluster's setting, or this node's configured one if the cluster has none. */
+/** Returns the cluster's setting, or this node's configured value if the cluster has none. */
 export function effectiveAckAfter(image: MetadataImage, config: NodeConfig): "write" | "fsync" {
   const value = image.configs.of(ConfigResource.broker, "").get(ACK_AFTER);
   return value === "write" || value === "fsync" ? value : config.ackAfter;

@@ -43,8 +43,8 @@ export interface FormatOptions {
 }
 
 /**
- * The initial voters of a dynamic quorum. `listenerName` is the controllers' first listener, to
- * which the voters' addresses belong.
+ * The initial voters of a dynamic quorum. Their addresses belong to `listenerName`, the first
+ * controller listener.
  */
 export interface InitialVoters {
   readonly listenerName: string;
@@ -111,8 +111,8 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
 }
 
 /**
- * Returns the directory's id if it is already formatted and may stay unchanged, or null if it must
- * be formatted.
+ * Returns the directory's id if it is already formatted and can be left unchanged, or null if it
+ * must be formatted.
  */
 function checkDirectory(path: string, options: FormatOptions, ports: FormatPorts): Uuid | null {
   const { disk } = ports;

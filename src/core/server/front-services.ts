@@ -20,7 +20,7 @@ export class FrontServices {
   readonly loggers: LogLevels;
   readonly encodedTopics: EncodedTopics;
   readonly quotas: ClientQuotas;
-  /** Logs denied requests, at a limited rate. */
+  /** Rate-limited log for denied requests. */
   readonly denials: LogGate;
   /**
    * Dispatcher for requests within envelopes. Set by the `ServerFront` that uses these services.

@@ -23,7 +23,7 @@ const DELETE = 1;
 
 export interface LogLevelChange {
   readonly name: string;
-  /** AlterConfigOp: 0 sets, 1 deletes. */
+  /** The operation (Kafka: AlterConfigOp): 0 to set the level, 1 to delete it. */
   readonly operation: number;
   readonly value: string | null;
 }
@@ -59,7 +59,7 @@ export class LogLevels {
     return new LeveledLogger(this, logger, this.root);
   }
 
-  /** Returns the level of a component, which is that of `root` until it is set. */
+  /** Returns the level of a component, which defaults to the level of `root`. */
   levelOf(component: string): Level {
     let level = this.byName.get(component);
     if (level === undefined) {

@@ -27,8 +27,8 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
 }
 
 /**
- * Returns the delay of the first retention check. Unless configured, it is not longer than the
- * interval between checks.
+ * Returns the delay of the first retention check. By default, the delay is at most the interval
+ * between checks.
  */
 function firstRetentionCheckMs(config: NodeConfig): number {
   const delayMs = config.number("log.initial.task.delay.ms");

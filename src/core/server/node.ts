@@ -49,8 +49,8 @@ import { TlsStoreSettings } from "./tls-store-settings.js";
 export interface NodeOptions {
   readonly config: NodeConfig;
   /**
-   * Cluster id for empty directories. If null, empty directories are rejected, and formatted ones
-   * determine the id.
+   * Cluster id for formatting empty directories. If null, empty directories are rejected, and the
+   * id is read from the formatted directories.
    */
   readonly clusterId: string | null;
   /** Version of this software, which is recorded in the directories. */
@@ -58,10 +58,11 @@ export interface NodeOptions {
   readonly events: EventFeed;
   /** Key and trust stores of the listeners with TLS. */
   readonly tlsStores?: TlsStores;
-  /** Receives client requests before their handlers; for tests. */
+  /** Interceptor that receives client requests before their handlers. Only used in tests. */
   readonly interceptor?: RequestInterceptor;
   /**
-   * Level of `root` until IncrementalAlterConfigs changes it; by default the ports' logger decides.
+   * Level of `root` until IncrementalAlterConfigs changes it. Defaults to the level of the ports'
+   * logger.
    */
   readonly logLevel?: LogLevelName;
   /** Called when a broker's logs are loaded, before clients are served. */
@@ -72,8 +73,8 @@ export interface NodeOptions {
    */
   readonly onReady?: () => void;
   /**
-   * Called last, when the node has stopped. `clean` is true after `shutdown()`, when everything is
-   * written. Otherwise `reason` explains the failure to the user.
+   * Called last, when the node has stopped. `clean` is true if `shutdown()` completed and all data
+   * was written. Otherwise `reason` explains the failure to the user.
    */
   readonly onStopped: (reason: string, clean: boolean) => void;
 }
@@ -90,7 +91,7 @@ export interface NodeStatus {
   readonly nodeId: number;
   readonly clusterId: string;
   readonly state: NodeState;
-  /** Whether the node runs and is not about to stop because of an error. */
+  /** Whether the node is running and is not about to stop because of an error. */
   readonly live: boolean;
   /**
    * Whether a broker is registered, unfenced and caught up, or a controller-only node knows the
@@ -112,8 +113,8 @@ interface NodeParts {
   readonly clusterId: string;
   readonly logs: LogManager;
   /**
-   * Holds the metadata log. The same object as `logs`, unless the metadata log has its own
-   * directory.
+   * Manager of the metadata log. This is the same object as `logs`, unless the metadata log has its
+   * own directory.
    */
   readonly metadataLogs: LogManager;
   readonly raft: RaftNode;
@@ -127,8 +128,8 @@ interface NodeParts {
 type Phase = "new" | "started" | "leaving" | "closing" | "stopped";
 
 /**
- * One node of a cluster, which is a broker, a controller or both. Connects its parts.
- * Longer than 500 lines because it creates and connects all parts, and contains little else.
+ * One node of a cluster: a broker, a controller or both. Longer than 500 lines because it creates
+ * and connects all of the node's components, and contains little else.
  */
 export class HoldfastNode
   implements
@@ -149,7 +150,7 @@ export class HoldfastNode
   private readonly listeners: NodeListeners;
   private parts: NodeParts | null;
   private phase: Phase;
-  /** Why the node must stop at the end of this turn; null if it need not. */
+  /** Reason why the node must stop at the end of this turn; null if there is no failure. */
   private failure: string | null;
   private hasNotifiedReady: boolean;
 
@@ -170,7 +171,7 @@ export class HoldfastNode
 
   /**
    * Opens the directories, and starts listening and joining the cluster. The callbacks in the
-   * options report progress. Throws StorageError, after closing everything again.
+   * options report progress. On failure, closes everything that it opened and throws StorageError.
    */
   start(): void {
     assert(this.phase === "new", "a node can be started only once");
@@ -197,8 +198,8 @@ export class HoldfastNode
   }
 
   /**
-   * Starts a controlled shutdown, which first spends a limited time on electing other leaders for
-   * the broker's partitions. `onStopped` follows.
+   * Starts a controlled shutdown, which first waits a limited time for the broker's partitions to
+   * get new leaders. Calls `onStopped` when the node has stopped.
    */
   shutdown(): void {
     const { parts } = this;
@@ -212,8 +213,8 @@ export class HoldfastNode
   /**
    * Runs the checks that are due by the wall clock without waiting for their next regular run:
    * aborts transactions that timed out, deletes expired offsets, unused transactional ids and old
-   * records, and compacts logs. Returns a description of unfinished work, or null. Call it again
-   * until it returns null.
+   * records, and compacts logs. Returns a description of unfinished work, or null. Call this method
+   * again until it returns null.
    */
   runDueChecks(): string | null {
     return this.parts?.broker?.runDueChecks() ?? null;
@@ -390,7 +391,7 @@ export class HoldfastNode
       services: new FrontServices(ports, config, channel, this.loggers, producerIds),
     };
     // This publisher comes after the broker, because requests that wait for a topic continue once
-    // this broker serves it.
+    // this broker serves the topic.
     loader.addPublisher(scope.services.topicCreation);
     const front = new ServerFront(ports, config, scope, HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;

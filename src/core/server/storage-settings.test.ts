@@ -15,7 +15,7 @@ const BROKER = 4;
 const SET = 0;
 const DELETE = 1;
 
-test("changed cleaner and producer expiry configs take effect while the broker runs, and deleting them restores the old values", () => {
+test("setting or deleting cleaner and producer expiry configs takes effect without a restart", () => {
   const bench = new FrontBench();
   bench.cluster.join(1);
   const config = brokerConfigOf({ "log.cleaner.backoff.ms": "3600000" });

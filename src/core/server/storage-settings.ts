@@ -9,8 +9,8 @@ import { changeableStorage } from "./node-storage.js";
 const CLUSTER = configKey(ConfigResource.broker, "");
 
 /**
- * Applies changed broker configs to the node's logs while it runs. Topic configs reach each log
- * separately.
+ * Applies changed broker configs to the node's logs while the node is running. Topic configs reach
+ * each log separately.
  */
 export class StorageSettings implements MetadataPublisher {
   private readonly config: NodeConfig;

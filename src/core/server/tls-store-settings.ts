@@ -5,8 +5,8 @@ import type { MetadataPublisher } from "../metadata/loader.js";
 import type { Logger, TlsStores } from "../ports/index.js";
 
 /**
- * Reloads the node's key and trust stores when its own dynamic configs change. Setting a config to
- * its current value suffices, because the files may have changed.
+ * Reloads the node's key and trust stores when its own dynamic configs change. Even setting a
+ * config to its current value triggers a reload, because the files may have changed.
  */
 export class TlsStoreSettings implements MetadataPublisher {
   private readonly stores: TlsStores;
@@ -23,9 +23,9 @@ export class TlsStoreSettings implements MetadataPublisher {
     if (!delta.configsChanged.has(configKey(ConfigResource.broker, this.name))) return;
     const { reason, listeners } = this.stores.replace(image.configs.of(ConfigResource.broker, this.name));
     if (reason !== null) {
-      this.logger.error("The changed key and trust stores cannot be used; the previous ones stay in use.", { reason });
+      this.logger.error("The new key and trust stores cannot be used; keeping the previous stores.", { reason });
     } else if (listeners.length > 0) {
-      this.logger.info("New connections use the changed key and trust stores.", { listeners: listeners.join() });
+      this.logger.info("New connections use the updated key and trust stores.", { listeners: listeners.join() });
     }
   }
 }

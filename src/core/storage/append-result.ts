@@ -1,8 +1,8 @@
 import type { RecordError } from "../protocol/records/validate.js";
 
-/** The result of an append. Each log reuses one object, so copy what you need to keep. */
+/** The result of an append. Each log reuses one object, so copy any fields that you need later. */
 export class AppendResult {
-  /** ErrorCode of the append. If it is not 0, nothing was appended. */
+  /** Error code of the append. Unless the code is 0, nothing was appended. */
   error: number;
   message: string | null;
   recordErrors: readonly RecordError[];
@@ -12,8 +12,8 @@ export class AppendResult {
   logAppendTime: number;
   logStartOffset: number;
   /**
-   * Whether the batch is a retry of an earlier one. In this case, nothing was appended, and the
-   * offsets are those of the earlier batch.
+   * Whether the batch is a retry of an earlier batch. If so, nothing was appended, and the offsets
+   * are those of the earlier batch.
    */
   isDuplicate: boolean;
   recordCount: number;

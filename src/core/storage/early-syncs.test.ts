@@ -28,7 +28,7 @@ test("if no acknowledgement waits for a sync, the log is synced once it has `bac
   assert.deepEqual([log.logEndOffset, log.flushedOffset], [2, 2]);
 });
 
-test("after a slow sync, the next background sync waits four times as long", () => {
+test("after a slow sync, the next background sync is delayed by four times its duration", () => {
   const { log, ports } = openLog({}, { backgroundFlushBytes: 1000 });
   /**
    * Appends batches and runs the disk until they are written. A sync that follows stays pending.

@@ -7,14 +7,14 @@ import type { Log } from "./log.js";
 const SHARE = 5;
 
 /**
- * Syncs a log when much of its data is only in the page cache, even if no acknowledgement waits for
- * the sync. When a file system commits, it writes all pending data, which delays other writers.
- * Small, frequent syncs go unnoticed, but syncing half a minute's data would block writers for a
- * second.
+ * Syncs a log when a large amount of its data is only in the page cache, even if no acknowledgement
+ * is waiting for the sync. When a file system commits, it writes all pending data, which delays
+ * other writers. Small, frequent syncs go unnoticed, but syncing half a minute's data would block
+ * writers for a second.
  */
 export class EarlySyncs {
   private readonly clock: Clock;
-  /** The log of the current sync; null if none is in progress. */
+  /** Log that is being synced; null if no sync is in progress. */
   private log: Log | null;
   private startedMs: number;
   private restUntilMs: number;

@@ -1,7 +1,7 @@
 import { isUuid, type Uuid, uuidToBytes } from "../base/uuid.js";
 import type { Random } from "../ports/index.js";
 
-/** Names of files and directories in a log directory, as Kafka uses them. */
+/** Kafka's names for the files and directories in a log directory. */
 export const LOG_SUFFIX = ".log";
 export const INDEX_SUFFIX = ".index";
 export const TIME_INDEX_SUFFIX = ".timeindex";

@@ -32,8 +32,8 @@ export class PooledFile {
 
   /**
    * Syncs everything written to the file so far, even through a descriptor that has since been
-   * closed. If many files are being synced, the sync starts later. If the file cannot be opened,
-   * the error is thrown now or passed to `completion` later.
+   * closed. If too many files are being synced, the sync starts later. If the file cannot be
+   * opened, the error is thrown now or passed to `completion` later.
    */
   sync(completion: DiskCompletion): void {
     this.pool.sync(new FileSync(this.pool, this, completion));
@@ -151,7 +151,7 @@ export class FilePool {
     this.syncs++;
   }
 
-  /** Called after each sync. Starts the next one. */
+  /** Starts the next waiting sync. Called after each sync. */
   onSynced(): void {
     this.syncs--;
     while (this.canSync) {

@@ -128,7 +128,7 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
     }
   }
 
-  /** Returns the replaced file, or null. */
+  /** Renames a file or directory. Returns the file that was replaced, or null if there was none. */
   rename(from: string, to: string): F | null {
     const source = this.parentOf(from);
     const target = this.parentOf(to);
@@ -145,7 +145,7 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
     return replaced as F | null;
   }
 
-  /** Returns the removed file, or null if it was missing. */
+  /** Removes a file. Returns the removed file, or null if it was missing. */
   remove(path: string): F | null {
     if (this.find(path) === null) return null;
     const file = this.requireFile(path);

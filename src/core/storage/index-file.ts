@@ -14,11 +14,11 @@ export class IndexFile {
   count: number;
   protected readonly disk: Disk;
   /**
-   * The entries in memory; null if they were released, in which case all `count` entries are in the
-   * file.
+   * The entries in memory; null if the memory was released, in which case all `count` entries are
+   * in the file.
    */
   protected bytes: Uint8Array | null;
-  /** Number of entries at the start whose current state is in the file. */
+  /** Number of leading entries that are up to date in the file. */
   private savedCount: number;
   /** The number of entries in the file. After a truncation it exceeds `savedCount`. */
   private fileCount: number;
@@ -62,8 +62,8 @@ export class IndexFile {
   }
 
   /**
-   * Returns the last entry as bytes, or null. Reads only this entry if the others are not in
-   * memory.
+   * Returns the last entry as bytes, or null if the index is empty. If the index is not in memory,
+   * reads only that entry.
    */
   lastEntry(): Uint8Array | null {
     if (this.count === 0) return null;
@@ -81,7 +81,9 @@ export class IndexFile {
     if (this.savedCount === this.count && this.fileCount === this.count && this.count > 0) this.bytes = null;
   }
 
-  /** Makes room for one more entry. Returns its position, where the caller must write it. */
+  /**
+   * Makes room for one more entry. Returns the position at which the caller must write the entry.
+   */
   protected extend(): number {
     let bytes = this.load();
     const at = this.count * this.entryBytes;

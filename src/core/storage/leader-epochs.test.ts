@@ -10,7 +10,7 @@ function epochsFrom(...entries: [number, number][]): LeaderEpochs {
 
 const toPairs = (list: LeaderEpochs): number[][] => list.entries.map((entry) => [entry.epoch, entry.startOffset]);
 
-test("the end of an epoch is computed as in Apache Kafka", () => {
+test("the end offset of an epoch is computed as in Apache Kafka", () => {
   const list = epochsFrom([2, 10], [4, 20], [7, 30]);
   const cases: [number, number, number][] = [
     [7, 7, 99],

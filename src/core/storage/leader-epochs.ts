@@ -16,7 +16,7 @@ export interface EpochEndOffset {
  * LeaderEpochFileCache). Both epochs and offsets increase strictly.
  */
 export class LeaderEpochs {
-  /** Whether the checkpoint file lacks some changes. */
+  /** Whether some changes have not been written to the checkpoint file. */
   dirty: boolean;
   /** Number of changes so far. */
   version: number;
@@ -45,7 +45,7 @@ export class LeaderEpochs {
     return this.list.length === 0 ? -1 : this.list[0].epoch;
   }
 
-  /** Loads the entries of a checkpoint file, skipping those that do not increase. */
+  /** Loads the entries of a checkpoint file, skipping entries that are out of order. */
   restore(entries: readonly EpochEntry[]): void {
     this.list.length = 0;
     for (const entry of entries) {
@@ -58,7 +58,7 @@ export class LeaderEpochs {
 
   /**
    * Adds an epoch with its start offset. If `epoch` is already the latest, it keeps its start
-   * offset. Existing entries that contradict the new one are removed.
+   * offset. Existing entries that contradict the new entry are removed.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, "an epoch and its start offset must not be negative");
@@ -73,9 +73,9 @@ export class LeaderEpochs {
 
   /**
    * Returns the end offset of `epoch` in a log that ends at `logEnd`. The latest epoch ends at
-   * `logEnd`. If the log has no records of `epoch`, the result is for the next lower epoch. It is
-   * (−1, −1) for an epoch above the latest. For an epoch below the earliest, it is `epoch` itself
-   * with the start offset of the earliest.
+   * `logEnd`. If the log has no records of `epoch`, the result is for the next lower epoch. For an
+   * epoch above the latest, the result is (−1, −1). For an epoch below the earliest, the result is
+   * `epoch` itself with the start offset of the earliest epoch.
    */
   endOffsetFor(epoch: number, logEnd: number): EpochEndOffset {
     const list = this.list;
@@ -100,7 +100,7 @@ export class LeaderEpochs {
     return -1;
   }
 
-  /** Returns the highest epoch below `epoch`, or −1. */
+  /** Returns the highest epoch below `epoch`, or −1 if there is none. */
   previousEpoch(epoch: number): number {
     for (let i = this.list.length - 1; i >= 0; i--) if (this.list[i].epoch < epoch) return this.list[i].epoch;
     return -1;
@@ -116,8 +116,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Removes epochs that end at or below `startOffset`. The epoch of `startOffset` then starts
-   * there.
+   * Removes epochs that end at or below `startOffset`. The epoch that contains `startOffset` then
+   * starts at that offset.
    */
   truncateFromStart(startOffset: number): void {
     const list = this.list;

@@ -85,9 +85,10 @@ export class LoadTask implements TimerTask, DiskCompletion {
           this.waiting.push({ directory, name: entry.name });
       }
     }
-    // Sync the directory before anything is written. If the marker of a clean shutdown, which is
-    // removed here, reappeared, the next start would trust the new data without checking it. If an
-    // old checkpoint file reappeared, it could contain offsets that no longer exist.
+    // Sync the directory before anything is written. The clean shutdown marker is removed here, and
+    // if it reappeared after a power failure, the next start would trust the new data without
+    // checking it. If an old checkpoint file reappeared, it could contain offsets that no longer
+    // exist.
     directory.unsyncedDirectories.push(directory.path);
     directory.keepBrokerEpoch(this.context.flushAfterWrite);
     directory.removeCleanMarker();
@@ -111,7 +112,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   /**
-   * Continues to load the current log, or starts with the next one. Returns false when all are
+   * Continues loading the current log, or starts the next one. Returns false when all logs are
    * loaded.
    */
   private step(): boolean {

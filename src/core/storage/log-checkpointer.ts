@@ -83,8 +83,8 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Raises and writes the recovery points of these logs. Saves their epochs if necessary, so that a
-   * later call can raise the points further.
+   * Raises the recovery points of these logs and writes them to disk. Saves the logs' epochs if
+   * necessary, so that a later call can raise the recovery points further.
    */
   raiseRecoveryPoints(logs: readonly Log[]): void {
     const raised = new Set<string>();
@@ -97,8 +97,8 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Does the work of the timer immediately. The points of a later call cover the logs that this
-   * call saves.
+   * Runs the periodic checkpoint immediately. The recovery points and written points cover the logs
+   * saved here only after a later call.
    */
   checkpointNow(): void {
     this.savePoints(this.ports.clock.monotonicMs());
@@ -239,7 +239,10 @@ export class LogCheckpointer implements TimerTask {
   }
 }
 
-/** Raises the recovery point to the end of what is durable. Returns whether it has changed. */
+/**
+ * Raises the recovery point to the end of the durable data. Returns whether the recovery point
+ * changed.
+ */
 function raiseRecoveryPoint(log: Log): boolean {
   if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
   const synced = log.damage === null ? log.flushedOffset : log.damage.expectedEnd;
@@ -250,7 +253,7 @@ function raiseRecoveryPoint(log: Log): boolean {
 }
 
 /**
- * Writes the checkpoint file of the epochs. `epochs.dirty` becomes false once the current state is
+ * Writes the leader epoch checkpoint file. `epochs.dirty` becomes false once the current state is
  * durable.
  */
 export function saveEpochs(log: Log): void {

@@ -5,32 +5,32 @@ import { DECOMPRESSED_MAX_BYTES } from "../protocol/records/compression.js";
  * −1 means no limit.
  */
 export interface LogConfig {
-  /** `segment.bytes`, `segment.ms` and `segment.jitter.ms`. */
+  /** Values of `segment.bytes`, `segment.ms` and `segment.jitter.ms`. */
   readonly segmentBytes: number;
   readonly segmentMs: number;
   readonly segmentJitterMs: number;
   /** `segment.index.bytes`: the log rolls when an offset index reaches this size. */
   readonly segmentIndexBytes: number;
-  /** `index.interval.bytes`. */
+  /** Value of `index.interval.bytes`. */
   readonly indexIntervalBytes: number;
-  /** `retention.ms` and `retention.bytes`. */
+  /** Values of `retention.ms` and `retention.bytes`. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
-  /** `file.delete.delay.ms`. */
+  /** Value of `file.delete.delay.ms`. */
   readonly fileDeleteDelayMs: number;
-  /** `flush.messages` and `flush.ms`. */
+  /** Values of `flush.messages` and `flush.ms`. */
   readonly flushMessages: number;
   readonly flushMs: number;
-  /** `max.message.bytes`, for a whole batch with its header. */
+  /** Value of `max.message.bytes`, which applies to a whole batch including its header. */
   readonly maxMessageBytes: number;
-  /** `cleanup.policy`. */
+  /** Whether `cleanup.policy` includes `compact` and `delete`, respectively. */
   readonly compact: boolean;
   readonly delete: boolean;
-  /** `compression.type`. A `compressionLevel` of null means the codec's default. */
+  /** Value of `compression.type`. A `compressionLevel` of null means the codec's default. */
   readonly compressionType: CompressionType;
   readonly compressionLevel: number | null;
   /**
-   * `delete.retention.ms`, `min.cleanable.dirty.ratio`, `min.compaction.lag.ms`,
+   * Values of `delete.retention.ms`, `min.cleanable.dirty.ratio`, `min.compaction.lag.ms` and
    * `max.compaction.lag.ms`.
    */
   readonly deleteRetentionMs: number;
@@ -38,7 +38,8 @@ export interface LogConfig {
   readonly minCompactionLagMs: number;
   readonly maxCompactionLagMs: number;
   /**
-   * `message.timestamp.type`, `message.timestamp.before.max.ms`, `message.timestamp.after.max.ms`.
+   * Values of `message.timestamp.type`, `message.timestamp.before.max.ms` and
+   * `message.timestamp.after.max.ms`.
    */
   readonly messageTimestampType: "CreateTime" | "LogAppendTime";
   readonly messageTimestampBeforeMaxMs: number;
@@ -74,11 +75,11 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
 };
 
 export interface CleanerConfig {
-  /** `log.cleaner.enable`. */
+  /** Value of `log.cleaner.enable`. */
   readonly isEnabled: boolean;
-  /** `log.cleaner.backoff.ms`. */
+  /** Value of `log.cleaner.backoff.ms`. */
   readonly backoffMs: number;
-  /** `log.cleaner.io.max.bytes.per.second`, for reads and writes together. */
+  /** Value of `log.cleaner.io.max.bytes.per.second`, which covers both reads and writes. */
   readonly bytesPerSecond: number;
   /**
    * `log.cleaner.io.buffer.size`: number of bytes to read in one turn, and roughly the number to
@@ -97,39 +98,42 @@ export interface StorageConfig {
   readonly nodeId: number;
   /** Cluster id; null to use the id in the first directory that has one. */
   readonly clusterId: string | null;
-  /** Config of logs whose topic configs are not known yet. `Log.config` is set later. */
+  /**
+   * Config for logs whose topic configs are not known yet. Their `Log.config` is replaced later.
+   */
   readonly logConfig: LogConfig;
   /**
    * `holdfast.ack.after=fsync`: whether every write is followed by an fdatasync. Several writes can
-   * share one.
+   * share one sync.
    */
   readonly flushAfterWrite: boolean;
-  /** Maximum size of the record data that all logs together keep in memory. */
+  /** Maximum total size of the records that all logs keep in memory, in bytes. */
   readonly memoryTailBytes: number;
-  /** `replica.high.watermark.checkpoint.interval.ms`. */
+  /** Value of `replica.high.watermark.checkpoint.interval.ms`. */
   readonly highWatermarkCheckpointMs: number;
   /**
-   * Interval at which recovery points are saved. After a restart, the data below them need not be
-   * checked.
+   * Interval at which recovery points are saved, in ms. After a restart, the data below a recovery
+   * point need not be checked.
    */
   readonly recoveryPointCheckpointMs: number;
   /**
-   * Maximum time for which written data stays unsynced while no acknowledgement waits for a sync.
+   * Maximum time that written data stays unsynced if no acknowledgement is waiting for a sync, in
+   * ms.
    */
   readonly backgroundFlushMs: number;
-  /** Maximum number of unsynced bytes of a log while no acknowledgement waits for a sync. */
+  /** Maximum number of unsynced bytes in a log if no acknowledgement is waiting for a sync. */
   readonly backgroundFlushBytes: number;
-  /** `log.retention.check.interval.ms`. */
+  /** Value of `log.retention.check.interval.ms`. */
   readonly retentionCheckMs: number;
   /** `log.initial.task.delay.ms`: delay of the first retention check after a start. */
   readonly firstRetentionCheckMs: number;
   /** Settings for cleaning the logs of compacted topics. */
   readonly cleaner: CleanerConfig;
-  /** `producer.id.expiration.ms`. */
+  /** Value of `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: number;
   /** `cordoned.log.dirs`: directories that get new logs only if there is no other directory. */
   readonly cordonedDirectories: readonly string[];
-  /** `holdfast.decompressed.batch.max.bytes`. */
+  /** Value of `holdfast.decompressed.batch.max.bytes`. */
   readonly decompressedBatchBytes: number;
   /**
    * Whether the CRCs of batches read from disk are verified, so that clients never get a corrupted

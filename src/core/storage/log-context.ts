@@ -22,11 +22,11 @@ export class LogContext {
   readonly earlySyncs: EarlySyncs;
   readonly validator: BatchValidator;
   readonly cursor: RecordCursor;
-  /** Runs jobs with large batches in a worker thread. */
+  /** Queue for jobs that process large batches in a worker thread. */
   readonly jobs: JobQueue;
   /**
-   * Buffer for reading logs at startup and during truncations. Its content is only valid within a
-   * call.
+   * Buffer for reading logs at startup and during truncations. Its content is valid only until the
+   * calling function returns.
    */
   scanBuffer: Uint8Array;
   /** Initial `flushAfterWrite` of new logs. `LogManager.setFlushAfterWrite` changes it. */
@@ -62,7 +62,7 @@ export class LogContext {
   }
 }
 
-/** Identifies the log of a partition and its directory. */
+/** The identity of a partition's log, and its location. */
 export interface LogIdentity {
   readonly topic: string;
   readonly partition: number;

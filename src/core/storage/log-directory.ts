@@ -51,8 +51,8 @@ export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, 
 /**
  * Prepares a copied directory for its first start. The broker epoch and written offsets are stored
  * with the id of an operating system boot, and are valid only during that boot. The copy contains
- * everything that was written, so they remain valid, and this function stores the id of the current
- * boot with them. Throws DiskError.
+ * everything that was written, so these values remain valid, and this function stamps them with the
+ * id of the current boot. Throws DiskError.
  */
 export function adoptCopy(disk: Disk, path: string): void {
   const bootId = disk.bootId();
@@ -99,7 +99,7 @@ export class LogDirectory {
    * checked and written again.
    */
   mustRewrite: boolean;
-  /** Directories with new entries that are not durable yet. */
+  /** Directories whose new entries are not durable yet. */
   unsyncedDirectories: string[];
   /** Broker epoch of the last run if none of its writes can have been lost; −1 otherwise. */
   previousBrokerEpoch: number;
@@ -202,7 +202,7 @@ export class LogDirectory {
       throw new StorageError(
         "FOREIGN_CLUSTER",
         this.path,
-        `The data directory ${this.path} belongs to cluster ${meta.clusterId}, not to ${clusterId}. Give this node a directory of its own, or start it in the cluster that the directory is from.`,
+        `The data directory ${this.path} belongs to cluster ${meta.clusterId}, not to ${clusterId}. Give this node a directory of its own, or start it in the cluster that the directory belongs to.`,
       );
     }
     if (meta.nodeId !== nodeId) {
@@ -285,7 +285,7 @@ export class LogDirectory {
     if (readText(disk, path) !== text) disk.writeFileAtomicallySync(path, asciiBytes(text));
   }
 
-  /** Removes the marker of a clean shutdown, which is only valid for one start. */
+  /** Removes the clean shutdown marker, which is valid for only one start. */
   removeCleanMarker(): void {
     this.ports.disk.remove(`${this.path}/${CLEAN_SHUTDOWN}`);
   }
@@ -308,9 +308,9 @@ export class LogDirectory {
   }
 
   /**
-   * Creates the marker file `SYNCS_HOLD`. If a sync failed in the last run, all data that it may
-   * have lost must have been written again first. The marker need not be durable, because a power
-   * failure would also lose the pages in question.
+   * Creates the marker file `SYNCS_HOLD`. If a sync failed in the last run, the caller must first
+   * rewrite all data that may have been lost. The marker need not be durable, because a power
+   * failure would also lose the affected pages.
    */
   createSyncMarker(): void {
     this.ports.disk.open(`${this.path}/${SYNCS_HOLD}`, true).close();
@@ -335,7 +335,7 @@ function epochText(brokerEpoch: number, bootId: string, alwaysSyncs: boolean): s
   return `${brokerEpoch}\n${bootId}\n${alwaysSyncs ? "fsync" : "write"}\n`;
 }
 
-/** Returns the existing and new parent directories that get a new entry when `path` is created. */
+/** Returns the parent directories, existing or new, that gain an entry when `path` is created. */
 function missingDirectories(disk: Disk, path: string): string[] {
   const parents: string[] = [];
   let at = path;
@@ -357,7 +357,7 @@ class CheckpointWriter implements DiskCompletion {
   private last: Uint8Array;
   private next: Uint8Array | null;
   private isWriting: boolean;
-  /** Called when the latest content is durable. */
+  /** Callbacks to run once the latest content is durable. */
   private waiting: (() => void)[];
   private inProgress: (() => void)[];
 
@@ -378,7 +378,7 @@ class CheckpointWriter implements DiskCompletion {
 
   /**
    * Writes new content. Calls `done` once this or newer content is durable, which may be
-   * immediately. Never calls it after a failure.
+   * immediately. Never calls `done` after a failure.
    */
   write(bytes: Uint8Array, done: (() => void) | null = null): void {
     if (this.isWriting) {

@@ -42,7 +42,7 @@ export interface LoadOptions {
    * system started, so they must exist; −1 if unknown.
    */
   readonly writtenPoint: number;
-  /** Log start offset from the checkpoint file, or 0. */
+  /** Log start offset from the checkpoint file; 0 if there is no entry. */
   readonly logStartOffset: number;
   /**
    * Whether data above the recovery point must be written again, because a failed sync may have
@@ -59,7 +59,7 @@ const MAX_RELATIVE_OFFSET = 2147483647;
 /**
  * Loads a log from its directory. After a clean shutdown, it only reads the end of the last
  * segment. Otherwise it checks every batch above the recovery point, rebuilds the indexes and the
- * producer state, and truncates an incomplete end. Damaged data that was durable is not truncated.
+ * producer state, and truncates an incomplete tail. Damaged data that was durable is not truncated.
  * Instead, the log is marked as damaged. Call `step()` until it returns true. Throws DiskError.
  * Longer than 500 lines because all steps of a recovery share its position in the log.
  */
@@ -76,7 +76,7 @@ export class LogLoader implements DiskCompletion {
    * unreadable, −1 if it does not exist.
    */
   private damagedFrom: number;
-  /** Leader epoch of the last checked batch, or −1. */
+  /** Leader epoch of the last checked batch; −1 if there is none. */
   private lastEpoch: number;
   private mustRebuildEpochs: boolean;
   private isClean: boolean;
@@ -138,7 +138,7 @@ export class LogLoader implements DiskCompletion {
 
   onDiskDone(error: DiskError | null): void {
     if (error !== null) {
-      this.context.ports.logger.warn("Files of segments that an earlier run removed could not be deleted.", {
+      this.context.ports.logger.warn("Deleting segment files left over from an earlier run failed.", {
         error: error.message,
       });
     }
@@ -291,8 +291,8 @@ export class LogLoader implements DiskCompletion {
   }
 
   /**
-   * Returns the end offset of a segment. It only reads the batches after the last index entry,
-   * without checking them.
+   * Returns the end offset of a segment. Reads only the batches after the last index entry, without
+   * checking them.
    */
   private endOf(segment: Segment): number {
     const { offsetIndex } = segment;
@@ -538,8 +538,8 @@ export class LogLoader implements DiskCompletion {
   }
 
   /**
-   * Writes all data above the recovery point again. After a failed sync, another sync would only
-   * cover data that was written since.
+   * Rewrites all data above the recovery point. After a failed sync, another sync would cover only
+   * the data written since the failure.
    */
   private rewrite(): void {
     const { log, options } = this;

@@ -72,7 +72,7 @@ test("a worker thread also searches small batches if there are many in one turn"
   assert.ok(lookups.every(({ offset }) => offset === 0));
 });
 
-test("a record that was truncated while a batch was searched is not found", () => {
+test("a search does not return a record that was truncated while the search was running", () => {
   const { ports, log, finish } = openLogWithHeldWorker();
   const lookup = new Lookup(BASE + 500);
   log.offsetForTimestamp(lookup);
@@ -84,7 +84,7 @@ test("a record that was truncated while a batch was searched is not found", () =
   assert.deepEqual([lookup.error, lookup.offset, lookup.foundTimestamp], [0, 1, BASE + 700]);
 });
 
-test("records that were deleted while a batch was searched are not found", () => {
+test("a search does not return records that were deleted while the search was running", () => {
   const { ports, log, finish } = openLogWithHeldWorker();
   const [inside, beyond] = [new Lookup(BASE + 500), new Lookup(BASE + 500)];
   log.offsetForTimestamp(inside);

@@ -51,8 +51,8 @@ function fail(lookup: OffsetLookup, error: number): true {
 }
 
 /**
- * Result of checking some batches: the lookup is complete, waits for a worker job, or must read the
- * next batches.
+ * Result of checking some batches: the lookup is complete, is waiting for a worker job, or must
+ * read the next batches.
  */
 type Outcome = "complete" | "waiting" | "next";
 

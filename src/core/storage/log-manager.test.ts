@@ -113,7 +113,7 @@ test("a clean stop writes the same files as Kafka, and the next start reads them
   assert.ok(!ports.disk.exists("/data/.kafka_cleanshutdown"));
 });
 
-test("the broker epoch survives an unclean stop only if nothing can have been lost", () => {
+test("the broker epoch survives an unclean stop only if no writes can have been lost", () => {
   for (const [flushAfterWrite, powerLost, expected] of [
     [false, false, 11],
     [false, true, -1],
@@ -126,7 +126,7 @@ test("the broker epoch survives an unclean stop only if nothing can have been lo
   }
 });
 
-test("a broker that stopped before it registered keeps its previous epoch if nothing can have been lost", () => {
+test("a broker that stopped before it registered keeps its previous epoch if no writes can have been lost", () => {
   for (const [flushAfterWrite, ends, expected] of [
     [false, ["stop", "stop"], 11],
     [false, ["stop", "kill"], 11],
@@ -149,7 +149,7 @@ test("a broker that stopped before it registered keeps its previous epoch if not
   }
 });
 
-test("a run that does not sync every write loses the previous broker epoch in a power failure, even if it never registers", () => {
+test("a power failure discards the previous broker epoch unless every write was synced, even if the broker never registered", () => {
   const first = openLog({}, { flushAfterWrite: true });
   first.manager.recordBrokerEpoch(11);
   first.ports.settle();
@@ -158,7 +158,7 @@ test("a run that does not sync every write loses the previous broker epoch in a 
   assert.equal(reopenAfterCrash(second, {}, { flushAfterWrite: false }, true).manager.previousBrokerEpoch, -1);
 });
 
-test("after a kill, only data after the last checkpoint is read again", () => {
+test("after the process is killed, only data after the last checkpoint is read again", () => {
   const opened = openLog();
   for (let i = 0; i < 200; i++) appendTexts(opened.log, "x".repeat(20000));
   opened.ports.settle();
@@ -264,7 +264,7 @@ test("a failed sync is never retried", () => {
   assert.ok(opened.manager.directories()[0].syncFailed);
 });
 
-test("the first start after a failed sync writes the data again, and the next start does not", () => {
+test("only the first start after a failed sync rewrites the data", () => {
   const rewritten = (failsSync: boolean): string[][] => {
     const first = openLog({}, { flushAfterWrite: true });
     first.ports.settle();
@@ -390,7 +390,7 @@ test("a stray partition's directory is renamed and kept, and a deleted partition
   assert.deepEqual([...again.logs()], []);
 });
 
-test("a timestamp lookup finds the first record at or after it, in memory and on disk", () => {
+test("a timestamp lookup finds the first record at or after the timestamp, in memory and on disk", () => {
   for (const onDisk of [false, true]) {
     const config = { segmentBytes: 2000, indexIntervalBytes: 100 };
     const opened = openLog(config);
@@ -485,7 +485,7 @@ test("the metadata log is not listed among the partitions, and is always synced"
   assert.equal(again.manager.openMetadataLog("/data", DEFAULT_LOG_CONFIG).appendEndOffset, 3);
 });
 
-test("the first retention check runs soon after the start", () => {
+test("the first retention check runs soon after startup", () => {
   const opened = openLog({ segmentBytes: 1000, retentionMs: 1000 }, { firstRetentionCheckMs: 30_000 });
   const { ports, log } = opened;
   for (let i = 0; i < 40; i++) appendTexts(log, `record ${i}`);

@@ -52,8 +52,8 @@ export interface CloseCompletion {
 
 const EXPIRATION_CHECK_MS = 600000;
 /**
- * Maximum number of new logs whose directories are created immediately. Further logs get theirs
- * with the first write.
+ * Maximum number of new logs whose directories are created immediately. The directories of further
+ * logs are created on their first write.
  */
 const EAGER_DIRECTORIES_MAX = 64;
 
@@ -119,7 +119,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
 
   /**
    * Locks the directories and reads their owners. Formats empty directories if the cluster id is
-   * known. Throws StorageError with advice in its message.
+   * known. Throws a StorageError whose message explains the remedy.
    */
   static open(
     ports: Ports,
@@ -155,9 +155,9 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   }
 
   /**
-   * Broker epoch of the last run, which is sent as PreviousBrokerEpoch; −1 if unknown. It is only
-   * known after a clean shutdown, or if no write can have been lost because the operating system
-   * has not restarted or every write was synced.
+   * Broker epoch of the last run, which is sent as PreviousBrokerEpoch; −1 if unknown. The epoch is
+   * known only after a clean shutdown, or if no write can have been lost because the operating
+   * system has not restarted or every write was synced.
    */
   get previousBrokerEpoch(): number {
     const epochs = new Set(this.openDirectories.map((directory) => directory.previousBrokerEpoch));
@@ -166,13 +166,16 @@ export class LogManager implements CheckpointedLogs, TimerTask {
 
   /**
    * Broker epoch that the controller associates with the data in these directories: the epoch of
-   * this run or, until this run has registered, that of the previous run.
+   * this run or, until this run has registered, the epoch of the previous run.
    */
   private get knownBrokerEpoch(): number {
     return this.brokerEpoch >= 0 ? this.brokerEpoch : this.previousBrokerEpoch;
   }
 
-  /** Must be called at each registration, with the epoch from the controller. */
+  /**
+   * Records the broker epoch that the controller assigned. Call this method after each
+   * registration.
+   */
   recordBrokerEpoch(brokerEpoch: number): void {
     this.brokerEpoch = brokerEpoch;
     this.writeBrokerEpoch(brokerEpoch);
@@ -208,7 +211,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
 
   /**
    * Loads and recovers all logs, spread over several turns, then calls `completion`. `configOf`
-   * returns the configs of a topic, if they are known already.
+   * returns the configs of a topic, if they are already known.
    */
   load(completion: LoadCompletion, configOf: ((topic: string, topicId: Uuid) => LogConfig) | null = null): void {
     new LoadTask(this, this.context, completion, configOf).start();
@@ -285,7 +288,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     try {
       return this.ports.disk.space(directory);
     } catch (error) {
-      // No need to handle the error here, because the next write to the directory will fail too.
+      // The error need not be handled here, because the next write to the directory will also fail.
       if (!(error instanceof DiskError)) throw error;
       return null;
     }
@@ -430,7 +433,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     if (directory !== undefined) this.fail(directory, error, duringSync);
   }
 
-  /** Takes a directory offline. Its logs fail, and those in other directories continue. */
+  /** Takes a directory offline. Its logs fail, but logs in other directories are not affected. */
   fail(directory: LogDirectory, error: DiskError, duringSync: boolean): void {
     if (directory.error !== null) return;
     directory.error = error;
@@ -468,7 +471,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     this.checkpointer.raiseRecoveryPoints(logs);
   }
 
-  /** See `LogCheckpointer.checkpointNow`. */
+  /** Saves a checkpoint immediately. See `LogCheckpointer.checkpointNow`. */
   checkpointNow(): void {
     if (this.isLoaded && !this.isClosed) this.checkpointer.checkpointNow();
   }
@@ -497,10 +500,10 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   }
 
   /**
-   * Closes all logs. Writes and syncs everything, then saves the marker of a clean shutdown with
-   * the broker's epoch. `completion` is called in a later turn. If `brokerEpoch` is −1 because this
-   * run never registered, the marker keeps the epoch of the previous run, which the controller
-   * still associates with this data.
+   * Closes all logs. Writes and syncs everything, then saves the clean shutdown marker with the
+   * broker's epoch. `completion` is called in a later turn. If `brokerEpoch` is −1 because this run
+   * never registered, the marker keeps the epoch of the previous run, which the controller still
+   * associates with this data.
    */
   close(brokerEpoch: number, completion: CloseCompletion): void {
     this.stopMaintenance();
@@ -517,7 +520,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   }
 
   /**
-   * Writes the checkpoints and the markers of a clean shutdown, after everything was synced. Throws
+   * Writes the checkpoints and the clean shutdown markers, after everything has been synced. Throws
    * DiskError.
    */
   finishClose(brokerEpoch: number): void {
@@ -548,7 +551,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     directory.writeCleanMarker(brokerEpoch);
   }
 
-  /** Stops immediately, like a killed process, because the node must not write anything more. */
+  /** Stops immediately, like a killed process, because the node must not write anything else. */
   abandon(): void {
     this.stopMaintenance();
     for (const log of this.workingLogs()) log.dispose("the broker stopped");

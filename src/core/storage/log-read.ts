@@ -20,14 +20,14 @@ export abstract class LogRead {
   /** Whether the first batch is returned even if it is larger than `maxBytes`. */
   minOneBatch: boolean;
 
-  /** ErrorCode of the read: 0, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE. */
+  /** Error code of the read: 0, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE. */
   error: number;
   /** The batches that were read, in order. A chunk contains one or more whole batches. */
   chunks: Uint8Array[];
   bytes: number;
   /**
-   * Reusable memory that holds some of the `chunks`. It must be released when they are no longer
-   * needed.
+   * Reusable memory that holds some of the `chunks`. It must be released when the chunks are no
+   * longer needed.
    */
   loans: Loan[];
   /** Offset after the last returned batch, or `startOffset` if nothing was returned. */
@@ -62,7 +62,7 @@ export abstract class LogRead {
   /** Called once, in a later turn, if `Log.read` returned false. */
   abstract onLogRead(read: this): void;
 
-  /** Clears the result. `Log.read` calls it first. */
+  /** Clears the result. `Log.read` calls this method first. */
   clear(): void {
     this.error = 0;
     this.chunks = [];

@@ -19,7 +19,7 @@ import type { Segment } from "./segment.js";
 
 /**
  * Number of additional bytes to read if the exact start is unknown, because an index entry may
- * point this far before it.
+ * point this far before the start.
  */
 const SEEK_BYTES = 16384;
 const LARGEST_READ = 16777216;
@@ -108,15 +108,15 @@ function readEntry(entry: TailEntry, read: LogRead, remaining: number): number {
 }
 
 /**
- * Reads from the disk. It usually reads one large piece, and then a second one if the first batch
- * did not fit into it.
+ * A read from disk. It usually reads one large piece, followed by a second piece if the first batch
+ * did not fit.
  */
 class DiskReader implements DiskReadCompletion {
   private readonly log: Log;
   private readonly read: LogRead;
   private segment: Segment;
   private position: number;
-  /** Memory of the last read; null after it was passed to the caller. */
+  /** Buffer of the last read; null once it has been passed to the caller. */
   private held: ReadBuffer | null;
   private buffer: Uint8Array;
   private truncations: number;
@@ -270,8 +270,8 @@ class DiskReader implements DiskReadCompletion {
   }
 
   /**
-   * Reads the segment from its start, because there is no batch where the index points, so the
-   * index may be damaged.
+   * Reads the segment from its start. Called if there is no batch where the index points, which
+   * means that the index may be damaged.
    */
   private readFromSegmentStart(): boolean {
     this.position = 0;

@@ -5,9 +5,9 @@ import type { Segment } from "./segment.js";
 const SCAN_BYTES = 1048576;
 
 /**
- * Reads the batches of a segment's file from a position, synchronously and in large pieces. It is
- * only meant for startup, recovery and truncation. After `next()` has returned true, `bytes`
- * contains the whole batch at `at`.
+ * Reads the batches of a segment's file from a position, synchronously and in large pieces. Use it
+ * only for startup, recovery and truncation. After `next()` has returned true, `bytes` contains the
+ * whole batch at `at`.
  */
 export class SegmentScan {
   /** Buffer with the current batch. It is shared, so the next call of `next()` overwrites it. */
@@ -24,7 +24,7 @@ export class SegmentScan {
   private bufferPosition: number;
   private bufferLength: number;
 
-  /** `limit` is the end of the valid part of the file. */
+  /** Starts a scan at `position`. `limit` is the end of the valid part of the file. */
   constructor(context: LogContext, segment: Segment, position: number, limit: number) {
     this.context = context;
     this.segment = segment;

@@ -6,9 +6,9 @@ import type { LogContext } from "./log-context.js";
 import type { Segment } from "./segment.js";
 
 /**
- * Syncs the writes of a log. One sync at a time covers all writes that wait for it (group commit).
- * Before `flushedOffset` passes a rolled segment, its indexes and the producer snapshot are synced
- * too. For a new file, the directory is synced as well.
+ * Syncs the writes of a log. Only one sync runs at a time, and it covers all waiting writes (group
+ * commit). Before `flushedOffset` passes a rolled segment, its indexes and the producer snapshot
+ * are synced too. For a new file, the directory is synced as well.
  */
 export class LogSyncer implements DiskCompletion {
   private readonly log: Log;
@@ -69,7 +69,7 @@ export class LogSyncer implements DiskCompletion {
         this.segment = segment;
         this.target = end;
         this.steps = steps;
-        // A write from now on makes the segment dirty again.
+        // Any later write marks the segment as dirty again.
         segment.dirty = false;
         if (steps[steps.length - 1].kind === "names") segment.indexesDirty = false;
         this.runStep();
@@ -82,8 +82,8 @@ export class LogSyncer implements DiskCompletion {
   }
 
   /**
-   * Returns the index of the first rolled segment that is not synced together with its indexes, or
-   * that of the active segment if there is none.
+   * Returns the index of the first rolled segment whose records and indexes are not all synced, or
+   * the index of the active segment if there is none.
    */
   private firstUnsynced(): number {
     const segments = this.log.segmentList;
@@ -96,15 +96,15 @@ export class LogSyncer implements DiskCompletion {
     return first;
   }
 
-  /** Offset below which all segments are synced together with their indexes and snapshots. */
+  /** Offset below which all segments, including their indexes and snapshots, are synced. */
   get syncedSegmentsEnd(): number {
     const first = this.firstUnsynced();
     return first === this.log.segmentList.length - 1 ? Number.MAX_SAFE_INTEGER : this.log.segmentList[first].baseOffset;
   }
 
   /**
-   * Returns the end offset of the active segment if its indexes must be synced too, or −1. They are
-   * only synced when the log is closed.
+   * Returns the end offset of the active segment if its indexes must be synced too, otherwise −1.
+   * The indexes are synced only when the log is closed.
    */
   private closingEndOffset(): number {
     const { log } = this;

@@ -97,8 +97,8 @@ function lowerPoints(log: Log, end: number): boolean {
 /**
  * Truncates the files of a log before anything else is written to it. First lowers the checkpointed
  * offsets, then renames the files of removed segments and syncs the directory, and finally
- * truncates and syncs the last file. After a crash in between, the log still has all, some or none
- * of the truncated records, but never a mix of old and new data.
+ * truncates and syncs the last file. After a crash between these steps, the log may still contain
+ * some or all of the truncated records, but never a mix of old and new data.
  */
 export class Truncation implements DiskCompletion {
   private readonly log: Log;
@@ -120,8 +120,8 @@ export class Truncation implements DiskCompletion {
     this.mustLowerPoints = mustLowerPoints;
     log.writer.hold();
     log.pendingTruncations.push(this);
-    // The marker file need not be durable, because it is only needed if the process is killed, and
-    // files survive that.
+    // The marker file need not be durable, because it is needed only if the process is killed, in
+    // which case unsynced files survive.
     if (!log.guard(() => log.context.ports.disk.open(truncationMarkerPath(log), true).close())) return;
     if (log.pendingTruncations.length === 1) this.run();
   }
@@ -284,8 +284,8 @@ export function rebuildProducers(log: Log): void {
 }
 
 /**
- * Visits the batches of a segment from `position` on: first those that are only in the file, then
- * those in memory.
+ * Visits the batches of a segment from `position` onwards: first the batches that are only in the
+ * file, then the batches in memory.
  */
 function visitBatches(
   log: Log,

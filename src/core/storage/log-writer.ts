@@ -22,11 +22,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
   private segment: Segment | null;
   private isScheduled: boolean;
   /**
-   * Number of operations that block writing, such as a truncation. Nothing is written while it is
-   * above 0, because the log's files must be changed first.
+   * Number of operations that block writing, such as a truncation. Nothing is written while this
+   * count is above 0, because the log's files must be changed first.
    */
   private holds: number;
-  /** Called when the current write has finished. */
+  /** Callbacks to run when the current write has finished. */
   private idleTasks: (() => void)[];
 
   constructor(log: Log, context: LogContext) {
@@ -56,7 +56,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
 
   /**
    * Calls `task` when no write is in progress: immediately, or after the current write. Never calls
-   * it if the write fails.
+   * `task` if the write fails.
    */
   whenIdle(task: () => void): void {
     if (this.segment === null) task();
@@ -169,8 +169,8 @@ export class LogWriter implements TurnTask, DiskCompletion {
   }
 
   /**
-   * Handles a failed write. A part of it may have reached the file, so the file is truncated. Then
-   * the log fails.
+   * Handles a failed write. Part of the data may have reached the file, so the file is truncated
+   * before the log is marked as failed.
    */
   private onWriteFailed(error: DiskError): void {
     const segment = this.segment as Segment;

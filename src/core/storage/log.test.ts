@@ -130,7 +130,7 @@ test("a read respects maxOffset and maxBytes, but can return a larger first batc
   }
 });
 
-test("a batch larger than one disk read is returned completely", () => {
+test("a batch larger than one disk read is returned in full", () => {
   const opened = openLog({ maxMessageBytes: 3000000 });
   assert.equal(opened.log.appendAsLeader(batchOf(["small"]), 0).error, 0);
   assert.equal(opened.log.appendAsLeader(batchOfBytes(2000000), 0).error, 0);
@@ -159,7 +159,7 @@ test("after a crash, complete records are kept, and an incomplete batch at the e
   assert.equal(reopenAfterCrash({ ports, manager: opened.manager, log }).log.appendEndOffset, 10);
 });
 
-test("corrupt durable data is not truncated; the log is marked as damaged, even after a restart", () => {
+test("a log with corrupt durable data is marked as damaged instead of truncated, even after a restart", () => {
   const opened = openLog({ segmentBytes: 1000 }, { flushAfterWrite: true });
   for (let i = 0; i < 30; i++) appendTexts(opened.log, `record ${i}`);
   opened.ports.settle();
@@ -286,7 +286,7 @@ test("a truncation during a write takes effect", () => {
   assert.equal(String.fromCharCode(read.chunks[0][read.chunks[0].length - 2]), "x");
 });
 
-test("a read during a truncation returns the truncated log", () => {
+test("a read during a truncation returns only the remaining records", () => {
   const opened = openLog();
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
   opened.ports.settle();

@@ -44,15 +44,19 @@ import type { ShownGuard } from "./verification-guard.js";
 export type AppendOrigin = "client" | "coordinator" | "raft";
 
 /**
- * Receives the events of a log, for a partition or for raft. Unless stated otherwise, each call
- * comes in its own turn of the event loop.
+ * A listener for the events of a log, implemented by a partition or by raft. Unless stated
+ * otherwise, each call comes in its own turn of the event loop.
  */
 export interface LogListener {
   /**
-   * Called when `logEndOffset` has moved. All records below it were passed to the operating system.
+   * Called when `logEndOffset` has advanced. All records below that offset have been passed to the
+   * operating system.
    */
   onLogWritten(log: Log): void;
-  /** Called when `flushedOffset` has moved. All records below it survive a power failure. */
+  /**
+   * Called when `flushedOffset` has advanced. All records below that offset survive a power
+   * failure.
+   */
   onLogFlushed(log: Log): void;
   /** Called immediately when the log start offset has moved. */
   onLogStartMoved?(log: Log): void;
@@ -74,9 +78,9 @@ export interface LogCompletion {
 
 /** The part of `Compaction` that the rest of the log uses. */
 export interface RunningCompaction {
-  /** Whether files of segments are being swapped. */
+  /** Whether segment files are being swapped. */
   readonly isSwapping: boolean;
-  /** Aborts the cleaning, unless a swap has begun that cannot be undone. */
+  /** Aborts the cleaning, unless an irreversible swap has begun. */
   abort(): void;
 }
 
@@ -85,13 +89,16 @@ export interface LogDamage {
   /** First offset that cannot be trusted. */
   readonly offset: number;
   readonly reason: "bad bytes" | "missing bytes";
-  /** End of the data that had been durable. A restart uses it to detect the damage again. */
+  /**
+   * End offset of the data that was durable before the damage. After a restart, this offset is used
+   * to detect the damage again.
+   */
   readonly expectedEnd: number;
   readonly detail: string;
 }
 
 /**
- * Result of loading a log. `truncatedBytes` is the size of the incomplete end, which was never
+ * Result of loading a log. `truncatedBytes` is the size of the incomplete tail, which was never
  * synced and was truncated.
  */
 export interface LogRecovery {
@@ -116,7 +123,7 @@ export interface SegmentInfo {
  * `highWatermark` ≤ `appendEndOffset`, and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`.
  * Appended records can be read from memory immediately, and are written at the end of the turn.
  * After `failure` is set, the log can no longer be read or written. Longer than 500 lines because
- * it contains the whole state of a log. Its work is done in the files that it imports.
+ * it contains the whole state of a log. The logic is in the imported files.
  */
 export class Log implements TurnTask {
   readonly topic: string;
@@ -135,17 +142,17 @@ export class Log implements TurnTask {
   readonly snapshots: ProducerSnapshots;
   recovery: LogRecovery;
   /**
-   * Damage that was found on load or by a read; null if there is none. `clearDamage` resets it
-   * after the data was fetched again.
+   * Damage that was found on load or by a read; null if there is none. `clearDamage` resets this
+   * field after the data has been refetched.
    */
   damage: LogDamage | null;
-  /** Error that made the log fail, such as a failed write; null while the log works. */
+  /** Error that made the log fail, such as a failed write; null if the log has not failed. */
   failure: DiskError | null;
   /** Whether every write is followed by a sync. Several writes can share a sync. */
   flushAfterWrite: boolean;
 
   logStartOffset: number;
-  /** End offset of the appended records, which may only be in memory. */
+  /** End offset of the appended records, some of which may be only in memory. */
   appendEndOffset: number;
   /** End offset of the written records. */
   logEndOffset: number;
@@ -165,8 +172,8 @@ export class Log implements TurnTask {
   /** Number of truncations so far. If it changes during a read, the read starts again. */
   truncations: number;
   /**
-   * Truncations that are not finished on disk. Until they are, nothing is written to the log's
-   * files.
+   * Truncations that have not finished on disk. Nothing is written to the log's files until they
+   * have finished.
    */
   readonly pendingTruncations: Truncation[];
   /**
@@ -184,7 +191,7 @@ export class Log implements TurnTask {
   /** Offsets for the checkpoint files. Set by the checkpointer. */
   recoveryPoint: number;
   writtenPoint: number;
-  /** Offset below which the checkpoint file of the epochs is complete. */
+  /** Offset below which the leader epoch checkpoint file is complete. */
   epochsSavedOffset: number;
   /**
    * Monotonic time at which the checkpointer first saw the current unsynced data, in ms; −1 if all
@@ -253,8 +260,8 @@ export class Log implements TurnTask {
   }
 
   /**
-   * The last stable offset: the high watermark, or the first offset of the earliest transaction
-   * that is open or whose marker is not replicated, if that is lower.
+   * The last stable offset. This is the lower of the high watermark and the first offset of the
+   * earliest transaction that is open or whose marker is not replicated.
    */
   get lastStableOffset(): number {
     const first = this.producers.firstUnstableOffset;
@@ -289,7 +296,7 @@ export class Log implements TurnTask {
   /**
    * Appends batches from a producer, a coordinator or raft. Writes offsets, epoch and timestamps
    * into `records`, which then belongs to the log. Only raft may append several batches at a time.
-   * All others append one batch, which may already have been validated (`checked`).
+   * Other callers append one batch, which may already have been validated (`checked`).
    */
   appendAsLeader(
     records: Uint8Array,
@@ -466,8 +473,8 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Starts a read. Returns whether it is already complete. Otherwise `read.onLogRead` is called in
-   * a later turn.
+   * Starts a read. Returns whether the read is already complete. If not, `read.onLogRead` is called
+   * in a later turn.
    */
   read(read: LogRead): boolean {
     return readLog(this, read);
@@ -523,7 +530,7 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Finds the first record whose timestamp is at least that of the lookup. Returns whether the
+   * Finds the first record whose timestamp is at least `lookup.timestamp`. Returns whether the
    * lookup is already complete.
    */
   offsetForTimestamp(lookup: OffsetLookup): boolean {
@@ -539,7 +546,7 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Returns the aborted transactions that a read_committed consumer needs to know if it reads the
+   * Returns the aborted transactions that a read_committed consumer needs in order to read the
    * offsets [from, to).
    */
   abortedTransactions(from: number, to: number): AbortedTransaction[] {
@@ -568,7 +575,7 @@ export class Log implements TurnTask {
     this.syncer.request(target);
   }
 
-  /** Called by `LogWriter` after each write. */
+  /** Records that the log has been written up to `end`. Called by `LogWriter` after each write. */
   onWritten(end: number): void {
     if (end > this.logEndOffset) this.logEndOffset = end;
     this.listener?.onLogWritten(this);
@@ -652,7 +659,7 @@ export class Log implements TurnTask {
     this.listener?.onLogDamaged(this);
   }
 
-  /** Marks the log as no longer damaged, after the data was fetched again. */
+  /** Marks the log as no longer damaged, after the data has been refetched. */
   clearDamage(): void {
     if (this.damage === null) return;
     this.damage = null;
@@ -708,7 +715,7 @@ export class Log implements TurnTask {
     this.scheduleNotification();
   }
 
-  /** Drops the entries of the memory tail from `index` on. */
+  /** Drops the entries of the memory tail from `index` onwards. */
   dropTail(index: number): void {
     this.context.tail.onTruncated(this.tail.dropFrom(index));
     this.writer.removeDropped();

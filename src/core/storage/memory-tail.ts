@@ -19,8 +19,8 @@ export class TailEntry {
   /** Whether the entry is part of a write in progress. If so, its bytes must not be moved. */
   isWriting: boolean;
   /**
-   * Whether no write needs the bytes any longer, because they were written or truncated, or because
-   * the log failed.
+   * Whether the bytes are no longer needed for a write, because they were written or truncated, or
+   * because the log failed.
    */
   isWritten: boolean;
   /** Whether the entry was truncated or evicted. */
@@ -79,7 +79,7 @@ class Fifo<T> {
   }
 }
 
-/** The newest entries of a log, up to its append end and without gaps. */
+/** The newest entries of a log, which extend without gaps to `appendEndOffset`. */
 export class LogTail {
   /** Number of times that entries were passed to readers. */
   reads: number;
@@ -139,7 +139,7 @@ export class LogTail {
     this.queue.dropFirst();
   }
 
-  /** Removes and returns the entries from `index` on. */
+  /** Removes and returns the entries from `index` onwards. */
   dropFrom(index: number): TailEntry[] {
     const dropped = this.queue.items.splice(this.queue.head + index);
     for (const entry of dropped) entry.isDropped = true;
@@ -154,7 +154,7 @@ export class LogTail {
 const WRITTEN_BYTES_MAX = 8388608;
 /** Number of ticks after which entries are evicted, even if there is room. */
 const KEPT_TICKS = 8;
-/** Batches larger than a block divided by this number get their own memory. */
+/** Divisor of the block size. Batches larger than the resulting size get their own memory. */
 const SLAB_PART = 2;
 /**
  * A large batch stays in its receive buffer if it fills at least half of that buffer. Otherwise the
@@ -162,14 +162,16 @@ const SLAB_PART = 2;
  */
 const KEEP_PART = 2;
 
-/** The memory counts as full if less than the limit divided by this number is free. */
+/**
+ * Divisor of the memory limit. The memory counts as full if less than the resulting size is free.
+ */
 const FREE_PART = 64;
 
 /**
  * Memory that the tails of all logs share. The oldest written entries are evicted first. Unwritten
- * entries stay, but do not delay the eviction of other logs' entries. A log may have as many
- * unwritten bytes as are still free in total. Therefore, logs whose disk hangs always leave room
- * for the others.
+ * entries stay, but do not delay the eviction of other logs' entries. A log's unwritten bytes may
+ * not exceed the total free memory. Therefore, logs whose disk hangs always leave room for other
+ * logs.
  */
 export class MemoryTail {
   readonly limit: number;
@@ -186,8 +188,8 @@ export class MemoryTail {
   /** Number of times that records stayed in their receive buffer. */
   keptCount: number;
   /**
-   * Like `unwrittenBytes`, but an append adds at most half of the room that is left. Therefore,
-   * large batches for disks that hang do not take all of it.
+   * Like `unwrittenBytes`, but each append counts as at most half of the remaining room, so that
+   * large batches for a hanging disk cannot use up all the memory.
    */
   private occupiedBytes: number;
   private readonly writtenMax: number;
@@ -321,8 +323,8 @@ export class MemoryTail {
   }
 
   /**
-   * Evicts a written entry. The entry is the oldest of its log in memory, because entries are
-   * written and evicted in order.
+   * Evicts a written entry. The entry is always its log's oldest entry in memory, because entries
+   * are written and evicted in order.
    */
   drop(entry: TailEntry): void {
     entry.isDropped = true;
@@ -331,8 +333,8 @@ export class MemoryTail {
   }
 
   /**
-   * Moves an unwritten entry to its own memory, because it would keep a block with other logs'
-   * records in memory.
+   * Moves an unwritten entry to its own memory, because it would otherwise pin a block that also
+   * contains other logs' records.
    */
   private leaveSharedBlock(entry: TailEntry): void {
     entry.mustEvictWhenWritten = true;

@@ -33,7 +33,7 @@ test("changing, renaming or removing files does not affect a fork of the disk, a
   }
 });
 
-test("a small file grows separately from its fork", () => {
+test("a small file grows independently of its fork", () => {
   const file = new FileBytes(0);
   file.write(new Uint8Array(100).fill(1), 0);
   const fork = file.fork();

@@ -10,7 +10,10 @@ const SMALL_BYTES = 1024;
 export class FileBytes implements FileNode {
   readonly isDirectory = false;
   private readonly blocks: Uint8Array[];
-  /** Indexes of the blocks that a fork may share. They are copied before the first write. */
+  /**
+   * Indexes of the blocks that a fork may share. Each of these blocks is copied before its first
+   * write.
+   */
   private readonly shared: Set<number>;
   length: number;
   modifiedMs: number;
@@ -30,7 +33,8 @@ export class FileBytes implements FileNode {
   }
 
   /**
-   * Yields all bytes in pieces. They are not copied, so they are only valid until the next change.
+   * Yields all bytes in pieces. The pieces are not copied, so they are valid only until the next
+   * change.
    */
   *pieces(): Generator<Uint8Array> {
     for (let i = 0; i * BLOCK_BYTES < this.length; i++) {
@@ -104,7 +108,7 @@ export class FileBytes implements FileNode {
     }
   }
 
-  /** Returns a block that can be written, which is copied first if a fork shares it. */
+  /** Returns a writable block, copying it first if a fork shares it. */
   private ownBlock(index: number): Uint8Array {
     if (this.shared.delete(index)) this.blocks[index] = this.blocks[index].slice();
     return this.blocks[index];

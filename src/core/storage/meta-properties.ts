@@ -7,11 +7,12 @@ import { asciiBytes, asciiText } from "./checkpoint-file.js";
 export const META_PROPERTIES = "meta.properties";
 export const VERSION_STAMP = "holdfast.version";
 /**
- * Version of Holdfast's own files next to Kafka's. Directories with a later version are rejected.
+ * Format version of the files that Holdfast adds to Kafka's layout. Directories with a later
+ * version are rejected.
  */
 export const STORAGE_FORMAT = 1;
 
-/** `meta.properties` of a log directory. */
+/** The contents of a log directory's `meta.properties`. */
 export interface MetaProperties {
   readonly clusterId: string;
   readonly nodeId: number;

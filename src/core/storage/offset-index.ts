@@ -38,7 +38,7 @@ export class OffsetIndex extends IndexFile {
     return entry === null ? -1 : this.baseOffset + readInt32(entry, 0);
   }
 
-  /** Returns the index of the last entry with an offset ≤ `offset`, or −1. */
+  /** Returns the index of the last entry with an offset ≤ `offset`, or −1 if there is none. */
   floor(offset: number): number {
     const bytes = this.count === 0 ? null : this.load();
     if (bytes === null) return -1;

@@ -9,8 +9,9 @@ import {
 import type { ProducerState } from "./producer-state.js";
 
 /**
- * The `.snapshot` files of a log. There is one at the base offset of each segment, and a newer one
- * that is replaced every few seconds. Each has a second file with older batches of the producers.
+ * The `.snapshot` files of a log. There is one at the base offset of each segment, and a more
+ * recent snapshot that is replaced every few seconds. Each snapshot has a companion file with the
+ * producers' older batches.
  */
 export class ProducerSnapshots {
   private readonly ports: Ports;
@@ -104,8 +105,8 @@ export class ProducerSnapshots {
    * Loads the newest valid snapshot at or below `offset` into `state`. If there is none, the state
    * is empty and starts at `logStartOffset`. Afterwards, `state.endOffset` is the offset of the
    * snapshot. Damaged snapshots are removed. So are snapshots whose `.producers` file does not
-   * belong to them, because retries of older batches would not be recognized. Snapshots of Apache
-   * Kafka have no such file, and are used without it.
+   * belong to them, because retries of older batches would not be recognized. Snapshots written by
+   * Apache Kafka have no such file, and are used without it.
    */
   load(state: ProducerState, offset: number, logStartOffset: number): void {
     for (let i = this.offsets.length - 1; i >= 0; i--) {

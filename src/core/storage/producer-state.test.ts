@@ -39,7 +39,7 @@ test("a gap in the sequences is rejected, a new producer epoch starts at sequenc
   assert.equal(produce(log, 0, 1).error, 0);
   assert.equal(produce(log, 2, 0).error, ErrorCode.INVALID_PRODUCER_EPOCH);
   // An unknown producer may have been writing for longer than the log has existed, so its first
-  // sequence is accepted. Its next ones are checked.
+  // sequence is accepted. Its later sequences are checked.
   assert.equal(produce(log, 55, 3, 1, false, 10).error, 0);
   assert.equal(produce(log, 57, 3, 1, false, 10).error, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 });
@@ -52,7 +52,7 @@ test("producer sequences wrap around from 2^31 − 1 to 0", () => {
   assert.equal(produce(log, 1).error, 0);
 });
 
-test("the last five batches are known after a crash, a power failure and a clean stop, and on a follower", () => {
+test("the last five batches are remembered on a follower and after a crash, a power failure or a clean stop", () => {
   const opened = openLog({ segmentBytes: 400 });
   for (let i = 0; i < 8; i++) assert.equal(produce(opened.log, i).error, 0);
   opened.ports.settle();
@@ -78,7 +78,7 @@ function chunksOf(log: Log): Uint8Array[] {
   return chunks;
 }
 
-test("truncation resets the producer state to the remaining log", () => {
+test("truncation rebuilds the producer state from the remaining log", () => {
   for (const settled of [false, true]) {
     const { ports, log } = openLog({ segmentBytes: 400 });
     for (let i = 0; i < 9; i++) produce(log, i);

@@ -38,7 +38,7 @@ export class ProducerEntry {
   lastTimestamp: number;
   /** First offset of the open transaction; −1 if none is open. */
   transactionFirstOffset: number;
-  /** The last batches with `epoch`, at most five, oldest first. */
+  /** The most recent batches in `epoch`, at most five, oldest first. */
   readonly batches: ProducedBatch[];
 
   constructor(id: number) {
@@ -123,7 +123,10 @@ export class ProducerState {
   /** Explanation of the last failed check. */
   message: string | null;
   private readonly entries: Map<number, ProducerEntry>;
-  /** Guards by producer id. Unlike the other state, they cannot be rebuilt from the log. */
+  /**
+   * Verification guards by producer id. Unlike the rest of the state, guards cannot be rebuilt from
+   * the log.
+   */
   private readonly guards: Map<number, VerificationGuard>;
   /** Open transactions, ordered by first offset. */
   private ongoing: Transaction[];
@@ -247,7 +250,7 @@ export class ProducerState {
 
   /**
    * Returns whether the batch may be part of a transaction: the transaction is already open in this
-   * partition, or the coordinator has verified it and it has not ended since.
+   * partition, or the coordinator has verified the transaction and it has not ended since then.
    */
   private isVerified(b: Uint8Array, at: number, guard: VerificationGuard | null): boolean {
     if (!isTransactional(b, at)) return true;
@@ -387,8 +390,8 @@ export class ProducerState {
   }
 
   /**
-   * Removes all producers without an open transaction. The next batch of each may have any sequence
-   * number.
+   * Removes all producers without an open transaction. The next batch of a removed producer may
+   * have any sequence number.
    */
   removeIdle(): void {
     for (const { producerId: id, transactionFirstOffset } of this.entries.values()) {

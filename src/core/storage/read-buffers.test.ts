@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ReadBuffers } from "./read-buffers.js";
 
-test("released memory is reused for reads of a similar size, and freed after a while", () => {
+test("released memory is reused for reads of a similar size, and freed if it stays unused", () => {
   const buffers = new ReadBuffers();
   const first = buffers.take(1000);
   const second = buffers.take(1000);

@@ -8,7 +8,7 @@ const SIZE_FACTOR_MAX = 2;
  */
 const UNUSED_MAX = 16;
 
-/** Memory for one read from the disk, which is reused when the data is no longer in use. */
+/** A buffer for one disk read. The buffer is reused once its data is no longer needed. */
 export class ReadBuffer implements Loan {
   readonly memory: Uint8Array;
   private readonly buffers: ReadBuffers;

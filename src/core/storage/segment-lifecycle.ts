@@ -52,7 +52,7 @@ export function removeSegments(log: Log): void {
   const start = log.segmentList[0].baseOffset;
   log.advanceStart(Math.max(start, log.logStartOffset));
   dropTailBelow(log, start);
-  // A reader at the end of a removed segment must look for the next one.
+  // A reader at the end of a removed segment must look for the next segment.
   if (log.readHintSegment !== null && removed.includes(log.readHintSegment)) {
     log.readHintOffset = -1;
     log.readHintSegment = null;

@@ -19,8 +19,8 @@ const MAX_RELATIVE_OFFSET = 2147483647;
 
 /**
  * A segment of a log: a file with record batches, and three indexes. `size` is the number of
- * appended bytes, and `writtenBytes` the number of those that are in the file, so 0 ≤ writtenBytes
- * ≤ size.
+ * appended bytes, and `writtenBytes` is the number of bytes written to the file, so 0 ≤
+ * writtenBytes ≤ size.
  */
 export class Segment {
   readonly baseOffset: number;
@@ -143,16 +143,16 @@ export class Segment {
   }
 
   /**
-   * Returns the paths of all files. The record file comes last, so that if it exists, the others
-   * exist too.
+   * Returns the paths of all files. The record file comes last, so that its existence implies that
+   * the other files exist.
    */
   paths(): string[] {
     return [this.offsetIndex.path, this.timeIndex.path, this.transactionIndex.path, this.file.path];
   }
 
   /**
-   * Returns the timestamp for retention: that of the newest record or, if the records have no
-   * timestamps, that of the last write to the file.
+   * Returns the timestamp for retention: the timestamp of the newest record or, if the records have
+   * none, the file's modification time.
    */
   retentionTimestamp(): number {
     const newest = this.newestTimestamp();

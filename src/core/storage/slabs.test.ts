@@ -5,7 +5,7 @@ import { Slabs } from "./slabs.js";
 const SLAB_BYTES = 4096;
 const HALF = new Uint8Array(SLAB_BYTES / 2);
 
-test("a memory block is reused only after everything in it was released", () => {
+test("a memory block is reused only after all of its contents have been released", () => {
   const slabs = new Slabs(SLAB_BYTES);
   const first = slabs.withRoom(HALF.length);
   const record = first.put(HALF.fill(1));

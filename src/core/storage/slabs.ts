@@ -1,8 +1,8 @@
 /** Reusable memory that must be released after each use. */
 export interface Loan {
   /**
-   * Must be called once for each use. If it is never called, the garbage collector frees the
-   * memory.
+   * Releases the memory. Call this method once for each use. If it is never called, the garbage
+   * collector frees the memory.
    */
   release(): void;
 }
@@ -31,7 +31,10 @@ export class Slab implements Loan {
     return this.memory.length - this.at;
   }
 
-  /** Copies the bytes into the block and returns the copy. They must fit. */
+  /**
+   * Copies the bytes into the block and returns the copy. The bytes must fit into the remaining
+   * space.
+   */
   put(bytes: Uint8Array): Uint8Array {
     const copy = this.memory.subarray(this.at, this.at + bytes.length);
     copy.set(bytes);

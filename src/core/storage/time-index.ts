@@ -16,7 +16,7 @@ export class TimeIndex extends IndexFile {
     this.baseOffset = baseOffset;
   }
 
-  /** Adds an entry if `timestamp` is larger than that of the last entry. */
+  /** Adds an entry if `timestamp` is larger than the last entry's timestamp. */
   maybeAppend(timestamp: number, offset: number): void {
     if (timestamp <= this.lastTimestamp) return;
     assert(this.count === 0 || offset >= this.offsetAt(this.count - 1), "offsets in a time index must not decrease");

@@ -30,9 +30,9 @@ export class TransactionIndex extends IndexFile {
   }
 
   /**
-   * Adds the aborted transactions that overlap [from, to) to `into`. Returns whether later segments
-   * cannot contain more of them. This is the case if a transaction's last stable offset is at or
-   * above `to`, because all earlier transactions were complete by then.
+   * Adds the aborted transactions that overlap [from, to) to `into`. Returns whether the search is
+   * complete, so that later segments can be skipped. This is the case if a transaction's last
+   * stable offset is at or above `to`, because all earlier transactions were complete by then.
    */
   collect(from: number, to: number, into: AbortedTransaction[]): boolean {
     const bytes = this.count === 0 ? null : this.load();

@@ -10,7 +10,7 @@ const TIME_MS = 1_700_000_000_000;
 const HOUR_MS = 3_600_000;
 const PRODUCER = 9;
 
-/** The log of a partition, and producer 9 with its transactions. */
+/** A partition's log to which producer 9 writes transactions. */
 class TransactionalLog {
   readonly log: Log;
   private readonly clock: { wall: number };
@@ -110,7 +110,7 @@ test("a batch that overtook an earlier batch is rejected until the earlier batch
   }
 });
 
-test("a transaction marker may be repeated, and a late marker does not end a later transaction", () => {
+test("a repeated or late transaction marker does not end a later transaction", () => {
   const partition = new TransactionalLog(true);
   partition.write(0, partition.createGuard(0));
   assert.equal(partition.mark({ producerEpoch: 1 }), "NONE");

@@ -2,7 +2,7 @@
  * Produce (key 0): appends record batches to partitions.
  *
  * - 3: oldest version in Kafka 4; record batches v2 only
- * - 4: the producer knows KAFKA_STORAGE_ERROR
+ * - 4: may return KAFKA_STORAGE_ERROR
  * - 5: response adds logStartOffset
  * - 6: unchanged format
  * - 7: zstd is allowed (KIP-110)
@@ -12,7 +12,7 @@
  *   names the new leader (KIP-951)
  * - 11: may return TRANSACTION_ABORTABLE (KIP-890)
  * - 12: a transactional produce implicitly adds its partitions to the transaction (KIP-890)
- * - 13: request and response add topicId; drop name
+ * - 13: request and response replace name with topicId
  */
 import { array, int16, int32, int64, message, records, string, struct, uuid, type Value } from "../schema.js";
 

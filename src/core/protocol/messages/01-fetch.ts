@@ -5,20 +5,21 @@
  * - 5: request and response add logStartOffset
  * - 6: may return KAFKA_STORAGE_ERROR
  * - 7: request adds sessionId, sessionEpoch and forgottenTopicsData; response adds errorCode and
- *   sessionId; sessions (KIP-227)
+ *   sessionId for fetch sessions (KIP-227)
  * - 8: the broker responds before it throttles (KIP-219)
  * - 9: request adds currentLeaderEpoch
  * - 10: may return zstd (KIP-110)
- * - 11: request adds rackId; response adds preferredReadReplica; reads from the nearest replica
- *   (KIP-392)
+ * - 11: request adds rackId; response adds preferredReadReplica for reading from the nearest
+ *   replica (KIP-392)
  * - 12: flexible; request adds clusterId (tagged) and lastFetchedEpoch; response adds
- *   divergingEpoch (tagged), currentLeader (tagged) and snapshotId (tagged); truncation on fetch
+ *   divergingEpoch (tagged), currentLeader (tagged) and snapshotId (tagged) for truncation on fetch
  *   (KIP-595)
- * - 13: request and response add topicId; drop topic; topic ids (KIP-516)
+ * - 13: request and response replace topic with topicId (KIP-516)
  * - 14: may return OFFSET_MOVED_TO_TIERED_STORAGE (KIP-405)
- * - 15: request adds replicaState (tagged); drops replicaId; broker epochs of followers (KIP-903)
- * - 16: response adds nodeEndpoints (tagged); KIP-951
- * - 17: request adds replicaDirectoryId (tagged); KIP-853
+ * - 15: request replaces replicaId with replicaState (tagged), which includes the follower's broker
+ *   epoch (KIP-903)
+ * - 16: response adds nodeEndpoints (tagged, KIP-951)
+ * - 17: request adds replicaDirectoryId (tagged, KIP-853)
  * - 18: request adds highWatermark (tagged); followers report their high watermark (KIP-1166)
  */
 import {

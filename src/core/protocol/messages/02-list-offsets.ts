@@ -11,7 +11,7 @@
  * - 7: timestamp −3, the largest timestamp (KIP-734)
  * - 8: timestamp −4, the local log start (KIP-405)
  * - 9: timestamp −5, the last tiered offset (KIP-1005)
- * - 10: request adds timeoutMs; for slow remote storage (KIP-1075)
+ * - 10: request adds timeoutMs for slow remote storage (KIP-1075)
  * - 11: timestamp −6, the earliest offset not yet tiered (KIP-1023)
  */
 import { array, int8, int16, int32, int64, message, string, type Value } from "../schema.js";

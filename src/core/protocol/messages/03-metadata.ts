@@ -5,7 +5,7 @@
  * - 1: request topics may be null; response adds rack, controllerId and isInternal
  * - 2: response adds clusterId
  * - 3: response adds throttleTimeMs
- * - 4: request adds allowAutoTopicCreation; KIP-204
+ * - 4: request adds allowAutoTopicCreation (KIP-204)
  * - 5: response adds offlineReplicas
  * - 6: the broker responds before it throttles (KIP-219)
  * - 7: response adds leaderEpoch

@@ -9,7 +9,7 @@
  * - 7: request adds groupInstanceId
  * - 8: flexible
  * - 9: supports the consumer protocol (KIP-848); may return STALE_MEMBER_EPOCH
- * - 10: request and response add topicId; drop name; topic ids
+ * - 10: request and response replace name with topicId
  */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 

@@ -10,8 +10,8 @@
  * - 7: request adds requireStable
  * - 8: request adds groups; drops groupId and topics; response adds groups; drops topics and
  *   errorCode; several groups in one request (KIP-709)
- * - 9: request adds memberId and memberEpoch; member epochs (KIP-848)
- * - 10: request and response add topicId; drop name; topic ids
+ * - 9: request adds memberId and memberEpoch (KIP-848)
+ * - 10: request and response replace name with topicId
  */
 import { array, bool, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 

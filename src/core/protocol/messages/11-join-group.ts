@@ -6,7 +6,7 @@
  * - 2: response adds throttleTimeMs
  * - 3: the broker responds before it throttles (KIP-219)
  * - 4: a first join gets MEMBER_ID_REQUIRED and an id (KIP-394)
- * - 5: request and response add groupInstanceId; static members (KIP-345)
+ * - 5: request and response add groupInstanceId for static members (KIP-345)
  * - 6: flexible
  * - 7: response adds protocolType; protocolName may be null
  * - 8: request adds reason

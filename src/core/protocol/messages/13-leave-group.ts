@@ -4,8 +4,8 @@
  * - 0: first version
  * - 1: response adds throttleTimeMs
  * - 2: the broker responds before it throttles (KIP-219)
- * - 3: request adds members; drops memberId; response adds members; several members, static ones
- *   too (KIP-345)
+ * - 3: request replaces memberId with members, which may include static members; response adds
+ *   members (KIP-345)
  * - 4: flexible
  * - 5: request adds reason
  */

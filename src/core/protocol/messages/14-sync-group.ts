@@ -1,6 +1,5 @@
 /**
- * SyncGroup (key 14): the leader of a classic group sends the assignment, and each member receives
- * its partitions.
+ * SyncGroup (key 14): distributes the assignment from the leader of a classic group to its members.
  *
  * - 0: first version
  * - 1: response adds throttleTimeMs

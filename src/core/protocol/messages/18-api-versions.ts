@@ -5,9 +5,9 @@
  * - 0: first version
  * - 1: response adds throttleTimeMs
  * - 2: the broker responds before it throttles (KIP-219)
- * - 3: flexible; request adds clientSoftwareName and clientSoftwareVersion; response adds
- *   supportedFeatures (tagged), finalizedFeaturesEpoch (tagged), finalizedFeatures (tagged) and
- *   zkMigrationReady (tagged); flexible, except the header of the response (KIP-511, KIP-584)
+ * - 3: flexible, except for the response header; request adds clientSoftwareName and
+ *   clientSoftwareVersion; response adds supportedFeatures (tagged), finalizedFeaturesEpoch
+ *   (tagged), finalizedFeatures (tagged) and zkMigrationReady (tagged; KIP-511, KIP-584)
  * - 4: includes features whose lowest level is 0
  */
 import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";

@@ -5,7 +5,7 @@
  * - 3: the broker responds before it throttles (KIP-219)
  * - 4: partitions and replication factor may be −1, the broker's defaults (KIP-464)
  * - 5: flexible; response adds topicConfigErrorCode (tagged), numPartitions, replicationFactor and
- *   configs; configs of the created topic (KIP-525)
+ *   configs (KIP-525)
  * - 6: may return THROTTLING_QUOTA_EXCEEDED (KIP-599)
  * - 7: response adds topicId
  */

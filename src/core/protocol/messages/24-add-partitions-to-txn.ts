@@ -8,7 +8,7 @@
  * - 3: flexible
  * - 4: request adds transactions; drops v3AndBelowTransactionalId, v3AndBelowProducerId,
  *   v3AndBelowProducerEpoch and v3AndBelowTopics; response adds errorCode and resultsByTransaction;
- *   drops resultsByTopicV3AndBelow; several transactions at once, between brokers (KIP-890)
+ *   drops resultsByTopicV3AndBelow; brokers can send several transactions in one request (KIP-890)
  * - 5: may return TRANSACTION_ABORTABLE (KIP-890)
  */
 import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";

@@ -1,5 +1,5 @@
 /**
- * WriteTxnMarkers (key 27): the transaction coordinator writes commit and abort markers into
+ * WriteTxnMarkers (key 27): writes the transaction coordinator's commit and abort markers to
  * partitions.
  *
  * - 1: oldest version in Kafka 4

@@ -1,6 +1,5 @@
 /**
- * AlterPartition (key 56): lets a partition's leader request a change of the ISR from the
- * controller.
+ * AlterPartition (key 56): lets a partition's leader request an ISR change from the controller.
  *
  * - 2: oldest version in Kafka 4
  * - 3: request adds newIsrWithEpochs; drops newIsr

@@ -1,5 +1,5 @@
 /**
- * FetchSnapshot (key 59): reads a piece of a metadata snapshot.
+ * FetchSnapshot (key 59): reads a chunk of a metadata snapshot.
  *
  * - 0: first version
  * - 1: request adds replicaDirectoryId (tagged); response adds nodeEndpoints (tagged)

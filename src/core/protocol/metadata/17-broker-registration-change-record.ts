@@ -1,5 +1,6 @@
 /**
- * Metadata record 17: a broker was fenced or unfenced, is shutting down, or has other directories.
+ * Metadata record 17: a broker was fenced or unfenced, is shutting down, or changed its log
+ * directories.
  *
  * - 0: first version
  * - 1: adds inControlledShutdown (tagged)

@@ -1,4 +1,4 @@
-/** Metadata record 20: has no content. It is written so that the high watermark keeps advancing. */
+/** Metadata record 20: an empty record, written so that the high watermark keeps advancing. */
 import { message, type Value } from "../schema.js";
 
 export const NoOpRecord = message("NoOpRecord", "0", "0+", {});

@@ -93,9 +93,9 @@ export function baseTimestamp(b: Uint8Array, at: number): number {
 }
 
 /**
- * Returns the maximum timestamp, limited to the range of safe integers, which includes all times in
- * ms. Timestamps in other units, such as ns, are stored unchanged but treated as far in the past or
- * future.
+ * Returns the maximum timestamp, clamped to the range of safe integers, which covers all realistic
+ * times in ms. Timestamps in other units, such as ns, are stored unchanged but treated as far in
+ * the past or future.
  */
 export function maxTimestamp(b: Uint8Array, at: number): number {
   return clampTimestamp(readInt64(b, at + 35));

@@ -5,8 +5,8 @@ export const CODEC_NAMES = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 export const DECOMPRESSED_MAX_CONFIG = "holdfast.decompressed.batch.max.bytes";
 /**
- * Maximum size of a batch's decompressed records, in bytes. The default of
- * `DECOMPRESSED_MAX_CONFIG`, which also applies where no config is available.
+ * Maximum size of a batch's decompressed records, in bytes. This is the default of
+ * `DECOMPRESSED_MAX_CONFIG`, and applies where no config is available.
  */
 export const DECOMPRESSED_MAX_BYTES = 268435456;
 
@@ -43,7 +43,7 @@ export function compressRecords(
 
 /**
  * Header that snappy-java's SnappyOutputStream writes, with version 1 and lowest compatible version
- * 1. Blocks follow, each after its int32 length.
+ * 1. The blocks follow, each prefixed with its int32 length.
  */
 const JAVA_SNAPPY = new Uint8Array([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1]);
 const JAVA_SNAPPY_BLOCK_BYTES = 32768;

@@ -123,7 +123,7 @@ export function decompressedBytes(codec: number, b: Uint8Array, isBound = false)
   }
 }
 
-/** Returns the decompressed size of a gzip member, which ends with this size. */
+/** Returns the decompressed size of a gzip member, which is stored in the member's trailer. */
 function gzipBytes(b: Uint8Array): number {
   const at = b.length - 4;
   return (b[at] | (b[at + 1] << 8) | (b[at + 2] << 16) | (b[at + 3] << 24)) >>> 0;
@@ -144,8 +144,8 @@ function javaSnappyBytes(b: Uint8Array): number {
 const ZSTD_LAST_BLOCK_RATIO_MAX = 50;
 
 /**
- * Estimates the decompressed size of a zstd frame that does not contain it. Assumes that all blocks
- * except the last are full, as encoders write them.
+ * Estimates the decompressed size of a zstd frame whose header omits the content size. Assumes that
+ * all blocks except the last are full, as encoders write them.
  */
 function zstdBlocksBytes(b: Uint8Array): number {
   if (b.length < 6) return 0;

@@ -9,7 +9,7 @@ import { DECOMPRESSED_MAX_BYTES, DECOMPRESSED_MAX_CONFIG, decompressRecords } fr
  * values are positions in `bytes`, and a length of −1 means null.
  */
 export class RecordCursor {
-  /** Bytes that the positions refer to. These are the batch, or its decompressed records. */
+  /** Bytes that the positions refer to: the batch itself, or its decompressed records. */
   bytes: Uint8Array;
   offset: number;
   offsetDelta: number;
@@ -222,7 +222,7 @@ export class RecordCursor {
     return this.valueLength < 0 ? null : this.bytes.subarray(this.valueAt, this.valueAt + this.valueLength);
   }
 
-  /** Views of the record's headers. Too slow for code that runs for every record. */
+  /** Views of the record's headers. Avoid this getter on hot paths, because it is slow. */
   get headers(): { key: Uint8Array; value: Uint8Array | null }[] {
     const list: { key: Uint8Array; value: Uint8Array | null }[] = [];
     const resume = this.position;
@@ -246,8 +246,8 @@ export class RecordCursor {
   }
 
   /**
-   * Reads a varint. May read past the end of the array, where bytes count as 0. The caller must
-   * check afterwards that the position is within the limit.
+   * Reads a varint. May read past the end of the array, where missing bytes are read as 0. The
+   * caller must check afterwards that the position is within the limit.
    */
   private varint(): number {
     const b = this.bytes;

@@ -13,8 +13,8 @@ import { RecordCursor } from "./cursor.js";
 import { BatchValidator, type ValidationRules } from "./validate.js";
 
 /**
- * Supports gzip. For "snappy", it only adds a marker in front of the data, which is enough to test
- * the framing.
+ * A `Compression` that supports gzip. For snappy, it only prepends a marker, which is enough to
+ * test the framing.
  */
 class TestCompression implements Compression {
   supports(codec: CodecId): boolean {
@@ -85,7 +85,7 @@ function validate(bytes: Uint8Array, rules: Partial<ValidationRules> = {}, versi
   return validator;
 }
 
-test("records survive encoding and decoding with each codec", () => {
+test("records round-trip with each compression codec", () => {
   for (const codec of [0, 1, 2] as const) {
     const bytes = buildTestBatch({ codec, baseOffset: 40 });
     const cursor = new RecordCursor(PORTS.compression);
@@ -146,7 +146,7 @@ test("snappy records are read in both framings and written in Java's framing", (
   assert.throws(() => decompressRecords(PORTS.compression, 2, cut, 0, cut.length), CompressionError);
 });
 
-test("the decompressed size of a batch is limited, and the error names the config", () => {
+test("a batch that exceeds the decompressed size limit is rejected with an error that names the config", () => {
   const batch = () => buildTestBatch({ codec: 1 }, [{ key: null, value: new Uint8Array(5_000_000) }]);
   assert.ok(batch().length < 5_000_000 / 900);
   assert.equal(validate(batch()).error, ErrorCode.NONE);
@@ -173,11 +173,11 @@ test("timestamps in nanoseconds, including Go's zero time, are kept unless the t
     cursor.reset(stored, 0);
     assert.ok(cursor.next());
     assert.equal(cursor.exactTimestamp, String(timestamp));
-    // As in Apache Kafka, a batch whose latest timestamp is before 1970 counts as having no
+    // As in Apache Kafka, a batch whose latest timestamp is before 1970 is treated as having no
     // timestamp.
     if (timestamp > 0n) assert.deepEqual(stored.subarray(16), before.subarray(16));
     // The default limit is one hour in the future. As in Apache Kafka, the lowest possible
-    // timestamp counts as in the future.
+    // timestamp is treated as a future timestamp.
     const isPast = timestamp === zeroTime;
     assert.equal(validate(sent).error, isPast ? ErrorCode.NONE : ErrorCode.INVALID_TIMESTAMP, String(timestamp));
   }
@@ -390,7 +390,7 @@ test("on a topic with CreateTime, a producer's LogAppendTime flag is cleared, as
   assert.ok(!batch.isLogAppendTime(result.bytes, 0));
 });
 
-test("only a coordinator can write a transaction marker, which is a control batch", () => {
+test("a transaction marker is a control batch that only a coordinator can write", () => {
   const marker = buildEndTransactionMarker(
     { timestamp: NOW, producerId: 4, producerEpoch: 2, coordinatorEpoch: 9, commit: false },
     PORTS,

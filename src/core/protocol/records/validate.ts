@@ -26,7 +26,7 @@ import { compressRecords } from "./compression.js";
 import { RecordCursor } from "./cursor.js";
 import { varintSize, varlongSize, writeVarint, writeVarlong } from "./varint.js";
 
-/** The reason why a record, and with it the whole batch, was rejected. */
+/** The reason why a record was rejected, which rejects the whole batch. */
 export interface RecordError {
   readonly batchIndex: number;
   readonly message: string | null;
@@ -68,7 +68,7 @@ const MAX_RECORD_ERRORS = 1000;
  * client has numbered its records wrongly. The fields contain the result until the next call.
  */
 export class BatchValidator {
-  /** Error code of the validation. If it is 0, `bytes` is the batch to append. */
+  /** Error code of the validation. If the code is 0, `bytes` is the batch to append. */
   error: number;
   message: string | null;
   recordErrors: readonly RecordError[];
@@ -251,10 +251,10 @@ export class BatchValidator {
     const cursor = this.cursor;
     const usesCreateTime = rules.messageTimestampType === "CreateTime";
     const batchHasLogAppendTime = isLogAppendTime(this.bytes, 0);
-    // A client may use real time or cluster time. Cluster time is behind if it began at an old
-    // snapshot.
+    // A client may use real time or cluster time. Cluster time is behind if the cluster started
+    // from an old snapshot.
     const latest = now - Math.min(skippedMs, 0) + limitOrInfinity(rules.messageTimestampAfterMaxMs);
-    // Apache Kafka treats a timestamp as in the future if its difference from the current time
+    // Apache Kafka treats a timestamp as a future timestamp if its difference from the current time
     // exceeds 64 bits.
     const lowest = Number.isFinite(latest) ? now - 2 ** 63 : Number.NEGATIVE_INFINITY;
     const earliest = Math.max(

@@ -38,7 +38,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   baseOffset: number;
   logAppendTime: number;
   logStartOffset: number;
-  /** Current leader, set with NOT_LEADER_OR_FOLLOWER if this broker knows it; otherwise −1. */
+  /** Current leader to return with NOT_LEADER_OR_FOLLOWER; −1 if unknown. */
   leaderId: number;
   leaderEpoch: number;
   /** Operation and wait list of a part that waits for replicas; null otherwise. */
@@ -97,7 +97,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   }
 }
 
-/** Notified of appends that had to wait. */
+/** A listener for appends that had to wait. */
 export interface AppendCompletion {
   /** Called when the last waiting part of an append has its result. */
   onPartsDone(operation: AppendOperation): void;
@@ -105,25 +105,28 @@ export interface AppendCompletion {
 }
 
 /**
- * Appends to several partitions, and completes when all of them have a result. Pass it to
+ * An append to several partitions, which completes when all of them have a result. Pass it to
  * `Operations.append` once.
  */
 export abstract class AppendOperation implements DelayedOperation, AppendOptions {
-  /** Acknowledgement that the producer requests: −1 (all), 0 or 1. */
+  /** The producer's `acks` setting: −1 (all), 0 or 1. */
   readonly acks: number;
   readonly timeoutMs: number;
   readonly origin: AppendOrigin;
   /** Version of the Produce request. Old versions must not use zstd. */
   readonly requestVersion: number;
-  /** For transaction markers: `transaction.version` of the client. */
+  /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion: number;
   readonly parts: AppendPart[];
-  /** Batches that were rejected on the same connection; null if the broker itself appends. */
+  /**
+   * Batches that were rejected on the same connection; null if the append comes from the broker
+   * itself.
+   */
   readonly rejectedBatches: RejectedBatches | null;
 
   /** Receiver of the results of waiting parts. Set when the operation starts. */
   completion: AppendCompletion | null;
-  /** Number of parts that still wait for replicas. */
+  /** Number of parts that are still waiting for replicas. */
   waitingParts: number;
   deadlineMs: number;
   watchIndex: number;
@@ -169,8 +172,8 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   }
 
   /**
-   * Calls `onGone` if the client disconnects, or has disconnected, before the returned function is
-   * called. The broker's own appends have no client.
+   * Calls `onGone` if the client has disconnected or disconnects later. Returns a function that
+   * stops watching. The broker's own appends have no client.
    */
   watchClient(_onGone: () => void): () => void {
     return NO_CLIENT_TO_WATCH;
@@ -214,7 +217,7 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   }
 
   /**
-   * Called once when every part has its result: within `append` if nothing had to wait, or else
+   * Called once when every part has its result: within `append` if nothing had to wait, otherwise
    * later.
    */
   abstract onAppended(): void;

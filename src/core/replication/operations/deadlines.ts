@@ -2,7 +2,7 @@ import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 
 /** Minimum interval between checks, and therefore the maximum delay of a timeout, in ms. */
 const CHECK_MS = 100;
-/** Number of operations above which finished operations are removed at each interval. */
+/** Number of tracked operations above which the finished ones are purged at each check. */
 const CLEANUP_THRESHOLD = 32;
 
 /**
@@ -11,7 +11,7 @@ const CLEANUP_THRESHOLD = 32;
 export interface DelayedOperation {
   readonly timeoutMs: number;
   readonly isDone: boolean;
-  /** Time of the timeout, by the monotonic clock. Set by `Deadlines`. */
+  /** Deadline on the monotonic clock, in ms. Set by `Deadlines`. */
   deadlineMs: number;
   /** Index of the operation in the list of `Deadlines`. */
   watchIndex: number;
@@ -20,14 +20,14 @@ export interface DelayedOperation {
 }
 
 /**
- * Ends operations after their timeout. They share one timer, because nearly all of them finish long
- * before their timeout.
+ * Expires operations after their timeout. All operations share one timer, because nearly all of
+ * them finish long before they time out.
  */
 export class Deadlines implements TimerTask {
   private readonly ports: Ports;
   private readonly operations: DelayedOperation[];
   private timer: Timer | null;
-  /** Time when the timer is due, by the monotonic clock. */
+  /** Time at which the timer fires, in monotonic ms. */
   private checkMs: number;
 
   constructor(ports: Ports) {

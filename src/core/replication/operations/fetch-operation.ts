@@ -24,7 +24,7 @@ export class FetchPart extends LogRead {
    * fetch has a limit too.
    */
   partitionMaxBytes: number;
-  /** Leader epoch that the reader knows, or −1. */
+  /** Leader epoch known to the reader; −1 if it sent none. */
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
   followerLogStart: number;
@@ -38,7 +38,7 @@ export class FetchPart extends LogRead {
   /** Epoch after which the reader's log diverges from the leader's; −1 if it does not diverge. */
   divergingEpoch: number;
   divergingEndOffset: number;
-  /** Current leader, set with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH; −1 if unknown. */
+  /** Current leader to return with NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH; −1 if unknown. */
   leaderId: number;
   leaderEpoch: number;
   /** Broker from which the consumer should fetch instead; −1 for this broker. */
@@ -55,13 +55,15 @@ export class FetchPart extends LogRead {
   readEpoch: number;
   operation: FetchOperation | null;
 
-  /** The partitions of the follower's session; null for consumers and without a session. */
+  /**
+   * The partitions of the follower's session; null for consumers and for fetches without a session.
+   */
   watched: WatchedParts | null;
   /** Whether `watched.due` contains this part. */
   isDue: boolean;
   /** Whether the partition has changed since it was last checked. */
   isStale: boolean;
-  /** The follower's state, as the leader knows it; null for a consumer. */
+  /** The leader's view of the follower's state; null for a consumer. */
   replica: RemoteReplica | null;
 
   constructor(topic: string, topicId: Uuid, index: number) {
@@ -97,7 +99,7 @@ export class FetchPart extends LogRead {
     this.replica = null;
   }
 
-  /** Marks the partition, so that the waiting or the next fetch checks it. */
+  /** Marks the partition as changed, so that the waiting fetch or the next fetch checks it. */
   markStale(): void {
     const { watched } = this;
     if (watched === null) return;
@@ -190,15 +192,15 @@ export class FetchPart extends LogRead {
 const FIRST_WAIT_MS = 20;
 
 /**
- * A fetch by a consumer or follower. It reads available data, or else waits for `minBytes` up to
- * `maxWaitMs`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, within that call or
- * in a later turn.
+ * A fetch by a consumer or follower. It returns the available data, waiting up to `maxWaitMs` for
+ * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, within that call or in
+ * a later turn.
  */
 export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly version: number;
   /** Broker id of the follower; −1 for a consumer. */
   readonly replicaId: number;
-  /** The follower's broker epoch, or −1. */
+  /** The follower's broker epoch; −1 if it sent none. */
   readonly replicaEpoch: number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
@@ -207,7 +209,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly rackId: string;
   /** Partitions to check, in the order in which they are read. */
   parts: readonly FetchPart[];
-  /** All partitions of the follower's session; null for consumers and without a session. */
+  /**
+   * All partitions of the follower's session; null for consumers and for fetches without a session.
+   */
   watched: WatchedParts | null;
 
   /** Bytes read from all partitions. */
@@ -217,7 +221,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
    * `minBytes` is compared with this number.
    */
   private bytesReadable: number;
-  /** Maximum number of bytes to read. Less than `maxBytes` if memory is short. */
+  /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
   private readBytesMax: number;
   /** Whether the response has room for records that have not been appended yet. */
   private canGrow: boolean;
@@ -284,8 +288,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   }
 
   /**
-   * Called with the number of bytes that the response uses, or will use after a disk read. 0 when
-   * the fetch is done.
+   * Called with the number of bytes that the response uses, or will use after a disk read. The
+   * number is 0 when the fetch is done.
    */
   protected onMemoryUsed(_bytes: number): void {}
 
@@ -349,7 +353,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.readNextParts();
   }
 
-  /** Reads the partitions from `next` on, until a read must wait for the disk. */
+  /** Reads the partitions, starting at index `next`, until a read must wait for the disk. */
   private readNextParts(): void {
     const manager = this.manager as FetchedReplicas;
     const { parts } = this;

@@ -90,7 +90,7 @@ test("a second concurrent request closes the fetch session", () => {
   assert.equal(sessions.contextFor(request(id, 1), VERSION, false).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
 });
 
-test("the number of sessions is limited, and a follower's session evicts a consumer's", () => {
+test("when the session cache is full, a follower's session evicts a consumer's session", () => {
   const sessions = new FetchSessions(new TestPorts(), 1);
   const first = sessions.contextFor(request(0, 0, [0]), VERSION, false).sessionId;
   assert.equal(sessions.contextFor(request(0, 0, [0]), VERSION, false).sessionId, 0);

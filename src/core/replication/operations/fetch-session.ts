@@ -8,7 +8,7 @@ import { WatchedParts } from "./watched-parts.js";
 const INITIAL_EPOCH = 0;
 const FINAL_EPOCH = -1;
 /**
- * Time for which a session must be unused before another session of its kind can evict it, in ms.
+ * Idle time after which a session can be evicted by another session with the same privilege, in ms.
  */
 const EVICTION_MS = 120000;
 
@@ -69,7 +69,7 @@ export class FetchSession {
     if (this.watched !== null) return this.watched.due;
     if (this.isOrderStale) {
       this.isOrderStale = false;
-      // The remaining partitions keep their order, so that each gets its turn.
+      // The remaining partitions keep their order, so that they are served fairly.
       const kept = this.ordered.filter((part) => this.find(part) === part);
       const known = new Set(kept);
       for (const parts of this.topics.values())
@@ -169,15 +169,15 @@ export class FetchContext {
   errorCode = ErrorCode.NONE as number;
   /** Session of the request. If null, the response contains all requested partitions. */
   session: FetchSession | null = null;
-  /** Session id for the response, or 0. */
+  /** Session id for the response; 0 if there is no session. */
   sessionId = 0;
   isIncremental = false;
   parts: readonly FetchPart[] = NO_PARTS;
 }
 
 /**
- * The fetch sessions of a broker, at most `max.incremental.fetch.session.cache.slots` (KIP-227;
- * Kafka's FetchSessionCache).
+ * The cache of a broker's fetch sessions, limited to `max.incremental.fetch.session.cache.slots`
+ * (KIP-227; Kafka's FetchSessionCache).
  */
 export class FetchSessions {
   private readonly ports: Ports;
@@ -241,7 +241,7 @@ export class FetchSessions {
       context.session = session;
       context.isIncremental = true;
       context.parts = session.parts;
-      // A session without partitions ends.
+      // Close the session if it has no partitions left.
       if (session.isEmpty) this.removeSession(sessionId);
       else {
         // The map is ordered by last use, so the session moves to the end.
@@ -279,8 +279,8 @@ export class FetchSessions {
   }
 
   /**
-   * Evicts the least recently used session if it has been idle for long enough, or if a follower
-   * needs a session and a consumer has one. Returns whether there is room.
+   * Evicts the least recently used session if it has been idle for long enough, or a consumer's
+   * session if a follower needs the slot. Returns whether there is room.
    */
   private makeRoom(isPrivileged: boolean, nowMs: number): boolean {
     if (this.sessions.size < this.slots) return true;

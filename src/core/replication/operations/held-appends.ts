@@ -4,7 +4,7 @@ import type { Deadlines, DelayedOperation } from "./deadlines.js";
 
 type StartAppend = (operation: AppendOperation, sinceMs: number) => void;
 
-/** An append in the queue, which has not started yet. */
+/** A queued append that has not started yet. */
 class HeldAppend implements DelayedOperation {
   readonly operation: AppendOperation;
   readonly source: object | string;
@@ -40,13 +40,13 @@ class HeldAppend implements DelayedOperation {
 }
 
 /**
- * Queue of appends that wait because the disk does not keep up with one of their logs. Appends with
+ * Queue of appends that wait because the disk cannot keep up with one of their logs. Appends with
  * the same source stay in order. An append that is removed before it starts has no effect: either
  * it fails with REQUEST_TIMED_OUT, which producers retry, or its client has disconnected.
  */
 export class HeldAppends {
   private readonly queue: Set<HeldAppend>;
-  /** Number of waiting appends by source. */
+  /** Number of waiting appends per source. */
   private readonly sources: Map<object | string, number>;
   private readonly deadlines: Deadlines;
   /** Limit for `orphanedBytes`. */

@@ -29,7 +29,7 @@ function queryOffset(
 
 const ANY_TIME = 0;
 
-test("a new leader only reports the end of the log once all records before its epoch are committed", () => {
+test("a new leader reports the end of the log only after all records from earlier epochs are committed", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   replicas.append(1);

@@ -23,8 +23,8 @@ export const OffsetSpec = {
 export type OffsetReader = "uncommitted" | "committed" | "follower" | "debug";
 
 /**
- * A ListOffsets query: finds the offset for a timestamp or an `OffsetSpec`. The result is complete
- * when `begin` returns true, or else when `onListed` is called.
+ * A ListOffsets query, which finds the offset for a timestamp or an `OffsetSpec`. The result is
+ * complete when `begin` returns true, or otherwise when `onListed` is called.
  */
 export abstract class ListOffsetsQuery extends OffsetLookup {
   private manager: ReplicaManager | null = null;

@@ -28,7 +28,7 @@ interface OperationsOwner extends ReplicaContext {
 export class Operations implements AppendCompletion {
   readonly deadlines: Deadlines;
   private readonly manager: OperationsOwner;
-  /** Appends that cannot start because the disk does not keep up. */
+  /** Appends that cannot start because the disk cannot keep up. */
   private readonly held: HeldAppends;
   /** Whether held appends may start at the end of this turn. */
   private hasProgress: boolean;
@@ -80,9 +80,7 @@ export class Operations implements AppendCompletion {
     );
   }
 
-  /**
-   * Appends without waiting for the disk. The timeout started at `sinceMs`, by the monotonic clock.
-   */
+  /** Appends without waiting for the disk. The timeout counts from `sinceMs`, in monotonic ms. */
   private appendNow(operation: AppendOperation, sinceMs: number): void {
     const { manager } = this;
     const { tail } = manager.options.logs.context;
@@ -147,8 +145,8 @@ export class Operations implements AppendCompletion {
   }
 
   /**
-   * Resumes a waiting fetch at the end of this turn. Called when something that the fetch may be
-   * waiting for has changed.
+   * Resumes a waiting fetch at the end of this turn. Called when a change may allow the fetch to
+   * complete.
    */
   wake(operation: WaitingFetch): void {
     if (operation.isWoken) return;
@@ -177,8 +175,8 @@ export class Operations implements AppendCompletion {
   }
 
   /**
-   * Fails the appends that have not started. Called after the partitions have ended all other
-   * waits.
+   * Fails the appends that have not started. Called after the partitions have completed all other
+   * waiting operations.
    */
   stop(): void {
     for (let held = this.held.shift(); held !== null; held = this.held.shift()) {

@@ -16,7 +16,7 @@ export interface FetchedReplicas extends ReplicaContext, RackSelection {
   missingReplicaError(topic: string, topicId: Uuid, index: number): number;
   /** Adds the partition's current leader to an error. */
   addCurrentLeader(part: FetchPart): void;
-  /** Returns whether this replica serves reads although it does not lead. */
+  /** Returns whether this replica serves reads although it is not the leader. */
   servesInsteadOfLeader(partition: Partition): boolean;
 }
 
@@ -68,8 +68,8 @@ function findPartition(manager: FetchedReplicas, part: FetchPart): Partition | n
 }
 
 /**
- * Compares the leader epoch that the reader knows with the current one, and returns an ErrorCode.
- * `epoch` is −1 if the reader sent none.
+ * Compares the leader epoch sent by the reader with the current leader epoch, and returns an
+ * ErrorCode. `epoch` is −1 if the reader sent none.
  */
 export function checkEpoch(partition: Partition, epoch: number): number {
   if (epoch < 0 || epoch === partition.leaderEpoch) return ErrorCode.NONE;

@@ -19,7 +19,7 @@ test("an unknown producer may start at any sequence, for example after its topic
   assert.equal(send(replicas, connection, 4712), ErrorCode.NONE);
 });
 
-test("after a batch is rejected, later batches are rejected until the first one has been resent", () => {
+test("batches that follow a rejected batch are rejected until that batch has been resent", () => {
   for (const [first, second] of [
     [0, 1],
     [500, 501],
@@ -36,7 +36,7 @@ test("after a batch is rejected, later batches are rejected until the first one 
   }
 });
 
-test("a batch for a partition that the broker does not know or lead yet counts as rejected", () => {
+test("a batch counts as rejected if the broker does not know or lead its partition yet", () => {
   const replicas = new TestReplicas();
   const connection = new RejectedBatches();
   assert.equal(send(replicas, connection, 3), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);

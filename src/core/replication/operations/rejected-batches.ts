@@ -44,10 +44,10 @@ const FINAL_ERRORS: ReadonlySet<number> = new Set([
  * producer's batches stay in order. Producers send several batches without waiting, and a partition
  * that does not know a producer accepts any first sequence. Therefore, a later batch could be
  * appended before the rejected one, which could then never be appended. To prevent this, later
- * batches are rejected too, until the first one has been resent or the connection has closed.
+ * batches are rejected too, until the rejected batch has been resent or the connection has closed.
  * A producer may also have batches in flight to the previous leader, on another connection.
- * Therefore, a new leader rejects an unknown producer once if it does not start with sequence 0.
- * After that, the producer sends its batches in order.
+ * Therefore, a new leader rejects an unknown producer once if its first batch does not start with
+ * sequence 0. After that, the producer sends its batches in order.
  */
 export class RejectedBatches {
   private readonly rejections: Map<string, Rejection>;

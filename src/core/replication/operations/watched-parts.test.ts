@@ -9,7 +9,7 @@ const OTHER_ID = "QZH3TQyVTOCWWpLhbxpxjQ";
 const THIRD_ID = "RZH3TQyVTOCWWpLhbxpxjQ";
 const ALL = [TOPIC_ID, OTHER_ID, THIRD_ID];
 
-/** Plays broker 2, which follows broker 1 in one session, with the topics `t`, `u` and `v`. */
+/** Simulates broker 2, which fetches the topics `t`, `u` and `v` from broker 1 in one session. */
 class Follower {
   readonly replicas = new TestReplicas();
   private sessionId = 0;
@@ -19,7 +19,7 @@ class Follower {
     for (const [at, id] of ALL.entries()) this.replicas.create({ leader: 1 }, id, ["t", "u", "v"][at]);
   }
 
-  /** Fetches some topics at these offsets. `epoch` is the follower's own broker epoch. */
+  /** Fetches the given topics at the given offsets. `epoch` is the follower's broker epoch. */
   fetch(offsets: Record<string, number>, { forgotten = [] as string[], epoch = 102 } = {}): TestFetch {
     const topics = Object.entries(offsets).map(([topicId, fetchOffset]) => ({
       topic: "",
@@ -61,7 +61,7 @@ function topicsOf(fetch: TestFetch): string[] {
   return fetch.parts.map(({ topicId }) => topicId);
 }
 
-test("a follower's fetch only checks partitions with new data", () => {
+test("a follower's fetch checks only partitions with new data", () => {
   const follower = Follower.withoutNewData();
   const waiting = follower.fetch({});
   assert.deepEqual(topicsOf(waiting), []);
@@ -72,7 +72,7 @@ test("a follower's fetch only checks partitions with new data", () => {
   assert.ok(waiting.only.bytes > 0);
 });
 
-test("a fetch finds changes since the previous fetch, and returns records until the follower has them", () => {
+test("a follower's fetches return new records until the follower has stored them", () => {
   const follower = Follower.withoutNewData();
   follower.replicas.append(1, "x", {}, "v");
   for (let i = 0; i < 2; i++) {
@@ -142,7 +142,7 @@ test("removed partitions and ended sessions get no more updates", () => {
   assert.deepEqual(ALL.map(partsOf), [0, 0, 0]);
 });
 
-test("an old fetch on a broken connection overrides newer fetches only briefly", () => {
+test("a delayed fetch from a broken connection does not permanently override newer fetches", () => {
   const follower = Follower.withoutNewData();
   const { replicas } = follower;
   replicas.append(-1);

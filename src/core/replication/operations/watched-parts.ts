@@ -10,7 +10,7 @@ export class WatchedParts {
   due: FetchPart[];
   /** The fetch in progress; null if there is none. */
   operation: FetchOperation | null;
-  /** Time of the last fetch, by `ReplicaManager.activeMs`. */
+  /** Time of the last fetch, measured with `ReplicaManager.activeMs`. */
   fetchedMs: number;
   /** Broker epoch in the follower's last fetch. */
   private replicaEpoch: number;
@@ -63,7 +63,8 @@ export class WatchedParts {
 
   /**
    * Updates `due` before the response is sent. Partitions that must be checked again stay due.
-   * Those with data go to the end, because one response may not have room for all partitions.
+   * Partitions that returned data move to the end, because one response may not have room for all
+   * partitions.
    */
   updateDue(): void {
     this.operation = null;

@@ -17,7 +17,7 @@ const NUMBERS: Readonly<Record<string, number>> = {
   "initial.broker.registration.timeout.ms": 60000,
 };
 
-/** A broker lifecycle for which the test acts as the controller. */
+/** A `BrokerLifecycle` under test. The test acts as the controller. */
 class Bench {
   readonly ports = new TestPorts();
   readonly notifications: string[] = [];

@@ -46,7 +46,7 @@ export interface LifecycleHost {
   silentBrokers(): readonly number[];
   /** Returns the advertised listeners, with the ports that were actually bound. */
   advertisedListeners(): readonly ListenerConfig[];
-  /** Broker epoch of the previous run, or −1 if records may have been lost since. */
+  /** Broker epoch of the previous run; −1 if records may have been lost since then. */
   readonly previousBrokerEpoch: number;
   /** Called after each registration. */
   onRegistered(brokerEpoch: number): void;
@@ -78,8 +78,8 @@ export class BrokerLifecycle implements TimerTask {
   private registrationDeadlineMs: number;
   private isRequestPending: boolean;
   /**
-   * Whether something changed during the current heartbeat, so that the next one follows
-   * immediately.
+   * Whether the next heartbeat is due immediately, because the state changed during the current
+   * one.
    */
   private isDue: boolean;
   private timer: Timer | null;
@@ -109,8 +109,8 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   /**
-   * Starts requesting to be unfenced. Call it when logs are loaded, the first metadata is applied
-   * and damage is reported.
+   * Starts requesting to be unfenced. Call this method once the logs are loaded, the first metadata
+   * is applied and damage is reported.
    */
   setReadyToUnfence(): void {
     if (this.state === "recovering") this.state = "unfencing";
@@ -127,8 +127,8 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   /**
-   * Starts a controlled shutdown. `host.onReadyToStop` follows, immediately if the broker never
-   * registered.
+   * Starts a controlled shutdown. Calls `host.onReadyToStop` when it is complete, or immediately if
+   * the broker never registered.
    */
   shutdown(): void {
     if (this.state === "leaving" || this.state === "gone") return;
@@ -279,8 +279,8 @@ export class BrokerLifecycle implements TimerTask {
         this.host.onCaughtUp();
         return this.intervalMs;
       case "unfencing":
-        // A broker that cannot reach the others stays fenced. When it reaches them again, the next
-        // heartbeat is sent immediately.
+        // A broker that cannot reach other brokers stays fenced. As soon as it reaches them again,
+        // it sends the next heartbeat.
         if (response.isFenced) return this.host.silentBrokers().length > 0 ? this.intervalMs : EAGER_INTERVAL_MS;
         this.state = "running";
         this.host.onFenced(false);

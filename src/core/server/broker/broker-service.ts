@@ -19,7 +19,7 @@ import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
 
 /**
- * Time limits of a controlled shutdown, in ms. The shorter one applies while no controller
+ * Time limits of a controlled shutdown, in ms. The shorter limit applies while no controller
  * responds.
  */
 const SHUTDOWN_MS = 8000;
@@ -30,7 +30,7 @@ export interface BrokerServiceHost {
   onLogsLoaded(): void;
   /** Called when logs are loaded and metadata is applied, so clients can be served. */
   onServing(): void;
-  /** Called once, when the broker is unfenced and its own metadata shows this. */
+  /** Called once, when the broker's own metadata shows that it is unfenced. */
   onReady(): void;
   /** Called each time a broker that leads partitions refuses a connection. */
   onPeerRefused(brokerId: number): void;
@@ -121,12 +121,12 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.parts.logs.load(this);
   }
 
-  /** Starts registering the broker. Call it when the listeners are bound. */
+  /** Starts registering the broker. Call this method once the listeners are bound. */
   join(): void {
     this.lifecycle.start();
   }
 
-  /** Returns whether the broker is registered and unfenced, and this node's metadata shows this. */
+  /** Whether this node's metadata shows that the broker is registered and unfenced. */
   get ready(): boolean {
     if (this.lifecycle.state !== "running") return false;
     const self = this.image.cluster.brokers.get(this.parts.config.nodeId);
@@ -137,7 +137,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     return this.parts.loader.image;
   }
 
-  /** Does all work that is due by the wall clock. See `HoldfastNode.runDueChecks`. */
+  /** Runs all work that is due according to the wall clock. See `HoldfastNode.runDueChecks`. */
   runDueChecks(): string | null {
     if (!this.isServing || this.isStopped) return null;
     const { logs } = this.parts;
@@ -154,7 +154,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     return isCompacted ? null : "compaction has not finished";
   }
 
-  /** Starts a controlled shutdown. `host.onLeft` follows. */
+  /** Starts a controlled shutdown. Calls `host.onLeft` when it ends. */
   leave(): void {
     const now = this.ports.clock.monotonicMs();
     this.leaveDeadlineMs = now + SHUTDOWN_MS;
@@ -186,7 +186,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       this.leaveTimer = this.ports.timers.schedule(SHUTDOWN_WITHOUT_CONTROLLER_MS / 4, this);
       return;
     }
-    this.ports.logger.warn("Stopping the broker before the controller has moved all partition leaders off it.");
+    this.ports.logger.warn("Stopping the broker before the controller has moved leadership of all its partitions.");
     this.lifecycle.stop();
     this.onReadyToStop();
   }
@@ -197,8 +197,8 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
       this.replicas.onMetadata(delta, image);
       for (const coordinator of this.coordinators) coordinator.onMetadata(delta, image);
     }
-    // The controller waits until all brokers have applied the shutdown of another broker, and until
-    // a joining broker has applied its own registration, so report this immediately.
+    // Report this change immediately, because the controller waits for all brokers to apply another
+    // broker's shutdown, and for a joining broker to apply its own registration.
     const isJoining = this.lifecycle.state === "catching-up" && delta.brokersChanged.has(this.parts.config.nodeId);
     if (isJoining || hasLeavingBroker(delta, image)) this.lifecycle.sendImmediately();
     this.notifyReady();

@@ -5,7 +5,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { batchOf } from "../../storage/testing/batches.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 
-/** Smallest number of records at which the worker thread checks a batch. */
+/** Minimum number of records in a batch that the worker thread checks. */
 const LARGE = 101;
 const TIMEOUT_MS = 1000;
 
@@ -73,7 +73,7 @@ test("a large batch is rejected if it is damaged, and is not appended if its cli
   assert.deepEqual(receiveResults(next), [[ErrorCode.NONE, 0]]);
 });
 
-test("small batches that are large in total are checked by the worker thread too", () => {
+test("the worker thread also checks many small batches whose total size is large", () => {
   const { bench, worker, finish } = benchWithBlockedWorker();
   const client = bench.connect();
   const half = () => batchOf(Array(LARGE >> 1).fill(""));
@@ -90,7 +90,7 @@ test("small batches that are large in total are checked by the worker thread too
   ]);
 });
 
-test("closing a connection drops its checks that have not started", () => {
+test("closing a connection cancels its queued batch checks", () => {
   const { bench, worker, finish } = benchWithBlockedWorker();
   const clients = Array.from({ length: 5 }, () => bench.connect());
   for (const client of clients) send(bench, client, largeBatch());

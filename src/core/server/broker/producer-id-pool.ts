@@ -5,7 +5,7 @@ import type { Ports, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 
-/** Receives a producer id. Exactly one of its methods is called, once. */
+/** A callback for a requested producer id. Exactly one of its methods is called, once. */
 export interface ProducerIdReceiver {
   onProducerId(producerId: number): void;
   /** Called if no producer id is available now. The client should retry. */
@@ -26,7 +26,7 @@ export class ProducerIdPool implements CallHandler<typeof Apis.AllocateProducerI
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
-  /** The unused ids of the current block are `next` to `end - 1`. */
+  /** Next unused id. The current block ends at `end - 1`. */
   private next: number;
   private end: number;
   private nextBlock: { readonly start: number; readonly length: number } | null;

@@ -20,7 +20,7 @@ const UNSET = -1;
 /**
  * Creates missing topics that clients request (Kafka: AutoTopicCreationManager). In Apache Kafka,
  * the first request for a missing topic or coordinator fails immediately, and the client retries
- * after 100 ms or more. Here most requests wait for the topic and succeed at the first attempt.
+ * after 100 ms or more. Here most requests wait for the topic and succeed on the first attempt.
  */
 export class TopicCreation implements MetadataPublisher {
   private readonly config: NodeConfig;
@@ -60,13 +60,10 @@ export class TopicCreation implements MetadataPublisher {
     this.channel.call(Apis.CreateTopics, body, new PendingCreation(this, [name]));
   }
 
-  /**
-   * Calls `then` when the topics being created exist, or when their creation failed or takes too
-   * long.
-   */
+  /** Calls `then` once the topics exist, or once their creation has failed or timed out. */
   whenCreated(names: readonly string[], image: MetadataImage, then: () => void): void {
-    // Only wait for recent creations. Without a controller, each further request would otherwise
-    // delay later ones on its connection.
+    // Wait only for recent creations. Otherwise, while there is no controller, every request would
+    // delay the later requests on its connection.
     const recentMs = this.clock.monotonicMs() - TOPIC_WAIT_MS;
     const isRecent = (name: string): boolean => (this.pending.get(name) ?? Number.NEGATIVE_INFINITY) > recentMs;
     this.waits.add(names.filter(isRecent), image, then);
@@ -81,7 +78,7 @@ export class TopicCreation implements MetadataPublisher {
     this.waits.onImage(image);
   }
 
-  /** Called when a CreateTopics request has ended. */
+  /** Called when a CreateTopics request has completed or failed. */
   onEnded(names: readonly string[], response: ResponseOf<typeof Apis.CreateTopics> | null): void {
     for (const name of names) this.pending.delete(name);
     if (response === null) {

@@ -2,8 +2,8 @@ import type { MetadataImage } from "../../metadata/image.js";
 import type { Loop, Ports, Timer, Timers, TimerTask, TurnTask } from "../../ports/index.js";
 
 /**
- * Maximum wait for a topic, in ms. Most topics exist within a tenth of this time, and a waiting
- * request blocks later ones on its connection.
+ * Maximum wait for a topic, in ms. Most topics are created within a tenth of this time, and a
+ * waiting request blocks later requests on its connection.
  */
 export const TOPIC_WAIT_MS = 1000;
 
@@ -49,7 +49,7 @@ export class TopicWaits {
     const finished = this.waits.filter(({ missing }) => missing.size === 0);
     if (finished.length === 0) return;
     this.waits = this.waits.filter(({ missing }) => missing.size > 0);
-    // Continue at the end of this turn, when the replicas have received the image, too.
+    // Continue at the end of this turn, after the replicas have also received the image.
     for (const wait of finished) this.loop.atTurnEnd(wait);
   }
 

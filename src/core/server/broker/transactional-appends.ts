@@ -10,7 +10,7 @@ import type { ClientConnection } from "../front/request.js";
 
 /** First version of Produce that adds partitions to the transaction implicitly. */
 const ADDS_PARTITIONS_FROM = 12;
-/** First version whose clients know TRANSACTION_ABORTABLE. */
+/** First version whose clients support TRANSACTION_ABORTABLE. */
 const ABORTABLE_FROM = 11;
 
 interface QueuedAppend {
@@ -36,7 +36,7 @@ export class TransactionalAppends {
   private readonly configs: ImageConfigs;
   private readonly replicas: ReplicaManager;
   private readonly verifier: Verifier;
-  /** Waiting requests by connection. Each connection's first request waits for the coordinator. */
+  /** Waiting requests per connection. The first request in each queue waits for the coordinator. */
   private readonly queues: Map<ClientConnection, QueuedAppend[]>;
 
   constructor(config: NodeConfig, replicas: ReplicaManager, verifier: Verifier) {
@@ -77,7 +77,8 @@ export class TransactionalAppends {
     const parts: { readonly part: AppendPart; readonly topic: string }[] = [];
     for (const part of batches) {
       const partition = this.replicas.partitionOf(part);
-      // If this broker becomes the leader before the append, the batch must not pass as verified.
+      // If this broker becomes the leader before the append, the batch must not be treated as
+      // verified.
       part.guard = null;
       if (partition === null) continue;
       if (partition.isActiveLeader) part.verifiedEpoch = partition.leaderEpoch;
@@ -127,8 +128,8 @@ export class TransactionalAppends {
   }
 
   /**
-   * Removes a part from the append and fails it. Later batches of the producer must wait until it
-   * has resent this batch.
+   * Removes a part from the append and fails it. The producer's later batches must wait until this
+   * batch has been resent.
    */
   private rejectPart(operation: AppendOperation, part: AppendPart, error: number): void {
     part.error = error;

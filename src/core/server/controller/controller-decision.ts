@@ -11,7 +11,7 @@ import type { ServerScope } from "../front/scope.js";
 /** Time limit for committing a decision if the request has no timeout, in ms. */
 const TIMEOUT_MS = 30_000;
 
-/** An API whose requests the active controller decides, with its rules for timeouts. */
+/** An API that is handled by the active controller, with its timeout rules. */
 export interface DecidedApi<A extends Api = Api> extends ControllerHandler<A> {
   /**
    * Whether a timeout of 0 or less fails the request immediately, as in Apache Kafka. Other APIs
@@ -19,8 +19,8 @@ export interface DecidedApi<A extends Api = Api> extends ControllerHandler<A> {
    */
   readonly expiresImmediately?: boolean;
   /**
-   * First version whose clients know THROTTLING_QUOTA_EXCEEDED. Only set for the APIs that create or
-   * delete partitions, to which `controller_mutation_rate` applies.
+   * First version whose clients support THROTTLING_QUOTA_EXCEEDED. Only set for the APIs that
+   * create or delete partitions, to which `controller_mutation_rate` applies.
    */
   readonly quotaErrorFrom?: number;
 }
@@ -49,9 +49,9 @@ export function decidedApi<A extends Api>(declaration: DecidedApi<A>): DecidedAp
 }
 
 /**
- * Returns the handler of an API whose requests the active controller decides. On a broker's
- * listener, requests are forwarded to the active controller. On a controller's listener, they are
- * passed to this node's controller.
+ * Returns the handler of an API that is handled by the active controller. On a broker's listener,
+ * requests are forwarded to the active controller. On a controller's listener, they are passed to
+ * this node's controller.
  */
 export function decidedByController<A extends Api>(
   api: A,

@@ -32,7 +32,7 @@ export interface ControllerServiceOptions {
   readonly clusterId: string;
   readonly events: EventFeed;
   readonly incarnationId: Uuid;
-  /** First records of the metadata log, if it is still empty. */
+  /** Initial records to write if the metadata log is empty. */
   readonly bootstrap: readonly MetadataRecord[];
   /** Returns the addresses of this controller, with the ports that were actually bound. */
   controllerListeners(): readonly ListenerConfig[];
@@ -40,7 +40,7 @@ export interface ControllerServiceOptions {
 
 /**
  * The controller role of a node. The controller is active while the node leads the quorum. Every
- * controller registers with the active one.
+ * controller registers with the active controller.
  */
 export class ControllerService implements MetadataPublisher, TimerTask, TurnTask {
   readonly controller: Controller;
@@ -100,7 +100,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.isRegistered = false;
   }
 
-  /** Lets the controller register. Call it when the listeners are bound. */
+  /** Starts registering the controller. Call this method once the listeners are bound. */
   start(): void {
     this.canRegister = true;
     this.registerIfNeeded(this.loader.image);

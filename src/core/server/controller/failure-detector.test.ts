@@ -119,7 +119,7 @@ test("a probe without a response does not delay fencing other brokers", () => {
   assert.deepEqual(bench.fenced, [[1]]);
 });
 
-test("a restarted broker is not fenced for the death of its previous incarnation", () => {
+test("a restarted broker is not fenced because its previous incarnation died", () => {
   const bench = new Bench();
   const client = new Client();
   bench.detector.onHeartbeat(2, client.asConnection(), false);

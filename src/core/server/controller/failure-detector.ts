@@ -12,22 +12,22 @@ import type {
 import type { ClientConnection, ConnectionObserver } from "../front/request.js";
 
 /**
- * Maximum time that the fencing of a dead broker waits for pending probes, in ms. Brokers that die
- * at the same time are therefore fenced in one step.
+ * Maximum time to wait for pending probes before fencing a dead broker, in ms. The wait allows
+ * brokers that die together to be fenced in one step.
  */
 const GATHER_MS = 5;
 
 /**
  * Detects dead brokers for the active controller before their sessions expire. When the connection
  * that carries a broker's heartbeats breaks, the detector connects to the broker's listener. If the
- * connection is refused, the process is gone. If it is accepted, or nothing responds, the session
- * timeout decides.
+ * connection is refused, the process is gone. If it is accepted or gets no response, the session
+ * timeout applies.
  */
 export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask {
   private readonly ports: Ports;
   private readonly controller: Controller;
   private readonly listenerName: string;
-  /** Connection of the latest heartbeat, by broker id. */
+  /** Connection that carried each broker's latest heartbeat, by broker id. */
   private readonly heartbeats: Map<number, ClientConnection>;
   private readonly probes: Set<Probe>;
   /** Epochs of the brokers whose process is gone, by broker id. */
@@ -35,7 +35,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   private timer: Timer | null;
   private isFencingScheduled: boolean;
 
-  /** `listenerName` is the inter-broker listener. */
+  /** Creates a detector that probes brokers on the inter-broker listener `listenerName`. */
   constructor(ports: Ports, controller: Controller, listenerName: string) {
     this.ports = ports;
     this.controller = controller;
@@ -48,8 +48,8 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   }
 
   /**
-   * Must be called for each heartbeat that the active controller accepts. If `mayShutDown` is true,
-   * the broker's connection is expected to close.
+   * Records a heartbeat. Call this method for each heartbeat that the active controller accepts. If
+   * `mayShutDown` is true, the broker's connection is expected to close.
    */
   onHeartbeat(brokerId: number, connection: ClientConnection, mayShutDown: boolean): void {
     const known = this.heartbeats.get(brokerId);
@@ -137,7 +137,10 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
     probe.connection = this.ports.network.connect(endpoint.host, endpoint.port, probe);
   }
 
-  /** Fences the dead brokers at the end of the turn, because more may be found during it. */
+  /**
+   * Fences the dead brokers at the end of the turn, because more dead brokers may be found before
+   * then.
+   */
   private scheduleFencing(): void {
     if (this.isFencingScheduled) return;
     this.isFencingScheduled = true;

@@ -20,13 +20,13 @@ export const STEPS_DOWN_FEATURES: readonly string[] = ["holdfast.steps.down", "h
 const LAST_RESPONSE_MS = 100;
 
 /**
- * If a broker does not fetch the metadata log again within this time, in ms, it may be unable to
- * reach this node.
+ * Maximum expected interval between a broker's fetches of the metadata log, in ms. A broker that
+ * takes longer may be unable to reach this node.
  */
 const FETCH_TIMEOUT_MS = 500;
 /**
- * Interval at which each controller probes each broker, in ms, so that a connection exists and is
- * known to work.
+ * Interval between routine probes of each broker, in ms. These probes keep a working connection
+ * open from each controller to each broker.
  */
 const PROBE_INTERVAL_MS = 60_000;
 
@@ -38,9 +38,9 @@ const PROBE_INTERVAL_MS = 60_000;
  * only that the broker can send, not that it can receive.
  *
  * Only the session timeout applies to brokers that never responded to this node. While at least
- * half of the brokers are silent, it alone applies to all of them, because this node's own network
- * may be the cause. If `broker.session.timeout.ms` is set, only that timeout applies, and no broker
- * is probed.
+ * half of the brokers are silent, it is the only criterion for all brokers, because this node's own
+ * network may be the cause. If `broker.session.timeout.ms` is set, only that timeout applies, and
+ * no broker is probed.
  */
 export class SilenceDetector implements TimerTask, TurnTask {
   private readonly ports: Ports;
@@ -56,7 +56,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
    * again, or when its session would have expired.
    */
   private readonly fenced: Map<number, Fencing>;
-  /** Time before which no fetch counts as overdue, in ms. */
+  /** End of the grace period during which no fetch counts as overdue, in ms. */
   private graceEndMs: number;
   private readonly stalls: StallDetector;
   private timer: Timer | null;
@@ -78,7 +78,7 @@ export class SilenceDetector implements TimerTask, TurnTask {
     this.isStopped = false;
   }
 
-  /** Starts to probe unfenced brokers, and stops probing fenced and removed ones. */
+  /** Starts probing unfenced brokers, and stops probing fenced and removed ones. */
   onMetadata(image: MetadataImage): void {
     if (this.isDisabled || this.isStopped) return;
     const { brokers } = image.cluster;
@@ -119,8 +119,8 @@ export class SilenceDetector implements TimerTask, TurnTask {
   }
 
   /**
-   * Returns whether a broker fetches the metadata log from this node in time. Returns false if only
-   * session timeouts apply.
+   * Returns whether a broker is fetching the metadata log from this node on schedule. Returns false
+   * if only session timeouts apply.
    */
   isFetching(brokerId: number): boolean {
     if (this.isDisabled) return false;
@@ -130,8 +130,8 @@ export class SilenceDetector implements TimerTask, TurnTask {
   }
 
   /**
-   * Probes all brokers immediately, because none has fetched from this node yet and one may have
-   * fallen silent together with the previous controller.
+   * Probes all brokers immediately, because no broker has fetched from this node yet, and some may
+   * have become unreachable along with the previous controller.
    */
   onActivated(): void {
     if (this.isDisabled) return;
@@ -193,7 +193,8 @@ export class SilenceDetector implements TimerTask, TurnTask {
   }
 
   /**
-   * Returns the time of the broker's next check, which is not after `now` if the broker is silent.
+   * Returns the time of the broker's next check. A time at or before `now` means that the broker is
+   * silent.
    */
   private check(broker: ProbedBroker, now: number): number {
     const { probe } = broker;
@@ -242,7 +243,7 @@ interface Fencing {
   isCommitted: boolean;
 }
 
-/** One registration of a broker, with the probes that this node sends to it. */
+/** A registered broker and the state of this node's probes to it. */
 class ProbedBroker {
   readonly id: number;
   readonly epoch: number;

@@ -9,8 +9,8 @@ import type { ServerScope } from "./scope.js";
 type AuthorizedRequest = Pick<Request, "api" | "caller">;
 
 /**
- * Returns whether the client has one of the rule's rights on the resource with this name. Call
- * `authorize` instead if the client named the resource.
+ * Returns whether the client has one of the rule's rights on the resource `name`. Call `authorize`
+ * instead if the resource is named in the request.
  */
 export function isAuthorized(
   { caller }: AuthorizedRequest,
@@ -26,7 +26,7 @@ export function isAuthorized(
   return false;
 }
 
-/** Like `isAuthorized`, for a resource that the client named. Logs a denial. */
+/** Like `isAuthorized`, but logs a denial. Use it for resources that are named in the request. */
 export function authorize(request: AuthorizedRequest, scope: ServerScope, rule: Rule, name: string): boolean {
   if (isAuthorized(request, scope, rule, name)) return true;
   logDenial(request, scope, rule, name);
@@ -52,8 +52,8 @@ const REQUEST_RULES: ReadonlyMap<string, readonly Rule[]> = new Map(
 );
 
 /**
- * Returns the first rule for the whole request that the client does not meet, or null if the
- * request may proceed.
+ * Returns the first request-level rule that the client does not satisfy, or null if the request may
+ * proceed.
  */
 export function unmetRule(request: Request, scope: ServerScope): Rule | null {
   const { kind } = request.connection.listener;

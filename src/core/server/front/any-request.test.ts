@@ -7,7 +7,8 @@ import { randomValue } from "../../protocol/testing/random-value.js";
 import { HANDLERS } from "../handlers/registry.js";
 import { FrontBench, type TestClient } from "./front.test.support.js";
 
-// No request from a client or broker may make a handler fail or violate an assertion.
+// These tests check that no request from a client or broker makes a handler throw or fail an
+// assertion.
 
 const REQUESTS_PER_VERSION = 12;
 

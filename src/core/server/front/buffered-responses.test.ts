@@ -5,7 +5,7 @@ import { BufferedResponses, bufferedResponsesMax } from "./buffered-responses.js
 
 const MB = 1048576;
 
-test("above half the memory limit, fetches shrink, but less for clients that read their responses", () => {
+test("above half the memory limit, fetches shrink most for clients that do not read their responses", () => {
   const buffered = new BufferedResponses(256 * MB);
   assert.ok(buffered.maxFetchBytes(0, 0) >= 55 * MB);
   buffered.bytes = 150 * MB;
@@ -25,7 +25,7 @@ test("clients that do not read their responses leave room for other clients, and
   assert.equal(buffered.maxFetchBytes(0, 50 * MB), 1);
 });
 
-test("the memory limit can be set by its current and its former name, and the current name takes precedence", () => {
+test("the memory limit accepts its former config name, but the current name takes precedence", () => {
   const name = "holdfast.buffered.responses.max.bytes";
   const earlierName = "holdfast.unread.answers.max.bytes";
   const boundOf = (properties: Record<string, string>) => bufferedResponsesMax(brokerConfigOf(properties));

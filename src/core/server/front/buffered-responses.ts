@@ -1,17 +1,15 @@
 import type { NodeConfig } from "../../config/node-config.js";
 
-/**
- * Maximum size of a fetch while memory is short, for clients that have not read any response yet.
- */
+/** Maximum size of a fetch while memory is low, for clients that have not read any response yet. */
 const FIRST_FETCH_BYTES = 512 * 1024;
 
 /**
  * Limits the fetched data that clients have not read yet, across all connections of a broker.
  *
- * Below half of the bound, each fetch gets the size it requests. Above it, clients that never read
- * a response share only three quarters of the bound and get small responses, so that they leave
- * room for clients that do read. If no room is left, a fetch gets one batch, so that every client
- * makes progress.
+ * Below half of the limit, each fetch gets the size it requests. Above half, clients that have
+ * never read a response share only three quarters of the limit and get small responses, so that
+ * they leave room for clients that do read. If no room is left, a fetch gets one batch, so that
+ * every client makes progress.
  */
 export class BufferedResponses {
   bytes: number;
@@ -35,7 +33,7 @@ export class BufferedResponses {
   }
 }
 
-/** Returns the configured bound. The config's earlier name still works. */
+/** Returns the configured limit, in bytes. The config's former name is also accepted. */
 export function bufferedResponsesMax(config: NodeConfig): number {
   const name = "holdfast.buffered.responses.max.bytes";
   const earlierName = "holdfast.unread.answers.max.bytes";

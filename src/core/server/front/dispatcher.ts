@@ -11,9 +11,9 @@ import type { ServerScope } from "./scope.js";
 import type { ServerMetrics } from "./server-metrics.js";
 import { whenCoordinated } from "./when-coordinated.js";
 
-/** Finds the handler of an API on a kind of listener, and passes requests to it. */
+/** Looks up the handler for an API and listener type, and passes requests to it. */
 export class Dispatcher {
-  /** Receives requests before their handlers do. Only set in tests of clients. */
+  /** Interceptor that receives requests before their handlers. Only set when testing clients. */
   interceptor: RequestInterceptor | null;
   private readonly scope: ServerScope;
   private readonly metrics: ServerMetrics;
@@ -31,7 +31,7 @@ export class Dispatcher {
     this.controllerHandlers = tableOf(handlers, "controller");
   }
 
-  /** Returns the handler, or null if the API is not served on this kind of listener. */
+  /** Returns the handler, or null if the API is not served on listeners of this type. */
   handlerOf(kind: ListenerKind, apiKey: number): Handler | null {
     const table = kind === "broker" ? this.brokerHandlers : this.controllerHandlers;
     return table[apiKey] ?? null;
@@ -90,8 +90,8 @@ export class Dispatcher {
     if (handler.isForwarded === true && request.connection.listener.kind === "broker") return true;
     const rule = unmetRule(request, this.scope);
     if (rule === null) return true;
-    // Only the active controller is sure to know all ACLs, so the client must send the request
-    // there.
+    // Only the active controller is guaranteed to know all ACLs, so the client must send the
+    // request there.
     const isElsewhere =
       request.connection.listener.kind === "controller" &&
       handler.isQuorumApi !== true &&
@@ -130,8 +130,8 @@ export class Dispatcher {
 const BROKERS_ADD_PARTITIONS_FROM = 4;
 
 /**
- * Returns whether the request is one that brokers and controllers send each other. Quotas do not
- * apply to them, because other clients wait for the result.
+ * Returns whether this is an internal request between brokers or controllers. Quotas do not apply
+ * to such requests, because other clients depend on their results.
  */
 function isFromBroker({ api, version, body, connection }: Request): boolean {
   if (connection.listener.kind === "controller") return true;

@@ -6,7 +6,7 @@ import type { Request } from "./request.js";
 interface FailableConnection {
   /** Closes the connection because of a protocol error. */
   fail(reason: string): void;
-  /** Closes the connection for another reason. */
+  /** Closes the connection for a reason other than a protocol error. */
   reject(reason: string): void;
   onThrown(request: Request, error: unknown): void;
 }

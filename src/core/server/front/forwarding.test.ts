@@ -79,7 +79,7 @@ test("an inactive controller returns NOT_CONTROLLER in the envelope, so that the
   assert.deepEqual([response.errorCode, response.responseData], [41, null]);
 });
 
-test("a controller that does not lead the quorum returns NOT_CONTROLLER in the envelope too", () => {
+test("a controller that does not lead the quorum returns NOT_CONTROLLER in the envelope for quorum requests", () => {
   const bench = new FrontBench();
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0, errorCode: 6 }] }];
   bench.raftResponse = { topics };
@@ -120,7 +120,7 @@ test("an invalid envelope gets Kafka's error code, and the connection stays open
   assert.equal(sendEnvelope({ requestData: concatBytes(vote).subarray(4) }), 42);
 });
 
-test("addresses are encoded as bytes and decoded again", () => {
+test("addresses round-trip through their byte encoding", () => {
   for (const [text, bytes] of [
     ["10.1.2.255", [10, 1, 2, 255]],
     ["::ffff:10.1.2.3", [10, 1, 2, 3]],

@@ -13,15 +13,16 @@ import type { ServerScope } from "./scope.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
 /**
- * Timeout of a forwarded request, in ms, unless its own timeout is shorter. The value is Kafka's.
+ * Timeout of a forwarded request, in ms, unless its own timeout is shorter. Apache Kafka uses the
+ * same value.
  */
 const FORWARD_TIMEOUT_MS = 60_000;
 const LENGTH_BYTES = 4;
 const UNKNOWN_ADDRESS = new Uint8Array(4);
 
 /**
- * Receives the controller's response to a forwarded request. Exactly one of its methods is called,
- * once.
+ * A callback for the controller's response to a forwarded request. Exactly one of its methods is
+ * called, once.
  */
 export interface ForwardedCall<A extends Api = Api> {
   onForwarded(response: ResponseOf<A>): void;
@@ -105,7 +106,7 @@ class EnvelopeCall implements CallHandler<typeof Apis.Envelope> {
 
   onResponse(envelope: ResponseOf<typeof Apis.Envelope>): void {
     if (envelope.errorCode !== ErrorCode.NONE) {
-      // An error of the envelope itself is a problem between the brokers, so the client only gets a
+      // An error in the envelope itself is a problem between the brokers, so the client only gets a
       // generic error.
       const isUnsupportedVersion = envelope.errorCode === ErrorCode.UNSUPPORTED_VERSION;
       this.call.onNotForwarded(isUnsupportedVersion ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.UNKNOWN_SERVER_ERROR);

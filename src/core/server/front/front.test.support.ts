@@ -101,7 +101,7 @@ export class TestClient {
     this.socket.handler?.onData(bytes);
   }
 
-  /** Returns the encoded request in one piece. */
+  /** Returns the encoded request as a single array. */
   encode<A extends Api>(api: A, version: number, body: Input<A["request"]>): Uint8Array {
     return concatBytes(encodeRequest(api, version, this.nextId++, "tester", body));
   }
@@ -160,7 +160,7 @@ class TestCall {
   readonly api: Api;
   readonly body: unknown;
   readonly handler: CallHandler;
-  /** Timeout that the broker set for this request, in ms; undefined for the default. */
+  /** Timeout that the broker set for this request, in ms; undefined if the default applies. */
   readonly timeoutMs: number | undefined;
 
   constructor(api: Api, body: unknown, handler: CallHandler, { timeoutMs }: ControllerCallOptions) {
@@ -192,13 +192,13 @@ const PROPERTIES = {
 };
 
 /**
- * A `ServerFront` in an environment that the test controls: the metadata of a cluster, and the
- * channel to its controller.
+ * A `ServerFront` under test. The test controls the cluster's metadata and the channel to the
+ * controller.
  */
 export class FrontBench {
   /** The quorum's response to every request. */
   raftResponse: object = { errorCode: -1 };
-  /** Leader of the quorum's epoch. */
+  /** Id of the current quorum leader; null if there is none. */
   raftLeaderId: number | null = 1;
   readonly ports: Ports;
   readonly testPorts = new TestPorts();
@@ -277,7 +277,7 @@ export class FrontBench {
         return bench.authorizer;
       },
       tlsStores: null,
-      // A stub, because the quorum has its own tests.
+      // The quorum is stubbed, because it has its own tests.
       raft: {
         gate: { runWhenOpen: (task: (isLeading: boolean) => void) => task(true) },
         leaderId: 1,
@@ -368,7 +368,7 @@ export class FrontBench {
   }
 }
 
-/** Keeps requests until the test responds to them. */
+/** A handler that keeps requests pending until the test responds to them. */
 export class Keeper<A extends Api> implements Handler<A> {
   readonly api: A;
   readonly pipelined: boolean;

@@ -3,15 +3,15 @@ import type { Api } from "../../protocol/apis.js";
 import type { Request } from "./request.js";
 import type { ServerScope } from "./scope.js";
 
-/** Serves one API. `handlers/registry.ts` lists all handlers. */
+/** The handler of one API. `handlers/registry.ts` lists all handlers. */
 export interface Handler<A extends Api = Api> {
   readonly api: A;
   /** Listeners that serve the API; by default the same as in Kafka (`Api.listeners`). */
   readonly listeners?: readonly ("broker" | "controller")[];
   /**
    * Whether a request may start while earlier requests on its connection wait for their responses,
-   * provided that those are pipelined too. Otherwise it starts after the previous response, as in
-   * Kafka. On a controller's listener, all requests are pipelined.
+   * provided that the earlier requests are pipelined too. Otherwise a request starts after the
+   * previous response, as in Kafka. On a controller's listener, all requests are pipelined.
    */
   readonly pipelined?: boolean;
   /**
@@ -20,7 +20,7 @@ export interface Handler<A extends Api = Api> {
    */
   readonly isForwarded?: boolean;
   /**
-   * Whether the quorum itself serves the API. Its error is then NOT_LEADER_OR_FOLLOWER instead of
+   * Whether the quorum itself serves the API. If so, the error is NOT_LEADER_OR_FOLLOWER instead of
    * NOT_CONTROLLER.
    */
   readonly isQuorumApi?: boolean;

@@ -4,8 +4,8 @@ const WINDOW_MS = 10_000;
 const LINES_MAX = 10;
 
 /**
- * Rate-limits log lines that unknown clients can trigger: it writes a few lines per time window,
- * and then the number of omitted lines.
+ * Rate-limits log lines that unknown clients can trigger. Writes a few lines per time window,
+ * followed by the number of omitted lines.
  */
 export class LogGate {
   private readonly clock: Clock;
@@ -33,7 +33,7 @@ export class LogGate {
   private mayLog(): boolean {
     const now = this.clock.monotonicMs();
     if (now >= this.windowEndMs) {
-      if (this.omitted > 0) this.logger.warn("Some log lines about clients were omitted.", { lines: this.omitted });
+      if (this.omitted > 0) this.logger.warn("Some log lines about clients were suppressed.", { lines: this.omitted });
       this.windowEndMs = now + WINDOW_MS;
       this.lines = 0;
       this.omitted = 0;

@@ -1,6 +1,6 @@
 import type { Clock, Timer, Timers, TimerTask } from "../../ports/index.js";
 
-/** Runs while a throttled client is muted. */
+/** A timer that runs while a throttled client is muted. */
 export class MuteTimer implements TimerTask {
   private readonly clock: Clock;
   private readonly timers: Timers;
@@ -20,7 +20,7 @@ export class MuteTimer implements TimerTask {
     return this.timer !== null;
   }
 
-  /** Makes sure that the timer runs for at least `ms` from now. */
+  /** Ensures that the timer runs for at least `ms` from now. */
   extendTo(ms: number): void {
     const untilMs = this.clock.monotonicMs() + ms;
     if (this.timer !== null && untilMs <= this.untilMs) return;

@@ -4,7 +4,7 @@ import { errorName } from "../../protocol/errors.js";
 import type { Handler } from "./handler.js";
 import type { Request, Responder } from "./request.js";
 
-/** Intercepts requests between a connection and their handlers, for tests of clients. */
+/** An interceptor between a connection and its request handlers, used for testing clients. */
 export interface RequestInterceptor {
   /**
    * Returns whether the interceptor takes over the request. If so, it calls `proceed` or responds,
@@ -15,17 +15,17 @@ export interface RequestInterceptor {
 
 /** An injected fault for client requests on the brokers' listeners. */
 export interface RequestFault {
-  /** Identifies the fault. If a fault is set again, its count continues. */
+  /** Id of the fault. If a fault with the same id is set again, its request count is preserved. */
   readonly id: number;
   /**
-   * `error` responds with an error, `delay` handles the request later, and `reset` closes the
-   * connection without handling it.
+   * Type of the fault. `error` responds with an error, `delay` handles the request later, and
+   * `reset` closes the connection without handling the request.
    */
   readonly type: "error" | "delay" | "reset";
   readonly apiKey: number;
-  /** Error code for `error`. */
+  /** Error code to return if `type` is `error`. */
   readonly errorCode: number;
-  /** Delay for `delay`, in ms. */
+  /** Delay if `type` is `delay`, in ms. */
   readonly ms: number;
   /** Client id to affect; null for all clients except other brokers and Holdfast's own tools. */
   readonly clientId: string | null;
@@ -34,8 +34,8 @@ export interface RequestFault {
 }
 
 /**
- * Client ids of brokers, quorum members and Holdfast's own tools. Only faults that name such a
- * client affect it.
+ * Client ids of brokers, quorum members and Holdfast's own tools. These clients are affected only
+ * by faults that name them.
  */
 const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
 
@@ -90,7 +90,7 @@ function respondWithFault(
   proceed: (request: Request) => void,
 ): void {
   if (request.api.key === Apis.Produce.key && (request.body as { acks: number }).acks === 0) {
-    // Closes the connection like Kafka, because the client expects no response.
+    // Close the connection, as Kafka does, because the client expects no response.
     request.abort(`injected fault: ${errorName(errorCode)} without a response`);
   } else if (handler.api.key === Apis.Metadata.key) {
     // Clients need the list of brokers even if the topics have errors.
@@ -100,7 +100,7 @@ function respondWithFault(
   }
 }
 
-/** Forwards the handler's response with the injected error in each topic. */
+/** A responder that adds the injected error to each topic in the handler's response. */
 class MetadataErrorInjector implements Responder {
   private readonly request: Request;
   private readonly errorCode: number;

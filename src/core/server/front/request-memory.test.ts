@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { asHandler, FrontBench, Keeper, type TestClient } from "./front.test.support.js";
 
-/** Allows two requests of 2.9 MB. */
+/** These limits leave room for two requests of 2.9 MB. */
 const LIMITS = { "queued.max.request.bytes": "8000000", "socket.request.max.bytes": "8000000" };
 
 function bench() {
@@ -38,7 +38,7 @@ function startUpload(front: FrontBench, bytes: number) {
   };
 }
 
-test("a large request that does not fit into memory is not read until earlier ones have finished", () => {
+test("a large request that does not fit into memory is not read until earlier requests have finished", () => {
   const { front, produce } = bench();
   const uploaders = Array.from({ length: 5 }, () => startUpload(front, 2_900_000));
   const paused = (): boolean[] => uploaders.map(({ client }) => client.socket.isPaused);

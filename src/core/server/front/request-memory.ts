@@ -13,15 +13,15 @@ const LARGE_BYTES = 2 * 1024 * 1024;
 const LARGE_FRACTION = 0.75;
 const PRODUCE_FRACTION = 0.875;
 /**
- * While other requests wait for memory, each client that holds request memory must make progress
- * within this interval, in ms.
+ * Interval within which each client that holds request memory must make progress while other
+ * requests are waiting, in ms.
  */
 const CHECK_MS = 10_000;
 /** Minimum progress within `CHECK_MS`, in bytes. */
 const PROGRESS_BYTES = 64 * 1024;
 /**
- * Clients are not checked if the event loop stalled for at least this time, in ms, because their
- * data was not read.
+ * Minimum event loop stall that skips the progress check, in ms. The clients' data could not be
+ * read during such a stall.
  */
 const STALLED_MS = 1000;
 
@@ -33,7 +33,7 @@ export interface MemoryUser {
   readonly isMuted: boolean;
   /** Called in a later turn if `reserve` returned false. */
   onMemoryReserved(): void;
-  /** Called when the client stopped sending while others wait for its memory. */
+  /** Called if the client has stopped sending while other clients wait for its memory. */
   onMemoryRevoked(): void;
 }
 
@@ -41,7 +41,7 @@ class Reservation {
   readonly bytes: number;
   readonly isProduce: boolean;
   readonly isLarge: boolean;
-  /** `arrivedBytes` at the previous check; −1 before the first. */
+  /** Value of `arrivedBytes` at the previous check; −1 before the first check. */
   checkedBytes: number;
 
   constructor(bytes: number, isProduce: boolean) {
@@ -59,14 +59,14 @@ class Reservation {
  * After reading the start of a request, a connection reserves memory for the whole request before
  * it reads the rest. Every request that has its reservation can therefore finish, and incomplete
  * requests cannot block each other. One large request is always admitted. If clients stop in the
- * middle of a request while others wait, their connections are closed.
+ * middle of a request while other clients wait, their connections are closed.
  *
  * Requests of up to `UNCOUNTED_BYTES` never wait. Part of the remaining memory is reserved for
  * requests that are not large, and another part for requests other than Produce, because followers
  * must be able to fetch while producers use all of their share.
  */
 export class RequestMemory implements TurnTask, TimerTask {
-  /** Size of complete requests that are still in use. */
+  /** Total size of the complete requests that are still in use, in bytes. */
   private heldBytes: number;
   private reservedBytes: number;
   private largeCount: number;
@@ -74,7 +74,7 @@ export class RequestMemory implements TurnTask, TimerTask {
   private readonly loop: Loop;
   private readonly timers: Timers;
   private readonly reserved: Map<MemoryUser, Reservation>;
-  /** Reservations that wait, in order of arrival. */
+  /** Waiting reservations, in order of arrival. */
   private readonly waiting: Map<MemoryUser, Reservation>;
   private isAdmitting: boolean;
   private timer: Timer | null;
@@ -113,8 +113,8 @@ export class RequestMemory implements TurnTask, TimerTask {
   }
 
   /**
-   * Returns whether the user may read a request of this size. If not, `onMemoryReserved` is called
-   * later, unless the user cancels.
+   * Reserves `bytes` for a request, and returns whether the reservation was granted immediately. If
+   * not, `onMemoryReserved` is called later, unless the reservation is cancelled.
    */
   reserve(user: MemoryUser, bytes: number, isProduce: boolean): boolean {
     const reservation = new Reservation(bytes, isProduce);

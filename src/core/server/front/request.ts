@@ -34,8 +34,8 @@ export interface ClientConnection {
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   /**
-   * Receives SASL tokens without a request header, which clients send after SaslHandshake version
-   * 0. Null while the client sends requests.
+   * Callback for raw SASL tokens, which clients send without a request header after SaslHandshake
+   * version 0; null while the client sends ordinary requests.
    */
   onToken: ((token: Uint8Array) => void) | null;
   readonly isOpen: boolean;
@@ -69,7 +69,7 @@ export interface Arrival {
   readonly caller: RequestContext;
   /** Monotonic time when the last byte arrived, in ms. */
   readonly receivedMs: number;
-  /** Size of the request's frame. */
+  /** Size of the request's frame, in bytes. */
   readonly size: number;
 }
 
@@ -105,17 +105,17 @@ export class Request<A extends Api = Api> implements Arrival {
   readonly size: number;
   /**
    * How long the client should pause after the response, in ms. Must be set before responding. The
-   * response contains it, and the connection is not read meanwhile (KIP-219).
+   * response contains this value, and the connection is not read during the pause (KIP-219).
    */
   throttleMs: number;
   /** Whether the byte arrays of `body` are no longer in use after the handler has returned. */
   isCopied: boolean;
-  /** Buffers that the response uses. They are released when it has been sent. */
+  /** Buffers that the response uses. They are released once the response has been sent. */
   loans: readonly Loan[];
   isDone: boolean;
   /** Whether the request's memory is no longer in use. */
   isReleased: boolean;
-  /** Counts the request's memory; null if it is not counted. */
+  /** Tracker that counts the request's memory; null if the request is not counted. */
   private memory: RequestMemory | null;
   private readonly responder: Responder;
 

@@ -33,15 +33,17 @@ export interface ServerScope {
   readonly replicas: ReplicaManager | null;
   /** The group coordinator; null if the node is only a controller. */
   readonly groups: GroupCoordinator | null;
-  /** The transaction features of this broker; null if the node is only a controller. */
+  /** The transaction services of this broker; null if the node is only a controller. */
   readonly transactions: Transactions | null;
-  /** Verifies and appends producers' batches; null if the node is only a controller. */
+  /**
+   * Service that verifies and appends producers' batches; null if the node is only a controller.
+   */
   readonly appends: TransactionalAppends | null;
   /** This node's controller; null if the node is only a broker. */
   readonly controller: Controller | null;
-  /** Detects dead brokers for the controller; null if the node is only a broker. */
+  /** The controller's detector of dead brokers; null if the node is only a broker. */
   readonly failureDetector: FailureDetector | null;
-  /** Sends this broker's requests to the active controller. */
+  /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;
   /** Shared services: metrics, topic creation, producer ids. */
   readonly services: FrontServices;

@@ -13,8 +13,8 @@ function bench(...keepers: Keeper<never>[]): FrontBench {
 }
 
 /**
- * Returns a front that keeps Produce requests, which are pipelined, and Heartbeat requests, which
- * are not.
+ * Returns a front that keeps Produce requests (pipelined) and Heartbeat requests (not pipelined)
+ * pending.
  */
 function keepingBench() {
   const produce = new Keeper(Apis.Produce, true);
@@ -47,7 +47,7 @@ test("a request that arrives byte by byte is handled once it is complete", () =>
   assert.equal(client.receive(Apis.Heartbeat, 4).errorCode, 0);
 });
 
-test("the event loop knows which client's request it is processing", () => {
+test("the event loop is notified of the request and client that it is processing", () => {
   const { front, client } = keepingBench();
   sendHeartbeat(client);
   assert.deepEqual(front.startedWork, [["request", "Heartbeat", "tester"]]);
@@ -103,7 +103,7 @@ test("a second response to a request is ignored", () => {
   assert.equal(client.isClosed, false);
 });
 
-test("reading from a client pauses while too many of its requests wait", () => {
+test("reading from a client pauses while too many of its requests are waiting", () => {
   const { front, client, heartbeat } = keepingBench();
   sendHeartbeat(client);
   const more = client.encode(Apis.Heartbeat, 4, { groupId: "g".repeat(20_000), generationId: 1, memberId: "m" });
@@ -127,7 +127,7 @@ test("a connection has at most 64 produce requests in progress", () => {
   assert.equal(produce.requests.length, 65);
 });
 
-test("no requests start for a client that does not read its responses", () => {
+test("a client's requests are not processed while it does not read its responses", () => {
   const { client, heartbeat } = keepingBench();
   client.socket.bufferedBytes = 2_000_000;
   sendHeartbeat(client);
@@ -232,7 +232,7 @@ test("a response that cannot be encoded in the requested version closes the conn
   assert.equal(front.front.metrics.handlerFailures, 0);
 });
 
-test("a throttled client gets its throttle time, and its next request starts when that time has passed", () => {
+test("a throttled client's next request starts only after the reported throttle time", () => {
   const { front, client, heartbeat } = keepingBench();
   sendHeartbeat(client);
   const [first] = heartbeat.requests;

@@ -26,11 +26,14 @@ import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
 /** Maximum number of requests in progress for one connection, and their maximum total size. */
 const REQUESTS_MAX = 64;
 const REQUEST_BYTES_MAX = 32 * 1024 * 1024;
-/** While no request may start, the socket is not read if more than this is buffered, in bytes. */
+/**
+ * Maximum input to buffer while no request may start, in bytes. Above this limit, the socket is
+ * paused.
+ */
 const INPUT_BYTES_MAX = 256 * 1024;
 /**
- * No request starts while the client has more unread response data than this, in bytes. The limit
- * is above the port's own threshold, so that `onDrain` follows.
+ * Maximum unread response data at which a request may still start, in bytes. The limit is above the
+ * network port's own threshold, so `onDrain` is guaranteed to be called.
  */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 
@@ -46,8 +49,8 @@ const NO_RESPONSE: readonly Uint8Array[] = [];
  * One accepted connection. Decodes requests and sends the responses in the same order.
  *
  * As in Kafka, a request starts after the previous response. Only a pipelined request (Produce) may
- * start while other pipelined ones wait for their responses, because their records are already
- * appended in order. All buffers are bounded, and data that does not fit stays in the client's
+ * start while other pipelined requests wait for their responses, because their records have already
+ * been appended in order. All buffers are bounded, and data that does not fit stays in the client's
  * socket.
  */
 export class ServerConnection implements ClientConnection, ConnectionHandler, Responder, TurnTask, MemoryUser {
@@ -72,14 +75,14 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private readonly socket: Connection;
   private readonly reader: FrameReader;
   private observers: ConnectionObserver[];
-  /** Requests in order of arrival. Those after the first one may already have a response. */
+  /** Requests in order of arrival. Any request except the first may already have a response. */
   private inFlight: Request[];
   /** Responses to `inFlight`, in the same order; null if there is none yet. */
   private responses: (readonly Uint8Array[] | null)[];
   private inFlightBytes: number;
   /** Whether another pipelined request may start now. */
   private allowsPipelining: boolean;
-  /** A complete request that may not start yet; null if there is none. */
+  /** A complete request that cannot start yet; null if there is none. */
   private nextFrame: Uint8Array | null;
   private readonly muteTimer: MuteTimer;
   private isServed: boolean;
@@ -376,7 +379,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.reject("the client stopped in the middle of a request while others wait for memory");
   }
 
-  /** Starts the next request. Returns false if there is none or it may not start yet. */
+  /** Starts the next request. Returns false if there is none or it cannot start yet. */
   private startNext(): boolean {
     if (this.socket.bufferedBytes > OUTPUT_BYTES_MAX) return false;
     const frame = this.nextFrame ?? this.reader.next();

@@ -54,7 +54,7 @@ test("max.connections does not apply to the controller's listener", () => {
   assert.equal(front.connect("controller").socket.isPaused, false);
 });
 
-test("an idle connection is closed, but a connection with a pending request is not", () => {
+test("an idle connection is closed unless it has a pending request", () => {
   const keeper = new Keeper(Apis.Heartbeat);
   const front = new FrontBench({ "connections.max.idle.ms": "60000" }, [asHandler(keeper)]);
   const idle = front.connect();
@@ -100,7 +100,7 @@ test("a node that starts slowly refuses connections until startup is complete", 
   assert.equal(front.connect().socket.isPaused, false);
 });
 
-test("metrics count requests, responses and their times", () => {
+test("metrics record request counts, response counts and latency", () => {
   const keeper = new Keeper(Apis.Heartbeat);
   const front = new FrontBench({}, [asHandler(keeper)]);
   const client = front.connect();

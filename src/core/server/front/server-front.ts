@@ -31,9 +31,12 @@ import type { ServerScope } from "./scope.js";
 import { ServerConnection } from "./server-connection.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
-/** Receives the result of `listen`, once for each listener, in a later turn. */
+/** A callback for the result of `listen`, called once for each listener in a later turn. */
 export interface ListenObserver {
-  /** `port` is the bound port. For a configured port of 0, the system chose it. */
+  /**
+   * Called when the listener is bound. If the configured port is 0, `port` is the port that the
+   * system chose.
+   */
   onListening(listener: ListenerInfo, port: number): void;
   /** Called when binding failed, which means that the node cannot start. */
   onListenFailed(listener: ListenerInfo, error: NetworkError): void;
@@ -114,7 +117,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   /**
-   * Binds the listeners of this kind. They accept connections, but read no requests until `serve`
+   * Binds the listeners of type `kind`. They accept connections, but read no requests until `serve`
    * is called. If startup takes a long time, for example because many logs must be loaded, the
    * ports refuse connections until `serve`, so that clients turn to other brokers.
    */
@@ -146,7 +149,10 @@ export class ServerFront implements ConnectionFront, TimerTask {
     }
   }
 
-  /** Starts reading from connections of this kind, including existing ones. */
+  /**
+   * Starts reading from the connections on listeners of type `kind`, including existing
+   * connections.
+   */
   serve(kind: ListenerKind): void {
     this.served.add(kind);
     for (const acceptor of this.acceptors) if (acceptor.info.kind === kind) acceptor.reopen(this.ports.network);
@@ -302,8 +308,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   /**
-   * Closes idle connections, and those whose login takes too long. The time that the event loop was
-   * stalled does not count.
+   * Closes idle connections, and connections whose login takes too long. The time that the event
+   * loop was stalled does not count.
    */
   onTimer(): void {
     const now = this.clock.monotonicMs();
@@ -337,7 +343,7 @@ const REQUEST_MEMORY_BYTES = 268435456;
 
 /**
  * Returns the memory limit for requests, in bytes. Unlike in Apache Kafka, there is a limit by
- * default. It is off only if the config is set to 0 or less.
+ * default. It is disabled only if the config is set to 0 or less.
  */
 function requestMemoryOf(config: NodeConfig): number {
   const name = "queued.max.request.bytes";

@@ -17,7 +17,7 @@ export class ServerMetrics {
   connections: number;
   connectionsAccepted: number;
   connectionsClosed: number;
-  /** Connections closed immediately because of a limit, per address or in total. */
+  /** Connections closed immediately because of the per-address or total limit. */
   connectionsRefused: number;
   connectionsIdleClosed: number;
   /** Connections closed because of an invalid request. */
@@ -29,7 +29,7 @@ export class ServerMetrics {
   requestBytesInFlight: number;
   /** Requests forwarded to the controller. */
   requestsForwarded: number;
-  /** Requests after which the client had to pause because of a quota. */
+  /** Requests that were throttled because of a quota. */
   requestsThrottled: number;
 
   constructor() {

@@ -11,7 +11,7 @@ import type { ServerScope } from "../front/scope.js";
 
 type Resource = DescribeAclsResponse["resources"][number];
 
-/** DescribeAcls (key 29): returns the ACLs that match a filter, by resource. */
+/** DescribeAcls (key 29): returns the ACLs that match a filter, grouped by resource. */
 export const describeAcls = handler({
   api: Apis.DescribeAcls,
   handle(request, scope) {

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 import { producerError } from "./producer-error.js";
 
-/** First version whose clients know PRODUCER_FENCED. */
+/** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 2;
 
 /**

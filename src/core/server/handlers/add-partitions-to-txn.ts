@@ -17,9 +17,11 @@ type Topics = Request<AddPartitionsToTxn>["body"]["v3AndBelowTopics"];
 type TopicResults = AddPartitionsToTxnResponse["resultsByTopicV3AndBelow"];
 type Transaction = Request<AddPartitionsToTxn>["body"]["transactions"][number];
 
-/** First version that brokers send instead of producers, for several transactions at a time. */
+/**
+ * First version that is sent by brokers instead of producers. It can contain several transactions.
+ */
 const BROKER_REQUESTS_FROM = 4;
-/** First version whose clients know PRODUCER_FENCED. */
+/** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 2;
 
 /**
@@ -115,7 +117,7 @@ function checkOrAddPartitions(
 }
 
 /**
- * Rejects partitions that are missing in this broker's metadata. When the transaction ends, the
+ * Rejects partitions that are missing from this broker's metadata. When the transaction ends, the
  * coordinator would consider them deleted and never send them a marker.
  */
 function topicError(name: string, partition: number, isFromBroker: boolean, image: MetadataImage): number {

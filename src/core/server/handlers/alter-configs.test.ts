@@ -96,7 +96,7 @@ test("one request can at most halve or double a listener's thread count", () => 
   assert.equal(code("unknown", "70"), 0);
 });
 
-test("the event feed names the client of a config change before it takes effect", () => {
+test("the event feed reports which client requested a config change before the change takes effect", () => {
   const { bench, client } = withTopic();
   const received: BrokerEvent[] = [];
   bench.events.subscribe({ onEvent: (event) => received.push(event) });

@@ -98,8 +98,8 @@ function localOutcomes(
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
   return (resources as Resource[]).map((resource) => {
-    // Authorization comes first, because a client without the right must not learn what this node
-    // knows.
+    // Authorization comes first, because a client without permission must not learn anything about
+    // this node's state.
     const denial = deniedOutcome(resource, request, isController, scope);
     if (denial !== null) return denial;
     // The forwarding broker has already checked these resources, and a controller may change the
@@ -254,7 +254,7 @@ class ResultMerger implements ForwardedCall<IncrementalApi> {
   }
 }
 
-/** Returns the result for a resource that is missing in the controller's response. */
+/** Returns the result for a resource that is missing from the controller's response. */
 function missingOutcome(): Outcome {
   return { code: ErrorCode.UNKNOWN_SERVER_ERROR, message: errorMessage(ErrorCode.UNKNOWN_SERVER_ERROR) };
 }

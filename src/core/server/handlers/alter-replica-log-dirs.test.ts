@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-test("a replica can only be assigned to the directory that it is already in", () => {
+test("a replica can be assigned only to its current directory", () => {
   const bench = new FrontBench({ "log.dirs": "/one,/two" });
   bench.cluster.join(1);
   bench.cluster.createTopicWithReplicas("a", [1], [1], [1]);

@@ -11,8 +11,8 @@ type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 /** Valid client software names and versions (KIP-511). */
 const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 /**
- * First version that can list features with a minimum level of 0, because older clients cannot
- * parse them (KAFKA-17492).
+ * First version that can list features with a minimum level of 0. Older clients cannot parse such
+ * features (KAFKA-17492).
  */
 const LEVEL_ZERO_FROM = 4;
 const SOFTWARE_FROM = 3;

@@ -10,8 +10,8 @@ import { batchOf } from "../../storage/testing/batches.js";
 import { FrontBench } from "../front/front.test.support.js";
 import { API_REGISTRY } from "./registry.js";
 
-// Sends a request for each rule in API_RULES: once without the rule's rights, and once with each of
-// them alone.
+// Sends a request for each rule in API_RULES: once without the rule's rights, and once with each
+// right on its own.
 
 const { TOPIC_AUTHORIZATION_FAILED } = ErrorCode;
 const CLIENT = "10.0.0.9";
@@ -88,7 +88,7 @@ const joinOfConsumer = {
 const createOrders = { topics: [{ name: "orders-2", numPartitions: 1, replicationFactor: 1 }], timeoutMs: 1000 };
 const deleteOrders = (bench: FrontBench) => ({ topics: [{ topicId: ordersId(bench) }], timeoutMs: 1000 });
 
-/** Rules that are missing here are tested with a request that contains only the rule's field. */
+/** Rules that are not listed here are tested with a request that contains only the rule's field. */
 const CASES: { readonly [A in ApiName]?: { readonly [R in keyof (typeof API_RULES)[A]]?: Case } } = {
   Produce: { transaction: { body: produceBody(true) }, topic: { body: produceBody(false) } },
   Fetch: {

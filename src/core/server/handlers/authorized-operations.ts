@@ -5,7 +5,7 @@ import type { ServerScope } from "../front/scope.js";
 const { read, write, create, delete: remove, alter, describe } = AclOperation;
 const { clusterAction, describeConfigs, alterConfigs, idempotentWrite } = AclOperation;
 
-/** Returns the operations as bits, which is their format in responses. */
+/** Returns the operations as a bit field, which is the format used in responses. */
 function bits(...operations: readonly number[]): number {
   return operations.reduce((all, operation) => all | (1 << operation), 0);
 }

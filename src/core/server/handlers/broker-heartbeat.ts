@@ -18,7 +18,8 @@ export const brokerHeartbeat = handler({
       if (response.errorCode === ErrorCode.NONE) {
         scope.failureDetector?.onHeartbeat(body.brokerId, connection, response.shouldShutDown === true);
       }
-      // An isolated controller does not know whether it is still active, so confirm that first.
+      // An isolated controller does not know whether it is still active, so it must confirm its
+      // leadership first.
       scope.raft.gate.runWhenOpen(
         request.wrapCallback((isLeading) =>
           request.respond(isLeading ? response : { errorCode: ErrorCode.NOT_CONTROLLER }),

@@ -42,7 +42,7 @@ function nodeOf(broker: BrokerRegistration, listener: string): BrokerNode | null
 
 /**
  * Returns a random live broker to report as the controller, because clients must not connect to the
- * real one (KIP-590). Returns −1 if no broker is alive.
+ * real controller (KIP-590). Returns −1 if no broker is alive.
  */
 export function randomAliveBrokerId(scope: ServerScope): number {
   const alive: number[] = [];

@@ -11,12 +11,12 @@ const decided = decidedByController(Apis.DeleteTopics, decide, {
   quotaErrorFrom: 5,
   restrict: restrictDeletion,
 });
-/** First version whose clients know TOPIC_DELETION_DISABLED. */
+/** First version whose clients support TOPIC_DELETION_DISABLED. */
 const DISABLED_ERROR_FROM = 3;
 
 /**
- * DeleteTopics (key 20). As in Apache Kafka, only the controller's `delete.topic.enable` counts,
- * not the brokers'.
+ * DeleteTopics (key 20): deletes topics. As in Apache Kafka, only the controller's
+ * `delete.topic.enable` applies, not that of the brokers.
  */
 export const deleteTopics = handler({
   api: Apis.DeleteTopics,

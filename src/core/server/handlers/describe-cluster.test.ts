@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-test("DescribeCluster lists live brokers, and also fenced brokers on request", () => {
+test("DescribeCluster lists live brokers, and includes fenced brokers on request", () => {
   const bench = new FrontBench();
   bench.cluster.join(1);
   bench.cluster.join(2, { unfence: false });

@@ -57,7 +57,7 @@ export const describeCluster = handler({
 });
 
 /**
- * Returns the controller to report to clients. If the leader is unknown, that is this node, so that
+ * Returns the controller to report to clients. If the leader is unknown, returns this node, so that
  * clients retry soon. Without any controller in the response, Java clients would wait for minutes.
  */
 function controllerToReport({ raft, config }: ServerScope): number {

@@ -57,7 +57,7 @@ test("a broker describes its own configs and the cluster's, but not another brok
   }
 });
 
-test("DescribeConfigs returns configs for any group or client metrics name that is not empty", () => {
+test("DescribeConfigs returns configs for any non-empty group or client metrics name", () => {
   const { describe } = benchWithTopic();
   assert.ok(describe(group, "g").configs.length > 0);
   assert.equal(describe(group, "").errorCode, 42);
@@ -98,7 +98,7 @@ test("ListConfigResources lists one type or all, and only client metrics in vers
   assert.equal(client.call(Apis.ListConfigResources, 1, { resourceTypes: [77] }).errorCode, 35);
 });
 
-test("log levels can be read, and changes to them apply completely or not at all", () => {
+test("a request changes either all of its log levels or none of them", () => {
   const { bench, describe, client } = benchWithTopic();
   const logger = bench.services.loggers.wrap(bench.testPorts.logger).child({ component: "replica" });
   const change = (name: string, value: string | null, configOperation = 0, more: object[] = []) =>

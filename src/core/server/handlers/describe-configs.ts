@@ -44,7 +44,7 @@ const TYPES: ReadonlySet<number> = new Set(Object.values(ConfigResource));
 const NO_CONFIGS: readonly DescribedConfig[] = [];
 
 /**
- * Number of topics with their own configs that are described per turn, which takes a few
+ * Number of topics with config overrides to describe per turn. Describing this many takes a few
  * milliseconds.
  */
 const DISTINCT_PER_TURN = 50;
@@ -79,7 +79,7 @@ class ConfigListing implements TimerTask {
   private readonly scope: ServerScope;
   private readonly image: MetadataImage;
   private readonly results: Result[];
-  /** Encoded descriptions, by requested keys and the topic's own configs. */
+  /** Encoded descriptions, keyed by the requested config names and the topic's overrides. */
   private readonly topicConfigs: Map<string, EncodedElements>;
 
   constructor(request: Request<typeof Apis.DescribeConfigs>, scope: ServerScope) {

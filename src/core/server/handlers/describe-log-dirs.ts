@@ -9,7 +9,7 @@ type Directory = NonNullable<Input<typeof DescribeLogDirsResponse>["results"]>[n
 type DirectoryTopic = NonNullable<Directory["topics"]>[number];
 type DirectoryPartition = NonNullable<DirectoryTopic["partitions"]>[number];
 
-/** DescribeLogDirs (key 35): the data directories with the requested replicas. */
+/** DescribeLogDirs (key 35): lists the data directories and the requested replicas. */
 export const describeLogDirs = handler({
   api: Apis.DescribeLogDirs,
   handle(request, scope) {

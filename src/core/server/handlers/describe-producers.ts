@@ -12,7 +12,7 @@ import { handler } from "../front/handler.js";
 type TopicResponse = NonNullable<Input<typeof DescribeProducersResponse>["topics"]>[number];
 type PartitionResponse = NonNullable<TopicResponse["partitions"]>[number];
 
-/** DescribeProducers (key 61): the producer states of a partition's replica. */
+/** DescribeProducers (key 61): returns the producer states of a partition's replica. */
 export const describeProducers = handler({
   api: Apis.DescribeProducers,
   handle(request, scope) {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis, type RequestOf } from "../../protocol/apis.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-/** Returns three brokers with the topics a (3 partitions), b (2) and c (1). */
+/** Returns a cluster of three brokers with the topics a (3 partitions), b (2) and c (1). */
 function threeTopics() {
   const bench = new FrontBench();
   for (const id of [1, 2, 3]) bench.cluster.join(id);

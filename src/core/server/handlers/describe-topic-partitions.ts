@@ -22,9 +22,9 @@ const NO_LEADER_ID = -1;
 const DESCRIBE_TOPIC = API_RULES.DescribeTopicPartitions.topic;
 
 /**
- * DescribeTopicPartitions (key 75, KIP-966): topics by name, starting at the cursor, up to the
- * partition limits of the client and the broker. If partitions are left, the response contains a
- * cursor for the next request.
+ * DescribeTopicPartitions (key 75, KIP-966): describes topics in order of name, starting at the
+ * cursor, up to the partition limits of the client and the broker. If partitions remain, the
+ * response contains a cursor for the next request.
  */
 export const describeTopicPartitions = handler({
   api: Apis.DescribeTopicPartitions,
@@ -37,8 +37,8 @@ export const describeTopicPartitions = handler({
     )
       .filter((name) => name >= startTopic)
       .sort();
-    // If all topics are requested, the cursor's topic may have been deleted meanwhile. The list
-    // then continues with the topic after it.
+    // If all topics are requested, the cursor's topic may have been deleted in the meantime. The
+    // list then continues with the next topic.
     if (cursor !== null && (cursor.partitionIndex < 0 || (!isForAllTopics && !names.includes(startTopic)))) {
       request.respond({
         topics: topics.map(({ name }) => unknownTopic(name, ErrorCode.INVALID_REQUEST, NO_OPERATIONS)),

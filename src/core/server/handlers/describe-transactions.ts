@@ -12,7 +12,8 @@ type TransactionResponse = NonNullable<Input<typeof DescribeTransactionsResponse
 const RULES = API_RULES.DescribeTransactions;
 
 /**
- * DescribeTransactions (key 65): transactions that this broker coordinates, by transactional id.
+ * DescribeTransactions (key 65): describes transactions that this broker coordinates, by
+ * transactional id.
  */
 export const describeTransactions = handler({
   api: Apis.DescribeTransactions,

@@ -21,7 +21,7 @@ function oneByOne(client: TestClient, version: number, names: readonly string[])
   return names.flatMap((name) => client.call(Apis.Metadata, version, { topics: [{ name }], ...rest }).topics);
 }
 
-test("the list of all topics equals the topics described one by one, in every version and after changes", () => {
+test("requesting all topics gives the same result as requesting each topic, in every version and after changes", () => {
   const bench = new FrontBench();
   const { cluster } = bench;
   for (const id of [1, 2, 3]) cluster.join(id);
@@ -43,7 +43,7 @@ test("the list of all topics equals the topics described one by one, in every ve
   check("a", "b", "c", "d");
 });
 
-test("many topics requested by name equal those described one by one, and missing topics come last", () => {
+test("requesting many topics by name gives the same result as requesting each topic, with missing topics last", () => {
   const bench = new FrontBench();
   for (const id of [1, 2, 3]) bench.cluster.join(id);
   const partitions = Array.from({ length: 600 }, () => [1, 2, 3]);

@@ -5,7 +5,9 @@ import { elementOf } from "../../protocol/schema.js";
 import { EncodedElements, grow, Writer } from "../../protocol/wire.js";
 import { isError, type MetadataTopic, type TopicView } from "./topic-view.js";
 
-/** Maximum size of all cached lists, enough for about 400,000 partitions. */
+/**
+ * Maximum total size of the cached lists, in bytes. This is enough for about 400,000 partitions.
+ */
 const CACHE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Initial buffer size for a selection of topics. */
@@ -29,7 +31,9 @@ interface TopicList {
    * topic.
    */
   readonly starts: readonly number[];
-  /** Leaders reported to clients, for topics where they differ from the image. */
+  /**
+   * Leaders reported to clients, for topics whose reported leaders differ from those in the image.
+   */
   readonly otherLeaders: ReadonlyMap<TopicImage, readonly number[]>;
 }
 
@@ -41,7 +45,8 @@ interface TopicList {
 export class EncodedTopics {
   private readonly maxBytes: number;
   /**
-   * Encoded lists, keyed by the properties that make responses differ, least recently used first.
+   * Encoded lists, keyed by the request properties that affect the response. The least recently
+   * used list comes first.
    */
   private readonly lists: Map<string, TopicList>;
   private bytes: number;

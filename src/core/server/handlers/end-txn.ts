@@ -3,12 +3,12 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 import { producerError } from "./producer-error.js";
 
-/** First version whose clients know PRODUCER_FENCED. */
+/** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 2;
 /** First version in which the response contains the producer's next epoch. */
 const NEXT_EPOCH_FROM = 5;
 
-/** EndTxn (key 26): responds when the outcome is committed. The markers follow later. */
+/** EndTxn (key 26): responds once the outcome is committed. The markers are written later. */
 export const endTxn = handler({
   api: Apis.EndTxn,
   handle(request, scope) {

@@ -22,7 +22,7 @@ const NOT_LEADING: readonly number[] = [ErrorCode.NOT_CONTROLLER, ErrorCode.NOT_
 
 /**
  * Envelope (key 58): unpacks a client's request that a broker forwarded with the client's identity
- * (KIP-590), and handles it like any other.
+ * (KIP-590), and handles it like any other request.
  */
 export function envelope(isForwardable: (api: Api) => boolean): Handler {
   return handler({
@@ -83,11 +83,11 @@ function decodeOrNull<T>(decoded: () => T): T | null {
   }
 }
 
-/** Puts the response to the embedded request into the response to the envelope. */
+/** A responder that wraps the response to the embedded request in the Envelope response. */
 class EnvelopeResponder implements Responder {
   private readonly envelope: Request<EnvelopeApi>;
   private readonly scope: ServerScope;
-  /** Error codes that mean that this controller is not active. */
+  /** Error codes which indicate that this controller is not active. */
   private readonly inactiveErrors: readonly number[];
 
   constructor(envelopeRequest: Request<EnvelopeApi>, scope: ServerScope, inactiveErrors: readonly number[]) {

@@ -80,7 +80,7 @@ test("an unknown partition does not shorten a consumer's wait for idle partition
   assert.deepEqual(receive(12), [["unknown", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, []]], "no partition to wait for");
 });
 
-test("deleting a topic ends the fetches that wait for its records", () => {
+test("deleting a topic completes the fetches that are waiting for its records", () => {
   const { bench, client, send, receive } = withIdleTopic();
   send(12, ["idle"]);
   assert.equal(client.nextFrame(), null);
@@ -133,7 +133,7 @@ test("a fetch with an unknown isolation level fails", () => {
   assert.equal(responses[0].partitions[0].errorCode, ErrorCode.UNKNOWN_SERVER_ERROR);
 });
 
-test("a partition with a negative limit fails if there are records to return", () => {
+test("fetching a partition with a negative byte limit fails if there are records to return", () => {
   const fetch = withRecords();
   assert.equal(fetch({}, [0], -5).responses[0].partitions[0].errorCode, ErrorCode.UNKNOWN_SERVER_ERROR);
   assert.equal(fetch({}, [2], -5).responses[0].partitions[0].errorCode, ErrorCode.NONE);

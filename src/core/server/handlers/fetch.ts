@@ -21,18 +21,20 @@ type PartitionResponse = NonNullable<TopicResponse["partitions"]>[number];
 
 const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
-/** First versions whose errors contain the id and the address of the current leader. */
+/**
+ * First versions whose error responses contain the current leader's id and address, respectively.
+ */
 const LEADER_FROM = 12;
 const ENDPOINTS_FROM = 16;
 /**
- * First version whose clients know KAFKA_STORAGE_ERROR. Older clients would not look for another
+ * First version whose clients support KAFKA_STORAGE_ERROR. Older clients would not look for another
  * leader.
  */
 const STORAGE_ERROR_FROM = 6;
 
 /**
- * Fetch (key 1) for consumers and followers. They cannot fetch the metadata log, which contains
- * credentials, because only controllers' listeners serve it.
+ * Fetch (key 1): returns records to consumers and followers. The metadata log contains credentials,
+ * so only controller listeners serve it.
  */
 export const fetch = handler({
   api: Apis.Fetch,
@@ -58,8 +60,8 @@ export const fetch = handler({
     }
     const { session, isIncremental } = context;
     if (session?.watched && !isIncremental) {
-      // A follower starts a new session on its next connection, so end the current session with its
-      // connection. Otherwise the session would continue to collect changes.
+      // A follower starts a new session on its next connection, so end the current session when its
+      // connection closes. Otherwise the session would continue to collect changes.
       const { connection } = request;
       const observer = { onConnectionClosed: () => replicas.sessions.end(session) };
       connection.observe(observer);
@@ -141,8 +143,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
 
   private release(): void {
     if (this.session !== null) this.session.isBusy = false;
-    // The fetched data now belongs to the response. Keeping it in the session would keep its memory
-    // in use.
+    // The fetched data now belongs to the response. A reference from the session would prevent its
+    // memory from being freed.
     for (const part of this.parts) {
       part.operation = null;
       if (part.bytes > 0) part.clear();
@@ -175,7 +177,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     }
     if (scope.events.active) this.emitEvents();
     if (!this.isFromFollower) {
-      // Apache Kafka makes the client pause first and sends the records later. The rate is the same.
+      // Apache Kafka throttles the client first and sends the records later, but the resulting rate
+      // is the same.
       const { clientQuotas } = scope.image;
       request.throttle(scope.services.quotas.countBytes("consumer_byte_rate", this.bytes, request, clientQuotas));
     }
@@ -262,7 +265,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
  * Returns whether an incremental response must include the partition. Errors are always included,
- * because the client needs them to react.
+ * because the client must handle them.
  */
 function hasChanged(part: FetchPart): boolean {
   return (

@@ -27,8 +27,8 @@ interface Coordinator {
 const KEYS_FROM = 4;
 
 /**
- * FindCoordinator (key 10): the hash of a key selects a partition of the coordinator's topic, and
- * the leader of that partition is the coordinator.
+ * FindCoordinator (key 10): returns the leader of the partition that the key hashes to in the
+ * coordinator's topic.
  */
 export const findCoordinator = handler({
   api: Apis.FindCoordinator,

@@ -56,7 +56,7 @@ function joinOf(groupId: string, version: number): Input<typeof Apis.JoinGroup.r
   };
 }
 
-test("a JoinGroup that arrives before the broker knows that it is the group's coordinator waits for the metadata", () => {
+test("a JoinGroup waits for the metadata if the broker does not know yet that it is the coordinator", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   const client = bench.connect();
@@ -68,7 +68,7 @@ test("a JoinGroup that arrives before the broker knows that it is the group's co
   assert.equal(client.receive(Apis.JoinGroup, 9).errorCode, ErrorCode.MEMBER_ID_REQUIRED);
 });
 
-test("an OffsetFetch that arrives before the broker knows that it is the group's coordinator waits, too", () => {
+test("an OffsetFetch waits for the metadata if the broker does not know yet that it is the coordinator", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   const client = bench.connect();
@@ -342,7 +342,7 @@ test("an OffsetCommit response lists a topic's rejected partitions first, as in 
   );
 });
 
-test("a broker without the group's partition returns NOT_COORDINATOR in every version", () => {
+test("a broker that does not lead the group's partition returns NOT_COORDINATOR in every version", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   bench.cluster.join(2);

@@ -33,7 +33,7 @@ test("producers get unique ids, and the next block is requested before the curre
   assert.equal(client.receive(Apis.InitProducerId, 4).producerId, 9000);
 });
 
-test("a producer gets a retriable error while no block is available", () => {
+test("a producer gets a retriable error while no block of producer ids is available", () => {
   const bench = new FrontBench();
   const client = bench.connect();
   client.send(Apis.InitProducerId, 4, IDEMPOTENT);
@@ -46,7 +46,7 @@ test("a producer gets a retriable error while no block is available", () => {
   assert.equal(client.receive(Apis.InitProducerId, 4).producerId, 5000);
 });
 
-test("a producer id without an epoch is rejected, and so is an empty transactional id", () => {
+test("InitProducerId rejects an empty transactional id and a producer id without an epoch", () => {
   const client = new FrontBench().connect();
   const error = (body: object) => client.call(Apis.InitProducerId, 4, { ...IDEMPOTENT, ...body }).errorCode;
   assert.equal(error({ producerId: 5 }), 42);

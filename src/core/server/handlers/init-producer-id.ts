@@ -17,12 +17,12 @@ type InitProducerIdApi = typeof Apis.InitProducerId;
 
 const RULES = API_RULES.InitProducerId;
 
-/** First version whose clients know PRODUCER_FENCED. */
+/** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 4;
 
 /**
- * InitProducerId (key 22): gives an idempotent producer a new id, and a transactional one its next
- * epoch.
+ * InitProducerId (key 22): assigns a new id to an idempotent producer, or the next epoch to a
+ * transactional producer.
  */
 export const initProducerId = handler({
   api: Apis.InitProducerId,

@@ -6,8 +6,8 @@ import { handler } from "../front/handler.js";
 import { groupClient } from "./group-client.js";
 
 /**
- * JoinGroup (key 11). Version 0 has no rebalance timeout and uses the session timeout instead. From
- * version 7, the protocol's name may be null.
+ * JoinGroup (key 11): adds a member to a classic group. Version 0 has no rebalance timeout and uses
+ * the session timeout instead. From version 7, the protocol's name may be null.
  */
 export const joinGroup = handler({
   api: Apis.JoinGroup,

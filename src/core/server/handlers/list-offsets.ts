@@ -66,7 +66,7 @@ class OffsetListing implements ConnectionObserver {
         seen.add(key);
       }
     }
-    // Starts at 1, so that immediate results do not complete the response too early.
+    // The count starts at 1, so that immediate results do not complete the response too early.
     this.pendingCount = 1;
     for (const { name, partitions } of body.topics) {
       const isAllowed = authorize(request, scope, API_RULES.ListOffsets.topic, name);

@@ -10,8 +10,8 @@ import type { Request } from "../front/request.js";
 type Body = Request<typeof Apis.ListTransactions>["body"];
 
 /**
- * ListTransactions (key 66): transactional ids that this broker coordinates and that match all
- * filters.
+ * ListTransactions (key 66): lists the transactional ids that this broker coordinates and that
+ * match all filters.
  */
 export const listTransactions = handler({
   api: Apis.ListTransactions,

@@ -84,7 +84,7 @@ test("topics can be requested by id, and an unknown id returns an error", () => 
   );
 });
 
-test("Metadata requests with a topic id are rejected in versions that do not support it", () => {
+test("Metadata requests with a topic id are rejected in versions that do not support topic ids", () => {
   const { client, topicId } = threeBrokers();
   const { topics } = client.call(Apis.Metadata, 10, { topics: [{ topicId, name: null }] });
   assert.deepEqual([topics[0].errorCode, topics[0].name], [42, ""]);
@@ -139,7 +139,7 @@ test("authorized operations are returned on request", () => {
   assert.equal(client.call(Apis.Metadata, 8, cluster).clusterAuthorizedOperations, 8096);
 });
 
-test("a topic that several clients request is created once, and all wait until it exists", () => {
+test("a topic that several clients request is created once, and every client waits until it exists", () => {
   const { bench, client } = threeBrokers();
   const clients = [client, bench.connect()];
   for (const each of clients) each.send(Apis.Metadata, 12, { topics: [{ name: "new" }, { name: "not good" }] });
@@ -191,7 +191,7 @@ test("a topic that no controller creates is reported as unknown after a second, 
   assert.equal(client.call(Apis.Metadata, 12, { topics: [{ name: "new" }] }).topics[0].errorCode, 3);
 });
 
-test("auto.create.topics.enable=false creates no topics", () => {
+test("topics are not created automatically if auto.create.topics.enable=false", () => {
   const { bench, client } = threeBrokers({ "auto.create.topics.enable": "false" });
   assert.equal(client.call(Apis.Metadata, 12, { topics: [{ name: "new" }] }).topics[0].errorCode, 3);
   assert.equal(bench.calls.length, 0);

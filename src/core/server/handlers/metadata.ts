@@ -47,7 +47,8 @@ export const metadata = handler({
 });
 
 /**
- * Responds to the request. `denied` are the names of missing topics that the client may not create.
+ * Responds to the request. `denied` contains the names of missing topics that the client may not
+ * create.
  */
 function respond(request: Request<MetadataApi>, scope: ServerScope, denied: ReadonlySet<string>): void {
   const { body, version, caller } = request;

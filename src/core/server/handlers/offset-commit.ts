@@ -57,7 +57,7 @@ type RequestedTopic = Omit<CommitTopic, "topicId"> & { readonly topicId?: Uuid }
 
 /**
  * Returns the topics and partitions that exist and that the client may read, with names and ids.
- * The others are added to `rejected`.
+ * Adds the remaining partitions to `rejected`.
  */
 export function selectExisting(
   topics: readonly RequestedTopic[],
@@ -110,8 +110,8 @@ function failedTopic(
 }
 
 /**
- * Merges the results like Apache Kafka: topics with rejected partitions come first, and list these
- * partitions before the others.
+ * Merges the results like Apache Kafka: topics with rejected partitions come first, and within a
+ * topic, rejected partitions come first.
  */
 export function mergeResults(
   results: readonly CommitTopicResult[],

@@ -36,7 +36,7 @@ export const offsetDelete = handler({
         partitions: missingPartitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
       });
     }
-    // The group coordinator is called even if no offsets are to be deleted, because the response
+    // The group coordinator is called even if there are no offsets to delete, because the response
     // shows whether the group exists.
     scope.groups.deleteOffsets(
       groupId,

@@ -14,8 +14,8 @@ interface EpochEnd {
 }
 
 /**
- * OffsetForLeaderEpoch (key 23): the end offset of an epoch in the leader's log, so that replicas
- * and consumers with a diverging log know where to truncate.
+ * OffsetForLeaderEpoch (key 23): returns the end offset of an epoch in the leader's log, so that
+ * replicas and consumers with a diverging log know where to truncate.
  */
 export const offsetForLeaderEpoch = handler({
   api: Apis.OffsetForLeaderEpoch,

@@ -89,8 +89,8 @@ test("the event feed reports why a produce request was rejected, even with acks=
 });
 
 /**
- * Returns a broker on which writes to the topic "a" hang. It has so many unwritten records that
- * further appends wait.
+ * Returns a broker on which writes to the topic "a" hang. The topic has enough unwritten records to
+ * block further appends.
  */
 function withHangingDisk() {
   const bench = new FrontBench();

@@ -73,8 +73,8 @@ class ProduceOperation extends AppendOperation {
   private readonly request: Request<Produce>;
   private readonly scope: ServerScope;
   /**
-   * All partitions of the request, in order. Those rejected before the append are missing in
-   * `parts`.
+   * All partitions of the request, in order. Unlike `parts`, this includes partitions that were
+   * rejected before the append.
    */
   private readonly all: AppendPart[];
 
@@ -145,7 +145,8 @@ class ProduceOperation extends AppendOperation {
     const { clientQuotas } = scope.image;
     request.throttle(scope.services.quotas.countBytes("producer_byte_rate", request.size, request, clientQuotas));
     if (this.acks === 0) {
-      // Without a response, only a closed connection tells the client to refresh its metadata.
+      // With acks=0, closing the connection is the only way to make the client refresh its
+      // metadata.
       if (this.all.some((part) => part.error !== ErrorCode.NONE)) request.abort("a request with acks=0 failed");
       else request.finish();
       return;

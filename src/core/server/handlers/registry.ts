@@ -59,16 +59,16 @@ import { syncGroup } from "./sync-group.js";
 import { txnOffsetCommit } from "./txn-offset-commit.js";
 import { writeTxnMarkers } from "./write-txn-markers.js";
 
-/** How an API is served. */
+/** The handlers and forwarding rule of an API. */
 export interface ServedApi {
   /**
-   * One handler, or one for each kind of listener. If empty, the API is not supported, and
-   * therefore not advertised.
+   * One handler, or one per listener type. If empty, the API is not supported, and therefore not
+   * advertised.
    */
   readonly handlers: readonly Handler[];
   /**
-   * Whether a broker may forward the request to the controller for a client, in an envelope
-   * (KIP-590).
+   * Whether a broker may forward the request to the controller in an envelope, on behalf of a
+   * client (KIP-590).
    */
   readonly isForwardable: boolean;
 }

@@ -65,7 +65,8 @@ export const saslAuthenticate = handler({
 });
 
 /**
- * Responds to a failed login after a delay, which slows down guessing, and closes the connection.
+ * Responds to a failed login and closes the connection, after a delay that slows down password
+ * guessing.
  */
 function rejectLater(connection: ClientConnection, scope: ServerScope, reason: string, respond: () => void): void {
   scope.ports.timers.schedule(scope.config.number("connection.failed.authentication.delay.ms"), {

@@ -8,7 +8,9 @@ import { isAvailable, leaderToReport, offlineReplicas } from "./cluster-view.js"
 export type MetadataTopic = ResponseOf<typeof Apis.Metadata>["topics"][number];
 type MetadataPartition = MetadataTopic["partitions"][number];
 
-/** Returns whether `topic` is an error for the response, and not a topic in the image. */
+/**
+ * Returns whether `topic` is an error entry for the response rather than a topic from the image.
+ */
 export function isError(topic: TopicImage | MetadataTopic): topic is MetadataTopic {
   return "errorCode" in topic;
 }

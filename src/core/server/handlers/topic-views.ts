@@ -17,7 +17,7 @@ export class TopicViews {
   private readonly request: Request<typeof Apis.Metadata>;
   private readonly scope: ServerScope;
   private readonly operationsOf: (topic: string) => number;
-  /** Views by the operations that the client may perform on the topic. */
+  /** Views, keyed by the operations that the client may perform on the topic. */
   private readonly views: Map<number, TopicView>;
 
   constructor(request: Request<typeof Apis.Metadata>, scope: ServerScope, operationsOf: (topic: string) => number) {

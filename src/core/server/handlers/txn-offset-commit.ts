@@ -17,7 +17,7 @@ type TxnOffsetCommit = typeof Apis.TxnOffsetCommit;
 
 /** First version in which committing offsets adds their partition to the transaction implicitly. */
 const ADDS_PARTITIONS_FROM = 5;
-/** First version whose clients know TRANSACTION_ABORTABLE. */
+/** First version whose clients support TRANSACTION_ABORTABLE. */
 const ABORTABLE_FROM = 4;
 /** First version whose clients retry while a coordinator is loading. */
 const LOADING_FROM = 2;
@@ -107,8 +107,7 @@ function verify(
 }
 
 /**
- * Maps an error of the transaction coordinator to one that a client of the group coordinator
- * expects.
+ * Maps a transaction coordinator error to an error that clients of the group coordinator expect.
  */
 function toCommitError(error: number, version: number): number {
   switch (error) {

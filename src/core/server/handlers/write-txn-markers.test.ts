@@ -4,7 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-test("a transaction marker is rejected if its coordinator epoch is higher than that of every coordinator", () => {
+test("a transaction marker is rejected if its coordinator epoch exceeds every coordinator's epoch", () => {
   const bench = new FrontBench();
   bench.startReplicas();
   for (const id of [1, 2]) bench.cluster.join(id);

@@ -60,9 +60,9 @@ export const writeTxnMarkers = handler({
 
 /**
  * Returns the highest epoch of any transaction coordinator. Markers with a higher epoch are
- * rejected, because a tool that wrote one would fence the coordinator, and the producer's next
- * transaction could never end. The error is retriable, because a real coordinator's metadata may be
- * newer than this broker's.
+ * rejected, because a tool that wrote such a marker would fence the coordinator, and the producer's
+ * next transaction could never end. The error is retriable, because a real coordinator's metadata
+ * may be newer than this broker's.
  */
 function highestCoordinatorEpoch(image: MetadataImage): number {
   let highest = 0;

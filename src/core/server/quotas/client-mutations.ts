@@ -5,8 +5,8 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { RateWindows } from "./rate.js";
 
 /**
- * Permits that a client saves while it does not use them (Kafka: TokenBucket). A request may take
- * more than are left. The next one must then wait until the missing ones are saved.
+ * Permits that accumulate while a client does not use them (Kafka: TokenBucket). A request may take
+ * more permits than are left. The next request must then wait until the deficit is made up.
  */
 export class TokenBucket {
   private readonly windows: RateWindows;
@@ -23,7 +23,7 @@ export class TokenBucket {
     this.tokens -= count;
   }
 
-  /** Returns for how long the client must wait, in ms. */
+  /** Returns how long the client must wait, in ms. */
   pauseMs(perSecond: number, nowMs: number): number {
     const max = (perSecond * this.windows.count * this.windows.ms) / 1000;
     this.tokens = Math.min(max, this.tokens + (perSecond * (nowMs - this.updatedMs)) / 1000);
@@ -31,7 +31,7 @@ export class TokenBucket {
     return this.tokens >= 0 ? 0 : Math.round((-this.tokens * 1000) / perSecond);
   }
 
-  /** Whether a new object would give the same results. */
+  /** Returns whether the bucket is idle, so that it can be discarded. */
   isIdle(nowMs: number): boolean {
     return nowMs - this.updatedMs > this.windows.count * this.windows.ms && this.tokens >= 0;
   }
@@ -39,14 +39,14 @@ export class TokenBucket {
 
 /** Applies a client's quota to one request that changes topics (Kafka: ControllerMutationQuota). */
 export class ClientMutations implements MutationQuota {
-  /** For how long the client must pause after this request, in ms. */
+  /** Throttle time of this request, in ms. */
   pauseMs: number;
   private readonly clock: Clock;
   private readonly bucket: TokenBucket;
   private readonly perSecond: number;
   /**
-   * Whether the request's version knows THROTTLING_QUOTA_EXCEEDED. Older clients are only slowed
-   * down.
+   * Whether the request's version supports THROTTLING_QUOTA_EXCEEDED. Older clients are only
+   * throttled.
    */
   private readonly isStrict: boolean;
 

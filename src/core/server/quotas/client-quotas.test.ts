@@ -64,7 +64,7 @@ test("a producer that exceeds its quota is throttled until its rate drops back t
   assert.equal(bench.front.metrics.requestsThrottled, 1);
 });
 
-test("a producer with acks=0 is throttled, too", () => {
+test("a producer with acks=0 is also throttled", () => {
   const bench = brokerWithTopic();
   setQuota(bench, { "client-id": CLIENT_ID }, "producer_byte_rate", 1000);
   const client = bench.connect();
@@ -74,7 +74,7 @@ test("a producer with acks=0 is throttled, too", () => {
   assert.equal(client.socket.isPaused, true);
 });
 
-test("a consumer above its quota must pause, and gets at most ten seconds' records at once", () => {
+test("a consumer above its quota is throttled, and each fetch is limited to ten seconds of quota", () => {
   const bench = brokerWithTopic();
   const client = bench.connect();
   for (let i = 0; i < 10; i++) produce(bench, client, 3000);
@@ -85,7 +85,7 @@ test("a consumer above its quota must pause, and gets at most ten seconds' recor
   assert.ok(fetch(bench, client).throttleTimeMs > 5 * SECOND_MS);
 });
 
-test("the most specific quota applies, and defaults apply to each client on its own", () => {
+test("the most specific quota applies, and default quotas apply to each client separately", () => {
   const user = { user: "ANONYMOUS" };
   const steps: readonly (readonly [Entity, number])[] = [
     [{ "client-id": null }, 100],
@@ -109,7 +109,7 @@ test("the most specific quota applies, and defaults apply to each client on its 
   }
 });
 
-test("clients that a default quota applies to do not share it, and the clients of one user do", () => {
+test("a default user quota applies to each user separately, and is shared by that user's clients", () => {
   const bench = brokerWithTopic();
   const { quotas } = bench.services;
   const produceAs = (name: string, clientId: string): number => {
@@ -121,7 +121,7 @@ test("clients that a default quota applies to do not share it, and the clients o
   assert.ok(produceAs("alice", "b") > 0);
 });
 
-test("requests that take too much of the event loop's time are slowed down, but not those of other brokers", () => {
+test("requests that use too much event loop time are throttled, unless they come from other brokers", () => {
   const bench = new FrontBench(
     {},
     [Apis.Heartbeat, Apis.WriteTxnMarkers].map((api) => slowHandler(api, () => bench)),
@@ -137,7 +137,7 @@ test("requests that take too much of the event loop's time are slowed down, but 
   assert.equal(other.socket.isPaused, false);
 });
 
-/** Returns a handler that works for 0.6 s and responds. */
+/** Returns a handler that takes 0.6 s to respond. */
 function slowHandler(api: typeof Apis.Heartbeat | typeof Apis.WriteTxnMarkers, bench: () => FrontBench) {
   const keeper = new Keeper(api);
   const handler = asHandler(keeper);
@@ -168,7 +168,7 @@ test("a client that creates too many partitions gets THROTTLING_QUOTA_EXCEEDED",
   assert.deepEqual(create(5, "c", 2), ["NONE", 3000], "clients that do not know the error only pause");
 });
 
-test("an address that opens too many connections waits, and then loses the new ones", () => {
+test("connections above an address's creation rate are closed after a delay", () => {
   const bench = new FrontBench();
   setQuota(bench, { ip: "10.0.0.9" }, "connection_creation_rate", 1);
   const clients = Array.from({ length: 12 }, () => bench.connect());

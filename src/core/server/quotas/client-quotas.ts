@@ -7,7 +7,7 @@ import type { RequestContext } from "../front/request-context.js";
 import { ClientMutations, TokenBucket } from "./client-mutations.js";
 import { Rate, type RateWindows } from "./rate.js";
 
-/** Number of clients whose rates are kept before the idle ones are forgotten. */
+/** Number of tracked clients above which idle clients are evicted. */
 const CLIENTS_KEPT = 1000;
 
 type Quotas = MetadataImage["clientQuotas"];
@@ -19,9 +19,9 @@ interface Client {
 }
 
 /**
- * Measures how much clients use, and tells them to pause when they exceed their quotas (Kafka:
- * ClientQuotaManager). Each node measures on its own. The quotas are those of the latest metadata
- * image, which every method gets.
+ * Measures client usage and throttles clients that exceed their quotas (Kafka: ClientQuotaManager).
+ * Each node measures independently. Every method takes the quotas of the latest metadata image as a
+ * parameter.
  */
 export class ClientQuotas {
   private readonly clock: Clock;
@@ -29,13 +29,13 @@ export class ClientQuotas {
   private readonly mutationWindows: RateWindows;
   private readonly rates: UsageTable<Rate>;
   private readonly buckets: UsageTable<TokenBucket>;
-  /** The quotas to which `found` and `byAddress` belong. */
+  /** The quotas from which `found` and `byAddress` were computed. */
   private quotas: Quotas | null;
   /** Quotas of clients that have sent requests, by quota name, client id and user. */
   private found: Map<string, ClientQuota | null>;
-  /** Connections per second by IP address. The default has an empty address. */
+  /** Connection rate limits per second, by IP address. The default limit has an empty address. */
   private byAddress: Map<string, number>;
-  /** Whether any quota limits the time that requests take. */
+  /** Whether any quota limits request processing time. */
   private hasTimeQuota: boolean;
 
   constructor(clock: Clock, config: NodeConfig) {
@@ -53,7 +53,7 @@ export class ClientQuotas {
     this.hasTimeQuota = false;
   }
 
-  /** Counts transferred bytes. Returns for how long the client must pause, in ms. */
+  /** Records transferred bytes. Returns the client's throttle time, in ms. */
   countBytes(name: "producer_byte_rate" | "consumer_byte_rate", bytes: number, client: Client, quotas: Quotas): number {
     const quota = this.quotaOf(name, client, quotas);
     if (quota === null) return 0;
@@ -63,32 +63,35 @@ export class ClientQuotas {
     return rate.pauseMs(quota.limit, nowMs);
   }
 
-  /** Returns how many bytes the client may fetch at once: as many as its quota allows in all windows. */
+  /**
+   * Returns the maximum size of one fetch, in bytes, which is the client's quota summed over all
+   * windows.
+   */
   fetchBytesMax(client: Client, quotas: Quotas): number {
     const quota = this.quotaOf("consumer_byte_rate", client, quotas);
     if (quota === null) return Number.POSITIVE_INFINITY;
     return (quota.limit * Math.max(1, this.windows.count - 1) * this.windows.ms) / 1000;
   }
 
-  /** Whether the time that requests take must be measured. */
+  /** Returns whether request processing time must be measured. */
   limitsTime(quotas: Quotas): boolean {
     if (quotas.size === 0) return false;
     this.updateQuotas(quotas);
     return this.hasTimeQuota;
   }
 
-  /** Counts time of the event loop that was spent on a client's request. */
+  /** Records the event loop time that was spent on a client's request. */
   countTime(ms: number, client: Client, quotas: Quotas): void {
     const quota = this.quotaOf("request_percentage", client, quotas);
     if (quota === null) return;
     const nowMs = this.clock.monotonicMs();
-    // 10 ms in a second are 1 %.
+    // 10 ms per second is 1%.
     this.rates.of(`request_percentage ${quota.sharedBy}`, nowMs).add(ms / 10, nowMs);
   }
 
   /**
-   * Returns for how long the client must pause because of the time that its requests took, in ms. As
-   * in Apache Kafka, this is one window at most.
+   * Returns the throttle time caused by the client's request processing time, in ms. As in Apache
+   * Kafka, the result is at most one window.
    */
   timePauseMs(client: Client, quotas: Quotas): number {
     const quota = this.quotaOf("request_percentage", client, quotas);
@@ -98,7 +101,9 @@ export class ClientQuotas {
     return Math.min(this.windows.ms, rate.pauseMs(quota.limit, nowMs));
   }
 
-  /** Returns the quota for a request that creates or deletes partitions; null if there is none. */
+  /**
+   * Returns the quota for a request that creates or deletes partitions, or null if there is none.
+   */
   mutationsOf(client: Client, isStrict: boolean, quotas: Quotas): ClientMutations | null {
     const quota = this.quotaOf("controller_mutation_rate", client, quotas);
     if (quota === null) return null;
@@ -107,8 +112,8 @@ export class ClientQuotas {
   }
 
   /**
-   * Counts a new connection. If the address has opened too many, returns for how long to keep the
-   * client waiting before its connection is closed, in ms.
+   * Records a new connection. If the address has exceeded its rate, returns how long to wait before
+   * closing the connection, in ms.
    */
   countConnection(address: string, quotas: Quotas): number {
     if (quotas.size === 0) return 0;
@@ -120,7 +125,8 @@ export class ClientQuotas {
     const rate = this.rates.of(`connection_creation_rate ${host}`, nowMs);
     rate.add(1, nowMs);
     const pauseMs = Math.min(this.windows.ms, rate.pauseMs(limit, nowMs));
-    // A rejected connection does not count, or else a client that retries would never get one.
+    // A rejected connection is not counted, because otherwise a client that keeps retrying could
+    // never connect.
     if (pauseMs > 0) rate.subtract(1);
     return pauseMs;
   }
@@ -161,7 +167,7 @@ interface Usage {
   isIdle(nowMs: number): boolean;
 }
 
-/** What clients have used recently, by client. Idle clients are forgotten when there are many. */
+/** Recent usage per client. Idle clients are evicted when the table grows large. */
 class UsageTable<U extends Usage> {
   private readonly create: () => U;
   private readonly byClient: Map<string, U>;

@@ -1,4 +1,4 @@
-/** The time over which a rate is measured: a number of windows of equal length. */
+/** The period over which a rate is measured, as a number of windows of equal length. */
 export interface RateWindows {
   readonly count: number;
   readonly ms: number;
@@ -9,13 +9,13 @@ interface Window {
   amount: number;
 }
 
-/** Longest pause that fits into a response, in ms. */
+/** Longest throttle time that a response can represent, in ms. */
 const PAUSE_MAX_MS = 2 ** 31 - 1;
 
-/** An amount per second, measured over the last windows (Kafka: Rate). */
+/** An amount per second, measured over the most recent windows (Kafka: Rate). */
 export class Rate {
   private readonly windows: RateWindows;
-  /** Windows that are not over for long enough to be forgotten, oldest first. */
+  /** Windows that have not expired yet, oldest first. */
   private recent: Window[];
 
   constructor(windows: RateWindows) {
@@ -29,13 +29,13 @@ export class Rate {
     else this.recent.push({ startMs: nowMs, amount });
   }
 
-  /** Takes back an amount that was just added. */
+  /** Subtracts an amount that was just added. */
   subtract(amount: number): void {
     const last = this.recent.at(-1);
     if (last !== undefined) last.amount -= amount;
   }
 
-  /** Returns for how long nothing may be added until the rate is at the limit again, in ms. */
+  /** Returns the time until the rate falls back to `limit` if nothing is added, in ms. */
   pauseMs(limit: number, nowMs: number): number {
     this.forgetOld(nowMs);
     if (this.recent.length === 0) return 0;
@@ -44,7 +44,7 @@ export class Rate {
     return rate <= limit ? 0 : Math.min(PAUSE_MAX_MS, Math.round(((rate - limit) / limit) * lengthMs));
   }
 
-  /** Whether the rate is 0, so that a new object would give the same results. */
+  /** Returns whether the rate is 0, so that this object can be discarded. */
   isIdle(nowMs: number): boolean {
     this.forgetOld(nowMs);
     return this.recent.length === 0;
@@ -56,8 +56,8 @@ export class Rate {
   }
 
   /**
-   * Returns the measured time. It is at least all windows but one, so that a client may start with a
-   * burst.
+   * Returns the length of the measured period, in ms. The period spans at least all but one of the
+   * windows, so that a client may start with a burst.
    */
   private lengthMs(nowMs: number): number {
     const { count, ms } = this.windows;

@@ -26,7 +26,7 @@ export type Remains = "all" | "some" | "nothing";
 
 /** The criteria by which records are removed. */
 export interface FilterSettings {
-  /** The latest offset of each key. Records from `mapEnd` on are not in the map. */
+  /** The latest offset of each key. Records at or above `mapEnd` are not in the map. */
   readonly map: OffsetMap;
   readonly mapEnd: number;
   readonly nowMs: number;
@@ -38,7 +38,8 @@ interface KeptRecord {
   readonly start: number;
   readonly end: number;
   /**
-   * Position of the key's length. From here on, the record's encoding does not depend on its batch.
+   * Position of the key's length. From this position onwards, the record's encoding does not depend
+   * on its batch.
    */
   readonly keyLengthAt: number;
   readonly offsetDelta: number;
@@ -112,8 +113,8 @@ export class BatchFilter {
     cursor.reset(bytes, at);
     while (cursor.next()) {
       if (!isMarker && cursor.offset < mapEnd) {
-        // Records without keys are removed. They are from before the topic was compacted, because
-        // compacted topics do not accept them.
+        // Records without keys are removed. Compacted topics reject such records, so they predate
+        // the change of the cleanup policy.
         if (cursor.keyLength < 0) continue;
         if (cursor.offset < map.get(cursor.bytes, cursor.keyAt, cursor.keyLength)) continue;
         if (cursor.valueLength < 0 && isExpired) continue;

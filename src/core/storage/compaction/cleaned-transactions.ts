@@ -10,8 +10,8 @@ import type { IndexedTransaction, TransactionIndex } from "../transaction-index.
  */
 export class CleanedTransactions {
   /**
-   * Aborted transactions, ordered by first offset. Those from `next` on start after the current
-   * batch.
+   * Aborted transactions, ordered by first offset. The transactions from index `next` onwards start
+   * after the current batch.
    */
   private readonly aborted: IndexedTransaction[];
   private next: number;

@@ -8,7 +8,7 @@ import type { Segment } from "../segment.js";
 export interface CleaningPlan {
   /** Start of the dirty range, whose keys have not been compared with older records yet. */
   readonly dirtyFrom: number;
-  /** End of the dirty range, exclusive. It is the base offset of a segment. */
+  /** End of the dirty range, exclusive. This is always the base offset of a segment. */
   readonly end: number;
   /** Fraction of the bytes below `end` that has never been cleaned. */
   readonly dirtyRatio: number;
@@ -50,8 +50,8 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
 /**
  * Returns the base offset of the first segment that must not be cleaned. That is the active
  * segment, or an earlier one that is too young, is not stable and replicated, or is not below the
- * recovery point. Only below the recovery point does recovery accept the offset gaps that
- * compaction leaves.
+ * recovery point. Compaction leaves offset gaps, which recovery accepts only below the recovery
+ * point.
  */
 function cleanableEnd(log: Log, nowMs: number): number {
   const bound = Math.min(log.lastStableOffset, log.highWatermark, log.recoveryPoint, log.flushedOffset);

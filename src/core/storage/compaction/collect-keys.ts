@@ -23,7 +23,7 @@ export interface KeysJob extends WorkerJob {
 
 export interface KeysResult extends WorkerResult {
   readonly map: OffsetMapMemory;
-  /** Base offset of the first batch whose keys did not all fit into the map; −1 if all fitted. */
+  /** Base offset of the first batch whose keys did not all fit into the map; −1 if all keys fit. */
   readonly fullAt: number;
   readonly flaw: BatchFlaw | null;
 }
@@ -38,8 +38,8 @@ export const collectKeys: JobKind<KeysJob, KeysResult> = {
       cursor.reset(piece, at);
       while (cursor.next()) {
         if (cursor.keyLength < 0 || cursor.offset < dirtyFrom) continue;
-        // The map has no room for the other keys of this batch. Those that were already added are
-        // correct.
+        // The map has no room for the remaining keys of this batch, but the entries already added
+        // are valid.
         if (map.isFull) return result(baseOffset(piece, at), null);
         map.put(cursor.bytes, cursor.keyAt, cursor.keyLength, cursor.offset);
       }

@@ -95,7 +95,7 @@ class Lookup extends OffsetLookup {
   override onOffsetFound(): void {}
 }
 
-test("only the last record of each key stays, and the active segment is not changed", () => {
+test("compaction keeps only the last record of each key, and leaves the active segment unchanged", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1 b=1");
   append(opened, "a=2 c=1");
@@ -150,7 +150,7 @@ test("a tombstone stays for delete.retention.ms after its first compaction", () 
   assert.equal(contents(opened), "1:b=1 3:x=1 4:y=1 5:z=1");
 });
 
-test("timestamps do not change, even if a delete horizon replaces the base timestamp", () => {
+test("compaction preserves timestamps, even if a delete horizon replaces the base timestamp", () => {
   const opened = openLog(COMPACT, STORAGE);
   const start = opened.ports.clock.wallMs();
   append(opened, "a=1 b=1", { timestamp: start + 1000 });
@@ -174,7 +174,7 @@ test("timestamps do not change, even if a delete horizon replaces the base times
   assert.equal(lookup.foundTimestamp, start + 3000);
 });
 
-test("aborted records are removed, but their marker and each producer's last batch stay", () => {
+test("compaction removes aborted records, but keeps their marker and each producer's last batch", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1", { producerId: 5, producerEpoch: 0, baseSequence: 0, isTransactional: true });
   endTransaction(opened, 5, false);
@@ -290,7 +290,7 @@ test("truncating a log cancels its running compaction and removes the unfinished
   assert.equal(contents(opened), "0:k0=0 1:k1=1 2:z=1");
 });
 
-test("a worker thread compacts large batches, with the same result", () => {
+test("a worker thread compacts large batches with the same result as the main thread", () => {
   const [onLoop, onWorker] = [1, 0].map((loopLoad) => {
     const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
     opened.ports.worker.loopLoad = loopLoad;

@@ -28,7 +28,7 @@ import { SegmentWalk, type WalkVisitor } from "./segment-walk.js";
 export interface CompactionOwner {
   /**
    * Called in its own turn of the event loop when the cleaning has ended. `error` is the reason why
-   * the log cannot be cleaned at all. It is null after a success or an interruption.
+   * the log cannot be cleaned at all. `error` is null after a success or an interruption.
    */
   onCompacted(log: Log, error: string | null): void;
 }
@@ -91,7 +91,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private isSyncing: boolean;
   private isAborted: boolean;
 
-  /** `nowMs` is the time as of which tombstones expire, and get their delete horizon. */
+  /** Creates a cleaning. `nowMs` is the time used to expire tombstones and set delete horizons. */
   constructor(log: Log, plan: CleaningPlan, nowMs: number, owner: CompactionOwner) {
     const { ports, config } = log.context;
     this.log = log;
@@ -277,7 +277,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }
 
-  /** Processes a piece. If it would take too long in this thread, a worker thread does it. */
+  /** Processes a piece, in a worker thread if it would block this thread for too long. */
   private processPiece<J extends WorkerJob, R extends WorkerResult>(
     kind: JobKind<J, R>,
     job: Omit<J, "kind">,
@@ -347,7 +347,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.end(null);
   }
 
-  /** Continues reading. If the cleaner has a limit on bytes per second, waits first. */
+  /** Continues reading, after a delay if the cleaner's throughput is limited. */
   private continueReading(bytes: number): void {
     const { config, ports } = this.log.context;
     const waitMs = Math.ceil((bytes * 1000) / config.cleaner.bytesPerSecond);

@@ -5,7 +5,7 @@ import { type CleaningPlan, planCleaning } from "./cleaning-plan.js";
 
 /** The state of a compacted log when time was skipped. */
 interface SkippedLog {
-  /** Log end offset. Later records are left to the regular cleanings. */
+  /** Log end offset at the time of the skip. Later records are left to the regular cleanings. */
   readonly end: number;
   /** Base offset of the segment that was rolled because of the skip; −1 if none was. */
   rolledAt: number;
@@ -22,7 +22,7 @@ export class DueCleanings {
   private logs: WeakMap<Log, SkippedLog>;
   /** Earliest delete horizon that the last cleaning left in each log, in ms since 1970. */
   private readonly horizons: WeakMap<Log, number>;
-  /** Total skipped time that has been noticed, in ms. */
+  /** Total skipped time detected so far, in ms. */
   private skippedMs: number;
   /** Start and end of the last skip, in ms since 1970. */
   private fromMs: number;
@@ -37,7 +37,10 @@ export class DueCleanings {
     this.toMs = 0;
   }
 
-  /** Rolls the active segments that became too old, if time was skipped since the last call. */
+  /**
+   * Rolls the active segments that have become too old, if time has been skipped since the last
+   * call.
+   */
   noticeSkip(logs: Iterable<Log>): void {
     const { clock } = this.context.ports;
     if (clock.skippedMs() === this.skippedMs) return;
@@ -56,7 +59,10 @@ export class DueCleanings {
     }
   }
 
-  /** Returns whether segments from before the skip cannot be cleaned until a checkpoint. */
+  /**
+   * Returns whether segments from before the skip must wait for a checkpoint before they can be
+   * cleaned.
+   */
   needsCheckpoint(log: Log): boolean {
     const skipped = this.logs.get(log);
     if (skipped === undefined || !isHealthy(log)) return false;
@@ -88,7 +94,10 @@ export class DueCleanings {
     this.horizons.set(log, earliestHorizonMs);
   }
 
-  /** Returns the time since which all segments below `end` are rolled and old enough to clean. */
+  /**
+   * Returns the time at which all segments below `end` had been rolled and were old enough to
+   * clean.
+   */
   private cleanableSinceMs(log: Log, end: number): number {
     const { clock } = this.context.ports;
     const { minCompactionLagMs } = log.config;

@@ -15,14 +15,14 @@ export interface CleanedLogs {
 interface Cleaning {
   readonly log: Log;
   readonly plan: CleaningPlan;
-  /** Time as of which the log is cleaned, in ms since 1970. */
+  /** Reference time of the cleaning, in ms since 1970. */
   readonly atMs: number;
 }
 
 /**
- * Cleans the logs of compacted topics one at a time, starting with the one that has the largest
- * share of new bytes (Kafka: LogCleaner, LogCleanerManager). If there is nothing to clean, it
- * checks again after `log.cleaner.backoff.ms`.
+ * Cleans the logs of compacted topics one at a time, starting with the log that has the highest
+ * dirty ratio (Kafka: LogCleaner, LogCleanerManager). If there is nothing to clean, it checks again
+ * after `log.cleaner.backoff.ms`.
  */
 export class LogCleaner implements CompactionOwner, TimerTask {
   /** Number of finished cleanings. */
@@ -70,7 +70,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
 
   /**
    * Starts the cleanings that would have happened during skipped time. Returns whether all of them
-   * are done. Call it again until they are.
+   * are done. Call this method repeatedly until it returns true.
    */
   cleanDueLogs(): boolean {
     if (this.isStopped || !this.context.config.cleaner.isEnabled) return true;

@@ -3,14 +3,17 @@ import type { Random, Worker } from "../../ports/index.js";
 /** Size of a slot: 16 bytes of hash and the offset as a float64. */
 const SLOT_BYTES = 24;
 const FIRST_CAPACITY = 1024;
-/** Growing a map with more slots than this would block the event loop for too long. */
+/**
+ * Maximum number of slots at which the map grows in the main thread. Growing a larger map would
+ * block the event loop for too long.
+ */
 const LOOP_CAPACITY = 131072;
 
 type Allocator = Pick<Worker, "allocate">;
 
 /**
- * The memory of a map. Threads pass it to each other without copying, and only one uses it at a
- * time.
+ * The memory of a map. Threads pass it to each other without copying, and only one thread uses it
+ * at a time.
  */
 export interface OffsetMapMemory {
   readonly seed: number;
@@ -61,8 +64,8 @@ export class OffsetMap {
   }
 
   /**
-   * Adds the key `bytes[at, at + length)` with `offset`, which must be higher than all previous
-   * ones.
+   * Adds the key `bytes[at, at + length)` with `offset`, which must be higher than all offsets
+   * added so far.
    */
   put(bytes: Uint8Array, at: number, length: number, offset: number): void {
     if ((this.memory.size[0] + 1) * 4 > this.capacity * 3) this.grow();
@@ -86,7 +89,7 @@ export class OffsetMap {
     return this.slotOf(hash[0], hash[1], hash[2], hash[3]);
   }
 
-  /** Returns the slot with this hash, or the free slot for it. */
+  /** Returns the slot that contains this hash, or the free slot where the hash belongs. */
   private slotOf(a: number, b: number, c: number, d: number): number {
     const { hashes, offsets } = this.memory;
     const mask = this.capacity - 1;

@@ -14,11 +14,12 @@ export interface SwapOwner {
  * Replaces old segments with a cleaned one, whose files are already durable and have the suffix
  * `.cleaned`. The steps are:
  * 1. The checkpoint files are written, so that the whole segment is below the recovery point.
- * 2. The suffix `.cleaned` is changed to `.swap`, on the record file last, and the directory is
- * synced. From here on, a restart completes the swap.
+ * 2. The suffix `.cleaned` is changed to `.swap`, with the record file renamed last, and the
+ *    directory is synced. From here on, a restart completes the swap.
  * 3. The old files get the suffix `.deleted`, and the directory is synced, so that no old segment
- * can reappear next to the new one.
+ *    can reappear next to the new one.
  * 4. The suffix `.swap` is removed, and the directory is synced.
+ *
  * The names and the order are the same as in Kafka, so Apache Kafka and Holdfast can each complete
  * a swap that the other started. Apache Kafka does not sync between the steps.
  */

@@ -4,11 +4,13 @@ import type { LogContext } from "../log-context.js";
 import type { Segment } from "../segment.js";
 
 /**
- * Receives the batches of a segment, which is read in pieces. Each piece arrives in its own turn of
- * the event loop.
+ * A visitor for the batches of a segment, which is read in pieces. Each piece arrives in its own
+ * turn of the event loop.
  */
 export interface WalkVisitor {
-  /** Called for each valid batch. If it returns false, the walk ends without further calls. */
+  /**
+   * Called for each valid batch. If this method returns false, the walk ends without further calls.
+   */
   onBatch(bytes: Uint8Array, at: number): boolean;
   /**
    * Called after the batches of a piece, which are in `bytes[0, length)`. The next piece is read
@@ -106,7 +108,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     this.check();
   }
 
-  /** Continues to compute the CRC of a large batch. */
+  /** Continues computing the CRC of a large batch. */
   onTimer(): void {
     if (this.segment.isRemoved) this.visitor.onSegmentRemoved();
     else this.check();
@@ -157,7 +159,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
       this.visitor.onPiece(buffer, at);
       return;
     }
-    // The batch is larger than a piece. Its size is in the header, if that was read.
+    // The batch is larger than a piece. If its header was read, the header gives the size.
     this.read(bytesRead >= 12 ? Math.max(batchBytes(buffer, 0), this.pieceBytes * 2) : this.pieceBytes * 2);
   }
 }

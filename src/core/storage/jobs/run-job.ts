@@ -8,7 +8,9 @@ import { searchBatch } from "./search-batch.js";
 
 const KINDS: readonly JobKind<never, WorkerResult>[] = [checkBatches, searchBatch, collectKeys, filterBatches];
 
-/** Runs a job of any kind. Implementations of the `Worker` port call it in their thread. */
+/**
+ * Runs a job of any kind. Implementations of the `Worker` port call this function in their thread.
+ */
 export function runJob(ports: JobPorts, job: WorkerJob): WorkerResult {
   const kind = KINDS.find(({ name }) => name === job.kind);
   assert(kind !== undefined, `unknown job: ${job.kind}`);

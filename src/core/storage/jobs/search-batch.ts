@@ -3,8 +3,8 @@ import { RecordCursor } from "../../protocol/records/cursor.js";
 import type { JobKind } from "./job-kind.js";
 
 /**
- * Searches a batch for the first record that is at or above offset `from` and has a timestamp of at
- * least `timestamp`.
+ * A job that searches a batch for the first record that is at or above offset `from` and has a
+ * timestamp of at least `timestamp`.
  */
 export interface SearchJob extends WorkerJob {
   readonly timestamp: number;

@@ -8,7 +8,7 @@ import { NoCompression, type TestPorts } from "./ports.js";
 
 const PORTS = { digest: { crc32c, crc32cUpdate }, compression: new NoCompression() };
 
-/** Returns a producer's batch with a record for each text. */
+/** Returns a producer's batch with a record for each string in `texts`. */
 export function batchOf(texts: readonly string[], options: Partial<BatchOptions> = {}): Uint8Array {
   return buildBatch(
     { timestamp: 1_700_000_000_000, ...options },

@@ -66,7 +66,7 @@ export function closeCleanly(opened: { ports: TestPorts; manager: LogManager }, 
   if (!isClosed) throw new Error("the logs did not close");
 }
 
-/** Appends a batch with a record for each text. Throws if the log rejects it. */
+/** Appends a batch with a record for each string in `texts`. Throws if the log rejects it. */
 export function appendTexts(log: Log, ...texts: string[]): void {
   const result = log.appendAsLeader(batchOf(texts), 0);
   if (result.error !== 0) throw new Error(`append failed: ${result.error} ${result.message}`);

@@ -31,8 +31,8 @@ import { runJob } from "../jobs/run-job.js";
 import { TestDisk } from "./test-disk.js";
 
 /**
- * Ports for unit tests, with an in-memory disk. Time and turns only advance when the test tells
- * them to.
+ * Ports for unit tests, with an in-memory disk. Time and turns advance only under the test's
+ * control.
  */
 export class TestPorts implements Ports {
   readonly clock: TestClock;
@@ -241,7 +241,7 @@ class TestLogger implements Logger {
 
 /** A worker that records its jobs, and only runs them when the test allows it. */
 export class TestWorker implements Worker {
-  /** Maximum load of work in the main thread. Larger jobs run in this worker. */
+  /** Maximum load that runs in the main thread. Larger jobs run in this worker. */
   loopLoad: number;
   /** Whether jobs wait until the test sets this to false. */
   isHeld: boolean;
@@ -293,8 +293,8 @@ export class TestWorker implements Worker {
 }
 
 /**
- * Compression without codecs, so that only uncompressed batches can be read. Tests of codecs use
- * the real ones.
+ * A `Compression` without codecs, so that only uncompressed batches can be read. Codec tests use
+ * the real implementation.
  */
 export class NoCompression implements Compression {
   supports(): boolean {

@@ -21,7 +21,10 @@ export class TestDisk implements Disk {
   /** Waiting operations, in order. */
   readonly waiting: { name: string; path: string; run(): void }[];
   schedule: ((run: () => void, path: string) => void) | null;
-  /** Called before each operation. If it returns a DiskError, the operation fails with it. */
+  /**
+   * Hook that is called before each operation. If the hook returns a DiskError, the operation fails
+   * with that error.
+   */
   fail: ((name: string, path: string) => DiskError | null) | null;
   nowMs: number;
   boot: string;
@@ -40,7 +43,7 @@ export class TestDisk implements Disk {
     this.openFiles = 0;
   }
 
-  /** Returns the disk as a new process finds it after a crash. */
+  /** Returns the disk as a new process would find it after a crash. */
   afterCrash(): TestDisk {
     this.tree.locks.clear();
     const disk = new TestDisk(this.tree);
@@ -86,7 +89,7 @@ export class TestDisk implements Disk {
     return this.tree.requireFile(path);
   }
 
-  /** Flips bits of one byte, like a failing medium. */
+  /** Flips bits in one byte, to simulate media corruption. */
   flip(path: string, position: number, bits = 1): void {
     const node = this.node(path);
     const byte = new Uint8Array(1);
