@@ -157,16 +157,16 @@ function canCompile(): boolean {
 }
 
 export function decoderOf(schema: Schema, version: number): Decoder {
-  const codec = codecOf(schema, version);
+  const codec = getCodec(schema, version);
   return (codec.decode ??= mayCompile ? compileDecode(schema, version) : interpretDecode(schema, version));
 }
 
 export function encoderOf(schema: Schema, version: number): Encoder {
-  const codec = codecOf(schema, version);
+  const codec = getCodec(schema, version);
   return (codec.encode ??= mayCompile ? compileEncode(schema, version) : interpretEncode(schema, version));
 }
 
-function codecOf(schema: Schema, version: number): Codec {
+function getCodec(schema: Schema, version: number): Codec {
   const known = schema.codecs[version - schema.minVersion] as Codec | undefined;
   if (known !== undefined) return known;
   if (!Number.isInteger(version) || version < schema.minVersion || version > schema.maxVersion) {

@@ -4,23 +4,23 @@ import { type FieldLayout, fixedBytes, layoutOf, type StructLayout } from "./lay
 import type { Field, Fields, Primitive, Schema } from "./schema.js";
 import { readText, TEXT_BYTES_MAX } from "./text.js";
 import {
-  badLength,
-  badNull,
-  badTag,
+  invalidLengthError,
+  invalidTagError,
   position,
   readFloat64,
   readHash64,
   readSafeInt64,
   readUuid,
   readUvarint,
-  tooShort,
+  tooShortError,
+  unexpectedNullError,
 } from "./wire.js";
 
 const HELPERS = {
   EMPTY_BYTES,
-  badLength,
-  badNull,
-  badTag,
+  invalidLengthError,
+  unexpectedNullError,
+  invalidTagError,
   position,
   readFloat64,
   readHash64,
@@ -28,14 +28,14 @@ const HELPERS = {
   readText,
   readUuid,
   readUvarint,
-  tooShort,
+  tooShortError,
 };
 
 /**
  * Maximum number of elements for which an array is allocated in advance. Longer arrays grow while
  * their elements are decoded.
  */
-const PREALLOCATED_ELEMENTS_MAX = 1024;
+const MAX_PREALLOCATED_ELEMENTS = 1024;
 
 /**
  * Compiles a decoder for one version of a schema. The generated function has no loop over the
@@ -70,7 +70,7 @@ function decodePlain(s: Source, layout: StructLayout, end: string, values: Map<F
       run.push(each);
       continue;
     }
-    decodeRun(s, run, leadBytes(each), each.path, end, values);
+    decodeRun(s, run, prefixBytes(each), each.path, end, values);
     run = [];
     const value = s.name("v");
     decodeVariable(s, each, value, end);
@@ -83,7 +83,7 @@ function decodePlain(s: Source, layout: StructLayout, end: string, values: Map<F
  * Returns the number of bytes that the bounds check before a field can include: its length, the
  * first byte of a varint, or the marker of a nullable struct.
  */
-function leadBytes({ field, isNullable, isCompact }: FieldLayout): number {
+function prefixBytes({ field, isNullable, isCompact }: FieldLayout): number {
   if (field.type === "struct") return isNullable ? 1 : 0;
   if (isCompact) return 1;
   return field.type === "string" ? 2 : 4;
@@ -101,7 +101,7 @@ function decodeRun(
   for (const each of run) size += fixedBytes(each.field.type);
   if (size + lead === 0) return;
   const path = run.length > 0 ? run[0].path : leadPath;
-  s.add(`if (${end} - p < ${size + lead}) throw tooShort(${quote(path)});`);
+  s.add(`if (${end} - p < ${size + lead}) throw tooShortError(${quote(path)});`);
   let offset = 0;
   for (const each of run) {
     const value = s.name("v");
@@ -145,7 +145,7 @@ function int32Source(at: (i: number) => string): string {
 
 /**
  * Emits `let value` and the code that reads a field of variable size. The emitted code must be
- * preceded by a bounds check for `leadBytes`.
+ * preceded by a bounds check for `prefixBytes`.
  */
 function decodeVariable(s: Source, layout: FieldLayout, value: string, end: string): void {
   const { field, path } = layout;
@@ -156,7 +156,10 @@ function decodeVariable(s: Source, layout: FieldLayout, value: string, end: stri
   }
   const length = s.name("n");
   decodeLength(s, layout, length, field.type === "string" ? 2 : 4, end);
-  s.add(`if (${length} < 0) ${layout.isNullable ? `${value} = null;` : `throw badNull(${quote(path)});`}`, "else {");
+  s.add(
+    `if (${length} < 0) ${layout.isNullable ? `${value} = null;` : `throw unexpectedNullError(${quote(path)});`}`,
+    "else {",
+  );
   if (field.type === "array") decodeList(s, layout, value, length, end);
   else decodeBytes(s, field.type, path, value, length, end);
   s.add("}");
@@ -195,19 +198,19 @@ function finishUvarint(s: Source, variable: string, path: string, end: string): 
 
 function decodeBytes(s: Source, type: Field["type"], path: string, value: string, length: string, end: string): void {
   const tooLong = type === "string" ? `${length} > ${TEXT_BYTES_MAX} || ` : "";
-  s.add(`if (${tooLong}${length} > ${end} - p) throw badLength(${quote(path)}, ${length});`);
+  s.add(`if (${tooLong}${length} > ${end} - p) throw invalidLengthError(${quote(path)}, ${length});`);
   if (type === "string") s.add(`${value} = readText(b, p, ${length});`);
   else s.add(`${value} = b.subarray(p, p + ${length});`);
   s.add(`p += ${length};`);
 }
 
 function decodeList(s: Source, layout: FieldLayout, value: string, length: string, end: string): void {
-  const { field, struct, path, elementBytesMin } = layout;
-  const bound = elementBytesMin === 1 ? `${end} - p` : `(${end} - p) / ${elementBytesMin}`;
+  const { field, struct, path, minElementBytes } = layout;
+  const bound = minElementBytes === 1 ? `${end} - p` : `(${end} - p) / ${minElementBytes}`;
   const i = s.name("i");
   s.add(
-    `if (${length} > ${bound}) throw badLength(${quote(path)}, ${length});`,
-    `${value} = ${length} > ${PREALLOCATED_ELEMENTS_MAX} ? [] : new Array(${length});`,
+    `if (${length} > ${bound}) throw invalidLengthError(${quote(path)}, ${length});`,
+    `${value} = ${length} > ${MAX_PREALLOCATED_ELEMENTS} ? [] : new Array(${length});`,
     `for (let ${i} = 0; ${i} < ${length}; ${i}++) {`,
   );
   if (struct !== null) {
@@ -221,9 +224,9 @@ function decodeList(s: Source, layout: FieldLayout, value: string, length: strin
     } else {
       const n = s.name("n");
       const lead = layout.isCompact ? 1 : type === "string" ? 2 : 4;
-      s.add(`if (${end} - p < ${lead}) throw tooShort(${quote(path)});`);
+      s.add(`if (${end} - p < ${lead}) throw tooShortError(${quote(path)});`);
       decodeLength(s, layout, n, type === "string" ? 2 : 4, end);
-      s.add(`if (${n} < 0) throw badNull(${quote(path)});`, "let e;");
+      s.add(`if (${n} < 0) throw unexpectedNullError(${quote(path)});`, "let e;");
       decodeBytes(s, type, path, "e", n, end);
       s.add(`${value}[${i}] = e;`);
     }
@@ -258,32 +261,32 @@ function decodeTagged(s: Source, layout: StructLayout, end: string, values: Map<
   }
   const path = layout.tagged.length > 0 ? layout.tagged[0].path : "tagged fields";
   const left = s.name("n");
-  s.add(`if (p >= ${end}) throw tooShort(${quote(path)});`, `let ${left} = b[p++];`, `if (${left} > 0) {`);
+  s.add(`if (p >= ${end}) throw tooShortError(${quote(path)});`, `let ${left} = b[p++];`, `if (${left} > 0) {`);
   finishUvarint(s, left, path, end);
   const tag = s.name("tag");
   const size = s.name("n");
   const stop = s.name("stop");
   s.add(`for (; ${left} > 0; ${left}--) {`);
   for (const variable of [tag, size]) {
-    s.add(`if (p >= ${end}) throw tooShort(${quote(path)});`, `let ${variable} = b[p++];`);
+    s.add(`if (p >= ${end}) throw tooShortError(${quote(path)});`, `let ${variable} = b[p++];`);
     finishUvarint(s, variable, path, end);
   }
   s.add(
-    `if (${size} > ${end} - p) throw badLength(${quote(path)}, ${size});`,
+    `if (${size} > ${end} - p) throw invalidLengthError(${quote(path)}, ${size});`,
     `const ${stop} = p + ${size};`,
     `switch (${tag}) {`,
   );
   for (const each of layout.tagged) {
     s.add(`case ${each.field.tag}: {`);
     decodeTaggedField(s, each, values.get(each)!, stop);
-    s.add(`if (p !== ${stop}) throw badTag(${quote(each.path)});`, "break;", "}");
+    s.add(`if (p !== ${stop}) throw invalidTagError(${quote(each.path)});`, "break;", "}");
   }
   s.add(`default: p = ${stop};`, "}", "}", "}");
 }
 
 function decodeTaggedField(s: Source, layout: FieldLayout, value: string, stop: string): void {
   const size = fixedBytes(layout.field.type) || (layout.field.type === "struct" && !layout.isNullable ? 0 : 1);
-  if (size > 0) s.add(`if (${stop} - p < ${size}) throw tooShort(${quote(layout.path)});`);
+  if (size > 0) s.add(`if (${stop} - p < ${size}) throw tooShortError(${quote(layout.path)});`);
   if (fixedBytes(layout.field.type) > 0) {
     s.add(`${value} = ${fixedSource(layout.field.type, 0, layout.path)};`, `p += ${size};`);
   } else {

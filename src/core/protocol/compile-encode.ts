@@ -4,19 +4,19 @@ import { compileFunction, Source } from "./compile-source.js";
 import { type FieldLayout, fixedBytes, isDefault, layoutOf, type StructLayout } from "./layout.js";
 import type { Field, Primitive, Schema } from "./schema.js";
 import {
-  badNull,
   bytesSize,
   copyBytes,
   EncodedElements,
+  emptyArray,
   grow,
   listSize,
-  noElements,
+  maxEncodedTextSize,
   outOfRange,
   recordsSize,
-  textRoom,
+  unexpectedNullError,
   unsupported,
   type Writer,
-  widen,
+  widenSizePrefix,
   writeCompactText,
   writeFloat64,
   writeHash64,
@@ -29,8 +29,8 @@ import {
 const HELPERS = {
   EMPTY_BYTES,
   EncodedElements,
-  NO_ELEMENTS: noElements(),
-  badNull,
+  NO_ELEMENTS: emptyArray(),
+  unexpectedNullError,
   bytesSize,
   copyBytes,
   grow,
@@ -38,9 +38,9 @@ const HELPERS = {
   listSize,
   outOfRange,
   recordsSize,
-  textRoom,
+  maxEncodedTextSize,
   unsupported,
-  widen,
+  widenSizePrefix,
   writeCompactText,
   writeFloat64,
   writeHash64,
@@ -92,7 +92,9 @@ function encodeStruct(s: EncodeSource, layout: StructLayout, object: string): vo
   for (const each of layout.fields) {
     if (each.isPresent || each.field.ignorable) continue;
     const value = `${object}.${each.name}`;
-    s.add(`if (${value} !== undefined && ${differs(s, each.field, value)}) throw unsupported(${quote(each.path)});`);
+    s.add(
+      `if (${value} !== undefined && ${differsSource(s, each.field, value)}) throw unsupported(${quote(each.path)});`,
+    );
   }
   let run: FieldLayout[] = [];
   for (const each of layout.plain) {
@@ -180,7 +182,7 @@ function encodeVariable(s: EncodeSource, layout: FieldLayout, value: string): vo
   }
   s.add(`if (${value} === undefined) ${value} = ${defaultSource(field)};`, `if (${value} === null) {`);
   if (layout.isNullable) writeLength(s, layout, "-1", field.type === "string" ? 2 : 4);
-  else s.add(`throw badNull(${quote(path)});`);
+  else s.add(`throw unexpectedNullError(${quote(path)});`);
   s.add("} else {");
   if (field.acceptsEncodedElements) {
     s.add(`if (${value} instanceof EncodedElements) {`);
@@ -210,7 +212,7 @@ function encodeBytes(s: EncodeSource, type: Field["type"], layout: FieldLayout, 
   const path = quote(layout.path);
   const n = s.name("n");
   if (type === "string") {
-    s.add(`const ${n} = textRoom(${value}, ${path});`);
+    s.add(`const ${n} = maxEncodedTextSize(${value}, ${path});`);
     s.room(n);
     s.add(`p = ${layout.isCompact ? "writeCompactText" : "writeText16"}(b, p, ${value}, ${path});`);
   } else if (type === "bytes") {
@@ -253,7 +255,7 @@ function encodeNullableStruct(s: EncodeSource, layout: FieldLayout, value: strin
   const { field, path } = layout;
   s.add(`if (${value} === undefined) ${value} = ${field.default === null ? "null" : "{}"};`);
   s.add(`if (${value} === null) {`);
-  if (!layout.isNullable) s.add(`throw badNull(${quote(path)});`);
+  if (!layout.isNullable) s.add(`throw unexpectedNullError(${quote(path)});`);
   else s.add(field.tag >= 0 ? "b[p++] = 0;" : "b[p++] = 255;");
   s.add("} else {");
   if (layout.isNullable) s.add("b[p++] = 1;");
@@ -268,7 +270,7 @@ function encodeTagged(s: EncodeSource, layout: StructLayout, object: string): vo
     const isWritten = s.name("is");
     s.add(
       `let ${value} = ${object}.${each.name};`,
-      `const ${isWritten} = ${value} !== undefined && ${differs(s, each.field, value)};`,
+      `const ${isWritten} = ${value} !== undefined && ${differsSource(s, each.field, value)};`,
     );
     written.push(value, isWritten);
   }
@@ -292,7 +294,7 @@ function encodeTagged(s: EncodeSource, layout: StructLayout, object: string): vo
     }
     s.add(`if (p - ${sizeAt} <= 128) b[${sizeAt}] = p - ${sizeAt} - 1;`, "else {");
     s.room(4);
-    s.add(`p = widen(b, ${sizeAt}, p);`, "}", "}");
+    s.add(`p = widenSizePrefix(b, ${sizeAt}, p);`, "}", "}");
   }
 }
 
@@ -300,7 +302,7 @@ function encodeTagged(s: EncodeSource, layout: StructLayout, object: string): vo
  * Returns the source of an expression that tests whether a defined value differs from the field's
  * default.
  */
-function differs(s: EncodeSource, field: Field, value: string): string {
+function differsSource(s: EncodeSource, field: Field, value: string): string {
   const isScalar = fixedBytes(field.type) > 0 || field.type === "string";
   return isScalar ? `${value} !== ${JSON.stringify(field.default)}` : `!isDefault(${s.field(field)}, ${value})`;
 }

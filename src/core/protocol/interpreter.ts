@@ -12,14 +12,14 @@ import { defaultOf, type FieldLayout, fixedBytes, isDefault, layoutOf, type Stru
 import type { Primitive, RecordsInput, Schema } from "./schema.js";
 import { readText, TEXT_BYTES_MAX } from "./text.js";
 import {
-  badLength,
-  badNull,
-  badTag,
   bytesSize,
   copyBytes,
   EncodedElements,
   grow,
+  invalidLengthError,
+  invalidTagError,
   listSize,
+  maxEncodedTextSize,
   outOfRange,
   position,
   readFloat64,
@@ -28,8 +28,8 @@ import {
   readUuid,
   readUvarint,
   recordsSize,
-  textRoom,
-  tooShort,
+  tooShortError,
+  unexpectedNullError,
   unsupported,
   Writer,
   writeCompactText,
@@ -70,7 +70,7 @@ interface Cursor {
 }
 
 function take(c: Cursor, size: number, path: string): number {
-  if (c.end - c.at < size) throw tooShort(path);
+  if (c.end - c.at < size) throw tooShortError(path);
   const at = c.at;
   c.at += size;
   return at;
@@ -95,7 +95,7 @@ function decodeTagged(layout: StructLayout, value: Struct, c: Cursor): void {
   for (let left = takeUvarint(c, path); left > 0; left--) {
     const tag = takeUvarint(c, path);
     const size = takeUvarint(c, path);
-    if (size > c.end - c.at) throw badLength(path, size);
+    if (size > c.end - c.at) throw invalidLengthError(path, size);
     const stop = c.at + size;
     const known = layout.tagged.find((each) => each.field.tag === tag);
     if (known === undefined) {
@@ -105,7 +105,7 @@ function decodeTagged(layout: StructLayout, value: Struct, c: Cursor): void {
     const end = c.end;
     c.end = stop;
     value[known.name] = decodeField(known, c);
-    if (c.at !== stop) throw badTag(known.path);
+    if (c.at !== stop) throw invalidTagError(known.path);
     c.end = end;
   }
 }
@@ -116,7 +116,7 @@ function decodeField(layout: FieldLayout, c: Cursor): unknown {
   if (field.type !== "array") return decodePrimitive(field.type, layout, c);
   const count = decodeLength(layout, c, 4);
   if (count < 0) return null;
-  if (count > (c.end - c.at) / layout.elementBytesMin) throw badLength(path, count);
+  if (count > (c.end - c.at) / layout.minElementBytes) throw invalidLengthError(path, count);
   const list: unknown[] = [];
   for (let i = 0; i < count; i++) {
     list.push(
@@ -142,7 +142,7 @@ function decodeLength(layout: FieldLayout, c: Cursor, bytes: number, isNullable 
   else if (bytes === 2) length = readInt16(c.b, take(c, 2, path));
   else length = readInt32(c.b, take(c, 4, path));
   if (length >= 0) return length;
-  if (!isNullable) throw badNull(path);
+  if (!isNullable) throw unexpectedNullError(path);
   return -1;
 }
 
@@ -152,14 +152,14 @@ function decodePrimitive(type: Primitive, layout: FieldLayout, c: Cursor, isNull
     case "string": {
       const length = decodeLength(layout, c, 2, isNullable);
       if (length < 0) return null;
-      if (length > TEXT_BYTES_MAX || length > c.end - c.at) throw badLength(path, length);
+      if (length > TEXT_BYTES_MAX || length > c.end - c.at) throw invalidLengthError(path, length);
       return readText(c.b, take(c, length, path), length);
     }
     case "bytes":
     case "records": {
       const length = decodeLength(layout, c, 4, isNullable);
       if (length < 0) return null;
-      if (length > c.end - c.at) throw badLength(path, length);
+      if (length > c.end - c.at) throw invalidLengthError(path, length);
       const at = take(c, length, path);
       return c.b.subarray(at, at + length);
     }
@@ -189,12 +189,12 @@ function decodePrimitive(type: Primitive, layout: FieldLayout, c: Cursor, isNull
   }
 }
 
-function room(w: Writer, size: number): Uint8Array {
+function ensureCapacity(w: Writer, size: number): Uint8Array {
   return w.at + size > w.bytes.length ? grow(w, w.at, size) : w.bytes;
 }
 
 function encodeUvarint(w: Writer, value: number): void {
-  w.at = writeUvarint(room(w, 5), w.at, value);
+  w.at = writeUvarint(ensureCapacity(w, 5), w.at, value);
 }
 
 function encodeStruct(layout: StructLayout, value: Struct, w: Writer): void {
@@ -216,18 +216,18 @@ function encodeStruct(layout: StructLayout, value: Struct, w: Writer): void {
     encodeField(each, value[each.name], payload);
     encodeUvarint(w, each.field.tag);
     encodeUvarint(w, payload.at);
-    w.at = copyBytes(room(w, payload.at), w.at, payload.bytes.subarray(0, payload.at));
+    w.at = copyBytes(ensureCapacity(w, payload.at), w.at, payload.bytes.subarray(0, payload.at));
   }
 }
 
 function encodeField(layout: FieldLayout, value: unknown, w: Writer): void {
   const { field, path } = layout;
-  if (value === null && !layout.isNullable && fixedBytes(field.type) === 0) throw badNull(path);
+  if (value === null && !layout.isNullable && fixedBytes(field.type) === 0) throw unexpectedNullError(path);
   if (field.type === "struct") {
     encodeNullableStruct(layout, value as Struct | null, w);
   } else if (value instanceof EncodedElements && field.acceptsEncodedElements) {
     encodeLength(layout, value.count, 4, w);
-    if (w.views === null) room(w, value.bytes.length);
+    if (w.views === null) ensureCapacity(w, value.bytes.length);
     w.at = writeRecords(w, w.at, value.bytes);
   } else if (field.type === "array") {
     encodeLength(layout, value === null ? -1 : listSize(value as unknown[], path), 4, w);
@@ -246,7 +246,7 @@ function encodeField(layout: FieldLayout, value: unknown, w: Writer): void {
 function encodeNullableStruct(layout: FieldLayout, value: Struct | null, w: Writer): void {
   if (layout.isNullable) {
     const mark = value !== null ? 1 : layout.field.tag >= 0 ? 0 : 0xff;
-    room(w, 1)[w.at++] = mark;
+    ensureCapacity(w, 1)[w.at++] = mark;
   }
   if (value !== null) encodeStruct(layout.struct!, value, w);
 }
@@ -255,10 +255,10 @@ function encodeLength(layout: FieldLayout, length: number, bytes: number, w: Wri
   if (layout.isCompact) {
     encodeUvarint(w, length + 1);
   } else if (bytes === 2) {
-    writeInt16(room(w, 2), w.at, length);
+    writeInt16(ensureCapacity(w, 2), w.at, length);
     w.at += 2;
   } else {
-    writeInt32(room(w, 4), w.at, length);
+    writeInt32(ensureCapacity(w, 4), w.at, length);
     w.at += 4;
   }
 }
@@ -268,44 +268,44 @@ function encodePrimitive(type: Primitive, layout: FieldLayout, value: unknown, w
   switch (type) {
     case "string": {
       const text = value as string;
-      const b = room(w, textRoom(text, path));
+      const b = ensureCapacity(w, maxEncodedTextSize(text, path));
       w.at = layout.isCompact ? writeCompactText(b, w.at, text, path) : writeText16(b, w.at, text, path);
       return;
     }
     case "bytes": {
       const size = bytesSize(value as Uint8Array, path);
       encodeLength(layout, size, 4, w);
-      w.at = copyBytes(room(w, size), w.at, value as Uint8Array);
+      w.at = copyBytes(ensureCapacity(w, size), w.at, value as Uint8Array);
       return;
     }
     case "records": {
       const size = recordsSize(value as RecordsInput, path);
       encodeLength(layout, size, 4, w);
-      if (w.views === null) room(w, size);
+      if (w.views === null) ensureCapacity(w, size);
       w.at = writeRecords(w, w.at, value as RecordsInput);
       return;
     }
     case "uuid":
-      writeUuid(room(w, 16), w.at, value as string, path);
+      writeUuid(ensureCapacity(w, 16), w.at, value as string, path);
       break;
     case "int64":
-      writeSafeInt64(room(w, 8), w.at, value as number, path);
+      writeSafeInt64(ensureCapacity(w, 8), w.at, value as number, path);
       break;
     case "hash64":
-      writeHash64(room(w, 8), w.at, value as string, path);
+      writeHash64(ensureCapacity(w, 8), w.at, value as string, path);
       break;
     case "float64":
-      writeFloat64(room(w, 8), w.at, value as number);
+      writeFloat64(ensureCapacity(w, 8), w.at, value as number);
       break;
     case "bool":
-      room(w, 1)[w.at] = value === true ? 1 : 0;
+      ensureCapacity(w, 1)[w.at] = value === true ? 1 : 0;
       break;
     default: {
       const number = value as number;
       const [low, high] = INTEGER_RANGES[type];
       if (!Number.isInteger(number) || number < low || number > high) outOfRange(path, number);
       const size = fixedBytes(type);
-      const b = room(w, size);
+      const b = ensureCapacity(w, size);
       if (size === 1) b[w.at] = number;
       else if (size === 2) writeInt16(b, w.at, number);
       else writeInt32(b, w.at, number);

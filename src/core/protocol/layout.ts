@@ -17,7 +17,7 @@ export interface FieldLayout {
   /** Layout of a struct, or of each element of an array of structs. */
   readonly struct: StructLayout | null;
   /** Minimum size of an array element, in bytes; 0 if the field is not an array. */
-  readonly elementBytesMin: number;
+  readonly minElementBytes: number;
 }
 
 export interface StructLayout {
@@ -29,7 +29,7 @@ export interface StructLayout {
   readonly tagged: readonly FieldLayout[];
   readonly isFlexible: boolean;
   /** Minimum size of the encoded struct, in bytes. */
-  readonly bytesMin: number;
+  readonly minBytes: number;
 }
 
 const FIXED_BYTES: { readonly [type in Primitive]?: number } = {
@@ -61,9 +61,9 @@ function structLayout(fields: Fields, version: number, isFlexible: boolean, pref
   const plain = present.filter((layout) => layout.field.tag < 0);
   const tagged = present.filter((layout) => layout.field.tag >= 0).sort((a, b) => a.field.tag - b.field.tag);
   assert(isFlexible || tagged.length === 0, `tagged fields require a flexible version (in "${prefix}")`);
-  let bytesMin = isFlexible ? 1 : 0;
-  for (const layout of plain) bytesMin += plainBytesMin(layout);
-  return { fields: all, plain, tagged, isFlexible, bytesMin };
+  let minBytes = isFlexible ? 1 : 0;
+  for (const layout of plain) minBytes += minPlainBytes(layout);
+  return { fields: all, plain, tagged, isFlexible, minBytes };
 }
 
 function fieldLayout(name: string, field: Field, version: number, isFlexible: boolean, prefix: string): FieldLayout {
@@ -80,24 +80,24 @@ function fieldLayout(name: string, field: Field, version: number, isFlexible: bo
     isNullable: hasVersion(field.nullable, version),
     isCompact,
     struct,
-    elementBytesMin: field.type === "array" && isPresent ? elementBytesMin(field, struct, isCompact, path) : 0,
+    minElementBytes: field.type === "array" && isPresent ? minElementBytes(field, struct, isCompact, path) : 0,
   };
 }
 
-function elementBytesMin(field: Field, struct: StructLayout | null, isCompact: boolean, path: string): number {
+function minElementBytes(field: Field, struct: StructLayout | null, isCompact: boolean, path: string): number {
   const bytes =
-    struct !== null ? struct.bytesMin : fixedBytes(field.element!) || lengthBytesMin(field.element!, isCompact);
+    struct !== null ? struct.minBytes : fixedBytes(field.element!) || minLengthBytes(field.element!, isCompact);
   // If elements could be empty, a message of a few bytes could contain any number of them.
   assert(bytes > 0, `${path}: elements must take at least one byte`);
   return bytes;
 }
 
-function plainBytesMin({ field, struct, isNullable, isCompact }: FieldLayout): number {
-  if (field.type === "struct") return isNullable ? 1 : struct!.bytesMin;
-  return fixedBytes(field.type) || lengthBytesMin(field.type, isCompact);
+function minPlainBytes({ field, struct, isNullable, isCompact }: FieldLayout): number {
+  if (field.type === "struct") return isNullable ? 1 : struct!.minBytes;
+  return fixedBytes(field.type) || minLengthBytes(field.type, isCompact);
 }
 
-function lengthBytesMin(type: Field["type"], isCompact: boolean): number {
+function minLengthBytes(type: Field["type"], isCompact: boolean): number {
   if (isCompact) return 1;
   return type === "string" ? 2 : 4;
 }

@@ -32,13 +32,13 @@ export function readText(b: Uint8Array, at: number, length: number): string {
   if (all > 127) return readUtf8(b, at, end);
   const slot = (hash ^ (hash >>> 15)) & (RECENT_SLOTS - 1);
   const known = recentTexts[slot];
-  if (known.length === length && isText(known, b, at)) return known;
+  if (known.length === length && matchesBytes(known, b, at)) return known;
   const text = readLatin1(b, at, end);
   recentTexts[slot] = text;
   return text;
 }
 
-function isText(text: string, b: Uint8Array, at: number): boolean {
+function matchesBytes(text: string, b: Uint8Array, at: number): boolean {
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) !== b[at + i]) return false;
   return true;
 }
@@ -122,7 +122,7 @@ export function textSize(text: string): number {
     if (code < 0x80) continue;
     if (code < 0x800) size += 1;
     else if (code < 0xd800 || code > 0xdfff) size += 2;
-    else if (isPair(text, i)) {
+    else if (isSurrogatePair(text, i)) {
       size += 2;
       i++;
     }
@@ -143,7 +143,7 @@ export function writeText(b: Uint8Array, at: number, text: string): number {
       b[at++] = 0xe0 | (code >> 12);
       b[at++] = 0x80 | ((code >> 6) & 0x3f);
       b[at++] = 0x80 | (code & 0x3f);
-    } else if (isPair(text, i)) {
+    } else if (isSurrogatePair(text, i)) {
       const point = 0x10000 + ((code & 0x3ff) << 10) + (text.charCodeAt(++i) & 0x3ff);
       b[at++] = 0xf0 | (point >> 18);
       b[at++] = 0x80 | ((point >> 12) & 0x3f);
@@ -156,7 +156,7 @@ export function writeText(b: Uint8Array, at: number, text: string): number {
   return at;
 }
 
-function isPair(text: string, i: number): boolean {
+function isSurrogatePair(text: string, i: number): boolean {
   if (text.charCodeAt(i) > 0xdbff || i + 1 >= text.length) return false;
   const next = text.charCodeAt(i + 1);
   return next >= 0xdc00 && next <= 0xdfff;

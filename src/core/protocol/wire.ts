@@ -20,7 +20,7 @@ const TWO_32 = 4294967296;
 export function readUvarint(b: Uint8Array, at: number, end: number, field: string): number {
   let value = 0;
   for (let i = 0; i < 5; i++) {
-    if (at + i >= end) throw tooShort(field);
+    if (at + i >= end) throw tooShortError(field);
     const byte = b[at + i];
     value += (byte & 0x7f) * 2 ** (7 * i);
     if (byte < 0x80) {
@@ -62,7 +62,7 @@ export function writeSafeInt64(b: Uint8Array, at: number, value: number, field: 
 
 /** Returns 8 bytes as a string of 16 hexadecimal digits. */
 export function readHash64(b: Uint8Array, at: number): string {
-  return hexOf(readInt32(b, at)) + hexOf(readInt32(b, at + 4));
+  return toHex(readInt32(b, at)) + toHex(readInt32(b, at + 4));
 }
 
 export function writeHash64(b: Uint8Array, at: number, value: string, field: string): void {
@@ -71,7 +71,7 @@ export function writeHash64(b: Uint8Array, at: number, value: string, field: str
   writeInt32(b, at + 4, Number.parseInt(value.slice(8), 16));
 }
 
-function hexOf(word: number): string {
+function toHex(word: number): string {
   return (word >>> 0).toString(16).padStart(8, "0");
 }
 
@@ -202,7 +202,7 @@ export function grow(w: Writer, at: number, room: number): Uint8Array {
 }
 
 /** Returns the maximum size of an encoded string, including its length prefix. */
-export function textRoom(text: string, field: string): number {
+export function maxEncodedTextSize(text: string, field: string): number {
   assert(typeof text === "string", `${field}: not a string`);
   return text.length * 3 + 3;
 }
@@ -280,7 +280,7 @@ function writeView(w: Writer, at: number, view: Uint8Array): number {
  * Moves the payload of a tagged field, `b[sizeAt + 1, at)`, if its size needs more than the one
  * byte that was reserved for it. Returns the new end position.
  */
-export function widen(b: Uint8Array, sizeAt: number, at: number): number {
+export function widenSizePrefix(b: Uint8Array, sizeAt: number, at: number): number {
   const size = at - sizeAt - 1;
   const extra = size < 0x4000 ? 1 : size < 0x200000 ? 2 : size < 0x10000000 ? 3 : 4;
   b.copyWithin(sizeAt + 1 + extra, sizeAt + 1, at);
@@ -288,19 +288,19 @@ export function widen(b: Uint8Array, sizeAt: number, at: number): number {
   return at + extra;
 }
 
-export function tooShort(field: string): ProtocolError {
+export function tooShortError(field: string): ProtocolError {
   return new ProtocolError(`${field}: the message ends too early`);
 }
 
-export function badLength(field: string, length: number): ProtocolError {
+export function invalidLengthError(field: string, length: number): ProtocolError {
   return new ProtocolError(`${field}: invalid length ${length}`);
 }
 
-export function badNull(field: string): ProtocolError {
+export function unexpectedNullError(field: string): ProtocolError {
   return new ProtocolError(`${field}: null is not allowed in this version`);
 }
 
-export function badTag(field: string): ProtocolError {
+export function invalidTagError(field: string): ProtocolError {
   return new ProtocolError(`${field}: the tagged field does not match its length`);
 }
 
@@ -315,7 +315,7 @@ export function outOfRange(field: string, value: unknown): never {
 const NO_ELEMENTS: readonly unknown[] = Object.freeze([]);
 
 /** Returns the value to encode for an omitted array. */
-export function noElements(): readonly unknown[] {
+export function emptyArray(): readonly unknown[] {
   return NO_ELEMENTS;
 }
 

@@ -1,10 +1,10 @@
 /**
  * Initial fetch limits in bytes, while producers write to in-sync partitions. The partitions that
- * are catching up share `CATCH_UP_BYTES`, but each of them gets at least `PARTITION_BYTES_MIN`.
+ * are catching up share `CATCH_UP_BYTES`, but each of them gets at least `MIN_PARTITION_BYTES`.
  * `RESPONSE_BYTES` limits the whole response.
  */
 const CATCH_UP_BYTES = 256 * 1024;
-const PARTITION_BYTES_MIN = 64 * 1024;
+const MIN_PARTITION_BYTES = 64 * 1024;
 const RESPONSE_BYTES = 1024 * 1024;
 /**
  * The limits double at this interval, so that a follower catches up even if producers never pause.
@@ -52,7 +52,7 @@ export class CatchUpThrottle {
       return;
     }
     const growth = 2 ** Math.floor((nowMs - this.startedMs) / DOUBLING_MS);
-    this.partitionBytes = growth * Math.max(PARTITION_BYTES_MIN, Math.floor(CATCH_UP_BYTES / catchingUp));
+    this.partitionBytes = growth * Math.max(MIN_PARTITION_BYTES, Math.floor(CATCH_UP_BYTES / catchingUp));
     this.responseBytes = growth * RESPONSE_BYTES;
   }
 }

@@ -70,7 +70,7 @@ export class CoordinatorAccess implements CoordinatorPort {
     result.message = null;
     result.firstOffset = -1;
     result.endOffset = -1;
-    result.error = this.errorOf(partition, leaderEpoch);
+    result.error = this.leadershipError(partition, leaderEpoch);
     if (partition === null || result.error !== ErrorCode.NONE) return result;
     const batch = new AppendPart(topic, "", index, records);
     batch.guard = options.guard;
@@ -89,10 +89,10 @@ export class CoordinatorAccess implements CoordinatorPort {
   }
 
   appendError(topic: string, index: number, leaderEpoch: number): number {
-    return this.errorOf(this.manager.partition(topic, index), leaderEpoch);
+    return this.leadershipError(this.manager.partition(topic, index), leaderEpoch);
   }
 
-  private errorOf(partition: Partition | null, leaderEpoch: number): number {
+  private leadershipError(partition: Partition | null, leaderEpoch: number): number {
     if (partition === null || !partition.isActiveLeader || partition.leaderEpoch !== leaderEpoch) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }

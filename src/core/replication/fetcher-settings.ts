@@ -5,14 +5,14 @@ export interface FetcherSettings {
   readonly requestTimeoutMs: number;
   /** Whether the user has set `replica.socket.timeout.ms`. If so, the value is used unchanged. */
   readonly isTimeoutSet: boolean;
-  /** Maximum time that the leader waits for `bytesMin`, in ms. */
+  /** Maximum time that the leader waits for `minBytes`, in ms. */
   readonly waitMs: number;
-  readonly bytesMin: number;
+  readonly minBytes: number;
   /** Maximum response size, in bytes. A single batch may exceed this limit. */
-  readonly bytesMax: number;
-  readonly partitionBytesMax: number;
+  readonly maxBytes: number;
+  readonly maxPartitionBytes: number;
   /** Maximum backoff after errors, in ms. */
-  readonly backoffMsMax: number;
+  readonly maxBackoffMs: number;
 }
 
 export function fetcherSettings(config: NodeConfig): FetcherSettings {
@@ -20,9 +20,9 @@ export function fetcherSettings(config: NodeConfig): FetcherSettings {
     requestTimeoutMs: config.number("replica.socket.timeout.ms"),
     isTimeoutSet: config.properties.has("replica.socket.timeout.ms"),
     waitMs: config.number("replica.fetch.wait.max.ms"),
-    bytesMin: config.number("replica.fetch.min.bytes"),
-    bytesMax: config.number("replica.fetch.response.max.bytes"),
-    partitionBytesMax: config.number("replica.fetch.max.bytes"),
-    backoffMsMax: config.number("replica.fetch.backoff.ms"),
+    minBytes: config.number("replica.fetch.min.bytes"),
+    maxBytes: config.number("replica.fetch.response.max.bytes"),
+    maxPartitionBytes: config.number("replica.fetch.max.bytes"),
+    maxBackoffMs: config.number("replica.fetch.backoff.ms"),
   };
 }

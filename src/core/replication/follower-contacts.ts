@@ -29,7 +29,7 @@ const CHECK_INTERVAL_MS = 250;
  * Number of overdue followers at which this broker also probes all other brokers, because it may be
  * isolated itself.
  */
-const OVERDUE_FOLLOWERS_MIN = 2;
+const MIN_OVERDUE_FOLLOWERS = 2;
 
 /**
  * Tracks which followers this broker can still reach, and whether it may act as leader. If a
@@ -179,7 +179,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     if (this.isProbingDisabled) return false;
     let overdue = 0;
     for (const follower of this.followers.values()) if (now >= follower.contactMs + OVERDUE_MS) overdue++;
-    if (overdue < OVERDUE_FOLLOWERS_MIN) return false;
+    if (overdue < MIN_OVERDUE_FOLLOWERS) return false;
     for (const { id, fenced } of this.manager.image.cluster.brokers.values()) {
       if (fenced || id === this.manager.nodeId || this.followers.has(id)) continue;
       const other = new Follower(this.manager);
@@ -210,7 +210,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     if (this.isProbingDisabled) return now + OVERDUE_MS;
     const endpoint = broker.listeners.get(this.manager.interBrokerListener);
     if (endpoint === undefined) return now + OVERDUE_MS;
-    const probe = this.probeOf(follower, endpoint);
+    const probe = this.getProbe(follower, endpoint);
     if (probe.sentMs === null) {
       // A follower that responds is slow, not silent.
       if (now < probe.respondedMs + OVERDUE_MS) return probe.respondedMs + OVERDUE_MS;
@@ -227,7 +227,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
   }
 
   /** Returns the probe for this address. A restarted broker may have a different address. */
-  private probeOf(follower: Follower, { host, port }: Endpoint): LivenessProbe {
+  private getProbe(follower: Follower, { host, port }: Endpoint): LivenessProbe {
     const { probe: known } = follower;
     if (known !== null && known.host === host && known.port === port) return known;
     known?.close();

@@ -36,7 +36,7 @@ export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log:
   return (
     replica.endOffset >= 0 &&
     recoveryState !== RECOVERING &&
-    replica.isCaughtUp(log.appendEndOffset, manager.activeMs(), manager.lagMaxMs) &&
+    replica.isCaughtUp(log.appendEndOffset, manager.activeMs(), manager.maxLagMs) &&
     canJoin(partition, replica)
   );
 }
@@ -46,14 +46,14 @@ export function shrinkIsr(partition: Partition, nowMs: number): void {
   const { log, isr, replicas } = partition;
   if (!partition.isLeader || log === null || !canPropose(partition)) return;
   const end = log.appendEndOffset;
-  const { lagMaxMs } = partition.manager;
+  const { maxLagMs } = partition.manager;
   const late = replicas.filter(
-    (replica) => isr.includes(replica.brokerId) && !replica.isCaughtUp(end, nowMs, lagMaxMs),
+    (replica) => isr.includes(replica.brokerId) && !replica.isCaughtUp(end, nowMs, maxLagMs),
   );
   if (late.length === 0) return;
   const ids = isr.filter((id) => late.some(({ brokerId }) => brokerId === id));
   const left = isr.filter((id) => !ids.includes(id));
-  partition.propose(left, isr, `broker ${ids.join(", ")} lagged for ${lagMaxMs} ms`);
+  partition.propose(left, isr, `broker ${ids.join(", ")} lagged for ${maxLagMs} ms`);
 }
 
 /**

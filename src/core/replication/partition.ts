@@ -20,7 +20,7 @@ import type { TopicStats, TopicStatsTable } from "./topic-stats.js";
 export interface PartitionOwner extends ReplicaContext {
   readonly topicStats: TopicStatsTable;
   /** Value of `replica.lag.time.max.ms`. */
-  readonly lagMaxMs: number;
+  readonly maxLagMs: number;
   readonly followers: {
     readonly isIsolated: boolean;
     monitor(brokerId: number): void;

@@ -70,7 +70,7 @@ export class RemoteReplica {
     if (this.endOffset === leaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);
   }
 
-  isCaughtUp(leaderEnd: number, nowMs: number, lagMaxMs: number): boolean {
-    return this.endOffset === leaderEnd || nowMs - this.lastCaughtUpMs <= lagMaxMs;
+  isCaughtUp(leaderEnd: number, nowMs: number, maxLagMs: number): boolean {
+    return this.endOffset === leaderEnd || nowMs - this.lastCaughtUpMs <= maxLagMs;
   }
 }

@@ -5,11 +5,11 @@ import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Log } from "../storage/log.js";
 import { CatchUpThrottle } from "./catch-up-throttle.js";
+import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
 import { appendFetchedRecords, nextFetchOffset, truncateToDiverging } from "./follower-log.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
-import { ResetPosition } from "./reset-position.js";
 
 type Fetch = typeof Apis.Fetch;
 type FetchedPartition = ResponseOf<Fetch>["responses"][number]["partitions"][number];
@@ -47,7 +47,7 @@ export class PartitionFetchState {
    * written.
    */
   isWriting: boolean;
-  /** Whether `ResetPosition` is requesting the start and end of the leader's log. */
+  /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
   isResetting: boolean;
   isCaughtUp: boolean;
 
@@ -78,7 +78,7 @@ const PAUSE_MS = 2;
  * Maximum wait of a fetch that omits partitions because they are being written or reset, in ms. The
  * wait is short, so that the next fetch can include those partitions soon.
  */
-const LEFT_OUT_MS = 20;
+const PARTIAL_FETCH_WAIT_MS = 20;
 /** How long a slow log may delay the fetches of the leader's other partitions, in ms. */
 const WRITE_WAIT_MS = 100;
 /** Duration above which a fetch has probably waited at the leader for new data, in ms. */
@@ -347,7 +347,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       const { log } = partition;
       const isPaused = fetchState.pausedUntilMs > now;
       if (log === null || fetchState.isWriting || fetchState.isResetting || isPaused) {
-        if (log !== null) dueMs = Math.min(dueMs, isPaused ? fetchState.pausedUntilMs : now + LEFT_OUT_MS);
+        if (log !== null) dueMs = Math.min(dueMs, isPaused ? fetchState.pausedUntilMs : now + PARTIAL_FETCH_WAIT_MS);
         if (fetchState.isInSession) forget(forgotten, fetchState);
         this.stale.add(fetchState);
         continue;
@@ -381,8 +381,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       {
         replicaState: { replicaId: manager.nodeId, replicaEpoch: manager.options.controller.brokerEpoch },
         maxWaitMs: Math.min(this.settings.waitMs, Math.ceil(dueMs - now)),
-        minBytes: this.settings.bytesMin,
-        maxBytes: Math.min(this.settings.bytesMax, this.catchUpThrottle.responseBytes),
+        minBytes: this.settings.minBytes,
+        maxBytes: Math.min(this.settings.maxBytes, this.catchUpThrottle.responseBytes),
         sessionId: this.sessionId,
         sessionEpoch: this.sessionEpoch,
         topics: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
@@ -399,7 +399,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
    */
   private requestEntry(fetchState: PartitionFetchState, log: Log, isFull: boolean): RequestPartition | null {
     const { partition } = fetchState;
-    const { partitionBytesMax } = this.settings;
+    const { maxPartitionBytes } = this.settings;
     const offset = nextFetchOffset(partition, log);
     const lastEpoch = offset === log.appendEndOffset ? log.latestEpoch : log.epochs.epochForOffset(offset - 1);
     const isSame =
@@ -422,8 +422,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       lastFetchedEpoch: lastEpoch,
       logStartOffset: log.logStartOffset,
       partitionMaxBytes: fetchState.isCaughtUp
-        ? partitionBytesMax
-        : Math.min(partitionBytesMax, this.catchUpThrottle.partitionBytes),
+        ? maxPartitionBytes
+        : Math.min(maxPartitionBytes, this.catchUpThrottle.partitionBytes),
     };
   }
 
@@ -452,7 +452,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.isRefused = why === "refused";
     // The timeout has already caused a long delay, so do not increase the backoff.
     const doublings = why === "timeout" ? 0 : Math.min(this.failures, 10);
-    const delay = Math.min(BACKOFF_MS * 2 ** doublings, this.settings.backoffMsMax);
+    const delay = Math.min(BACKOFF_MS * 2 ** doublings, this.settings.maxBackoffMs);
     this.failures++;
     if (why === "timeout") this.timeouts = Math.min(this.timeouts + 1, 10);
     const now = this.manager.ports.clock.monotonicMs();
@@ -473,7 +473,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       if (wasFull) {
         this.failures = 1;
         const now = this.manager.ports.clock.monotonicMs();
-        this.wakeAt(now + this.settings.backoffMsMax, now);
+        this.wakeAt(now + this.settings.maxBackoffMs, now);
       } else {
         this.scheduleFetch();
       }
@@ -535,7 +535,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         return;
       case ErrorCode.OFFSET_OUT_OF_RANGE:
         fetchState.isResetting = true;
-        new ResetPosition(this, fetchState).start();
+        new FetchOffsetReset(this, fetchState).start();
         return;
       default:
         this.pause(fetchState, data.errorCode);
@@ -586,7 +586,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
 
   /** Pauses fetching of the partition after an error. */
   pause(fetchState: PartitionFetchState, error: number): void {
-    const delay = Math.min(PAUSE_MS * 2 ** Math.min(fetchState.errors, 10), this.settings.backoffMsMax);
+    const delay = Math.min(PAUSE_MS * 2 ** Math.min(fetchState.errors, 10), this.settings.maxBackoffMs);
     fetchState.errors++;
     fetchState.pausedUntilMs = this.manager.ports.clock.monotonicMs() + delay;
     const { logger } = this.manager.ports;
@@ -600,7 +600,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     else logger.debug("A partition could not be fetched; retrying.", fields);
   }
 
-  /** Fetches the partition again after `ResetPosition` has finished or failed. */
+  /** Fetches the partition again after `FetchOffsetReset` has finished or failed. */
   onReset(fetchState: PartitionFetchState): void {
     fetchState.isResetting = false;
     fetchState.isInSession = false;

@@ -33,7 +33,7 @@ export class ReplicaFetchers {
       }
       fetchState.fetcher.unfollow(fetchState);
     }
-    const fetcher = this.fetcherOf(leaderId);
+    const fetcher = this.getOrCreateFetcher(leaderId);
     if (fetcher === null) this.withoutFetcher.add(partition);
     else fetcher.follow(partition);
   }
@@ -61,7 +61,7 @@ export class ReplicaFetchers {
     for (const partition of [...this.withoutFetcher]) if (ids.has(partition.leaderId)) this.assignFetcher(partition);
   }
 
-  private fetcherOf(id: number): ReplicaFetcher | null {
+  private getOrCreateFetcher(id: number): ReplicaFetcher | null {
     let fetcher = this.fetchers.get(id);
     if (fetcher !== undefined) return fetcher;
     const broker = this.manager.image.cluster.brokers.get(id);

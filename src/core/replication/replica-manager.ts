@@ -49,7 +49,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly followers: FollowerContacts;
   readonly topicStats: TopicStatsTable;
   /** Value of `replica.lag.time.max.ms`. */
-  readonly lagMaxMs: number;
+  readonly maxLagMs: number;
   /** The last published metadata image. Partitions may not have applied all of it yet. */
   image: MetadataImage;
   isStopped: boolean;
@@ -81,7 +81,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.sessions = new FetchSessions(ports, config.number("max.incremental.fetch.session.cache.slots"));
     this.followers = new FollowerContacts(this);
     this.topicStats = new TopicStatsTable();
-    this.lagMaxMs = config.number("replica.lag.time.max.ms");
+    this.maxLagMs = config.number("replica.lag.time.max.ms");
     this.image = emptyImage();
     this.isStopped = false;
     this.operations = new Operations(this);
@@ -377,7 +377,7 @@ class LagTimer implements TimerTask {
   }
 
   schedule(): void {
-    this.timer = this.manager.ports.timers.schedule(Math.max(1, this.manager.lagMaxMs / 2), this);
+    this.timer = this.manager.ports.timers.schedule(Math.max(1, this.manager.maxLagMs / 2), this);
   }
 
   stop(): void {

@@ -3,9 +3,9 @@ import type { NodeConfig } from "../config/node-config.js";
 import type { Ports } from "../ports/index.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { TopicCreation } from "./broker/topic-creation.js";
-import { BufferedResponses, bufferedResponsesMax } from "./front/buffered-responses.js";
+import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
 import type { Dispatcher } from "./front/dispatcher.js";
-import { LogGate } from "./front/log-gate.js";
+import { RateLimitedLogger } from "./front/rate-limited-logger.js";
 import { ServerMetrics } from "./front/server-metrics.js";
 import { EncodedTopics } from "./handlers/encoded-topics.js";
 import { LogLevels } from "./log-levels.js";
@@ -21,7 +21,7 @@ export class FrontServices {
   readonly encodedTopics: EncodedTopics;
   readonly quotas: ClientQuotas;
   /** Rate-limited log for denied requests. */
-  readonly denials: LogGate;
+  readonly denials: RateLimitedLogger;
   /**
    * Dispatcher for requests within envelopes. Set by the `ServerFront` that uses these services.
    */
@@ -35,13 +35,13 @@ export class FrontServices {
     producerIds: ProducerIdPool = new ProducerIdPool(ports, config, channel),
   ) {
     this.metrics = new ServerMetrics();
-    this.bufferedResponses = new BufferedResponses(bufferedResponsesMax(config));
+    this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);
     this.producerIds = producerIds;
     this.loggers = loggers;
     this.encodedTopics = new EncodedTopics();
     this.quotas = new ClientQuotas(ports.clock, config);
-    this.denials = new LogGate(ports.clock, ports.logger.child({ component: "authorizer" }));
+    this.denials = new RateLimitedLogger(ports.clock, ports.logger.child({ component: "authorizer" }));
     this.dispatcher = null;
   }
 }

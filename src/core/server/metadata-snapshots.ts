@@ -11,7 +11,7 @@ import type { RaftNode } from "../raft/raft-node.js";
 export class MetadataSnapshots {
   private readonly ports: Ports;
   private readonly loader: MetadataLoader;
-  private readonly bytesMax: number;
+  private readonly maxBytes: number;
   private readonly intervalMs: number;
   private lastMs: number;
   private lastOffset: number;
@@ -19,7 +19,7 @@ export class MetadataSnapshots {
   constructor(ports: Ports, config: NodeConfig, loader: MetadataLoader) {
     this.ports = ports;
     this.loader = loader;
-    this.bytesMax = config.number("metadata.log.max.record.bytes.between.snapshots");
+    this.maxBytes = config.number("metadata.log.max.record.bytes.between.snapshots");
     this.intervalMs = config.number("metadata.log.max.snapshot.interval.ms");
     this.lastMs = ports.clock.monotonicMs();
     this.lastOffset = -1;
@@ -38,7 +38,7 @@ export class MetadataSnapshots {
     if (inTransaction || image.offset <= this.lastOffset || image.features.metadataVersion === 0) return;
     const now = this.ports.clock.monotonicMs();
     const isOld = this.intervalMs > 0 && now - this.lastMs >= this.intervalMs;
-    if (raft.bytesSinceSnapshot < this.bytesMax && !isOld) return;
+    if (raft.bytesSinceSnapshot < this.maxBytes && !isOld) return;
     if (!raft.writeSnapshot(snapshotRecords(image), image.offset + 1, image.epoch, lastAppendTimestamp)) return;
     this.lastMs = now;
     this.lastOffset = image.offset;

@@ -1,9 +1,9 @@
 import type { ConfigValues, NodeConfig } from "../config/node-config.js";
 import { topicSettings } from "../config/settings.js";
 import {
-  type ChangeableStorage,
   DEFAULT_LOG_CONFIG,
   DEFAULT_STORAGE_CONFIG,
+  type DynamicStorageConfig,
   type LogConfig,
   type StorageConfig,
 } from "../storage/log-config.js";
@@ -21,7 +21,7 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     highWatermarkCheckpointMs: config.number("replica.high.watermark.checkpoint.interval.ms"),
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
     firstRetentionCheckMs: firstRetentionCheckMs(config),
-    ...changeableStorage(config, config),
+    ...dynamicStorageConfig(config, config),
     decompressedBatchBytes: config.number("holdfast.decompressed.batch.max.bytes"),
   };
 }
@@ -37,7 +37,7 @@ function firstRetentionCheckMs(config: NodeConfig): number {
 }
 
 /** Returns the storage settings that can change while the node runs. */
-export function changeableStorage(values: ConfigValues, config: NodeConfig): ChangeableStorage {
+export function dynamicStorageConfig(values: ConfigValues, config: NodeConfig): DynamicStorageConfig {
   return {
     cleaner: {
       isEnabled: values.boolean("log.cleaner.enable"),

@@ -4,7 +4,7 @@ import { ConfigResource, configKey, type MetadataImage } from "../metadata/image
 import { ImageConfigs } from "../metadata/image-configs.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import type { LogManager } from "../storage/log-manager.js";
-import { changeableStorage } from "./node-storage.js";
+import { dynamicStorageConfig } from "./node-storage.js";
 
 const CLUSTER = configKey(ConfigResource.broker, "");
 
@@ -27,6 +27,6 @@ export class StorageSettings implements MetadataPublisher {
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     if (!delta.configsChanged.has(CLUSTER) && !delta.configsChanged.has(this.nodeKey)) return;
-    this.logs.reconfigure(changeableStorage(this.configs.brokerValues(image), this.config));
+    this.logs.reconfigure(dynamicStorageConfig(this.configs.brokerValues(image), this.config));
   }
 }

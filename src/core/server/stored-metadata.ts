@@ -66,7 +66,7 @@ export function readStoredMetadata(ports: Ports, directory: string): StoredMetad
         lastOffset: last.offset,
         epoch: last.epoch,
         appendTimestamp: maxTimestamp(bytes, at),
-        records: recordsOf(ports, bytes, at),
+        records: decodeRecords(ports, bytes, at),
       });
     }
   }
@@ -78,7 +78,7 @@ function isIntact({ digest }: Ports, bytes: Uint8Array, at: number): boolean {
   return batchFlaw(bytes, at, bytes.length) === null && crc(bytes, at) === computeCrc(digest, bytes, at);
 }
 
-function recordsOf({ compression }: Ports, bytes: Uint8Array, at: number): MetadataRecord[] {
+function decodeRecords({ compression }: Ports, bytes: Uint8Array, at: number): MetadataRecord[] {
   const records: MetadataRecord[] = [];
   const cursor = new RecordCursor(compression);
   cursor.reset(bytes, at);

@@ -17,13 +17,13 @@ export class EarlySyncs {
   /** Log that is being synced; null if no sync is in progress. */
   private log: Log | null;
   private startedMs: number;
-  private restUntilMs: number;
+  private idleUntilMs: number;
 
   constructor(clock: Clock) {
     this.clock = clock;
     this.log = null;
     this.startedMs = 0;
-    this.restUntilMs = 0;
+    this.idleUntilMs = 0;
   }
 
   /**
@@ -33,7 +33,7 @@ export class EarlySyncs {
   begin(log: Log): boolean {
     if (this.log !== null && !this.log.syncer.isIdle) return false;
     const now = this.clock.monotonicMs();
-    if (now < this.restUntilMs) return false;
+    if (now < this.idleUntilMs) return false;
     this.log = log;
     this.startedMs = now;
     return true;
@@ -43,6 +43,6 @@ export class EarlySyncs {
     if (this.log !== log) return;
     this.log = null;
     const now = this.clock.monotonicMs();
-    this.restUntilMs = now + (now - this.startedMs) * (SHARE - 1);
+    this.idleUntilMs = now + (now - this.startedMs) * (SHARE - 1);
   }
 }

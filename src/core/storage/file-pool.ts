@@ -4,7 +4,7 @@ import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../por
  * Maximum number of files that are synced at the same time. A file must stay open while it is
  * synced, and more parallel syncs would not finish sooner.
  */
-const SYNCS_MAX = 64;
+const MAX_CONCURRENT_SYNCS = 64;
 
 /** A file that opens when it is used, and may be closed while idle. */
 export class PooledFile {
@@ -139,7 +139,7 @@ export class FilePool {
    * must remain available for closing.
    */
   private get canSync(): boolean {
-    return this.syncs === 0 || this.syncs < Math.min(SYNCS_MAX, this.limit / 2);
+    return this.syncs === 0 || this.syncs < Math.min(MAX_CONCURRENT_SYNCS, this.limit / 2);
   }
 
   sync(sync: FileSync): void {

@@ -6,7 +6,7 @@ import type { LogContext } from "./log-context.js";
 import type { LogDirectory } from "./log-directory.js";
 
 /** The part of `LogManager` that the checkpointer uses. */
-export interface CheckpointedLogs {
+export interface CheckpointerOwner {
   readonly openDirectories: readonly LogDirectory[];
   logsIn(directory: LogDirectory): Iterable<Log>;
 }
@@ -21,7 +21,7 @@ const FLUSHES_PER_TICK = 8;
  * watermarks are saved at a separate interval. The work is spread over several turns.
  */
 export class LogCheckpointer implements TimerTask {
-  private readonly logs: CheckpointedLogs;
+  private readonly logs: CheckpointerOwner;
   private readonly context: LogContext;
   private readonly ports: Ports;
   private readonly sliceTask: SliceTask;
@@ -30,7 +30,7 @@ export class LogCheckpointer implements TimerTask {
   private highWatermarksDueMs: number;
   private readonly truncations: PendingTruncations;
 
-  constructor(logs: CheckpointedLogs, context: LogContext) {
+  constructor(logs: CheckpointerOwner, context: LogContext) {
     this.logs = logs;
     this.context = context;
     this.ports = context.ports;
@@ -122,8 +122,8 @@ export class LogCheckpointer implements TimerTask {
       };
       this.writePoints(directory, onWritten);
       if (!hasNew) continue;
-      this.writeStarts(directory, onWritten);
-      this.writeCleaned(directory, onWritten);
+      this.writeLogStartOffsets(directory, onWritten);
+      this.writeCleanedOffsets(directory, onWritten);
       this.writeHighWatermarks(directory, onWritten);
     }
   }
@@ -159,31 +159,31 @@ export class LogCheckpointer implements TimerTask {
         if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
       }
       this.writePoints(directory, null);
-      this.writeStarts(directory, null);
-      this.writeCleaned(directory, null);
+      this.writeLogStartOffsets(directory, null);
+      this.writeCleanedOffsets(directory, null);
     }
   }
 
-  private writeStarts(directory: LogDirectory, done: (() => void) | null): void {
+  private writeLogStartOffsets(directory: LogDirectory, done: (() => void) | null): void {
     const hasMoved = (log: Log): boolean => log.logStartOffset > log.segmentList[0].baseOffset;
-    const lines = this.linesOf(directory, (log) => (hasMoved(log) ? log.logStartOffset : 0));
+    const lines = this.checkpointLines(directory, (log) => (hasMoved(log) ? log.logStartOffset : 0));
     directory.startOffsetFile.writeLines(lines, done);
   }
 
-  private writeCleaned(directory: LogDirectory, done: (() => void) | null): void {
-    const lines = this.linesOf(directory, (log) => log.cleanedOffset);
+  private writeCleanedOffsets(directory: LogDirectory, done: (() => void) | null): void {
+    const lines = this.checkpointLines(directory, (log) => log.cleanedOffset);
     if (lines.length > 0 || done !== null) directory.cleanedOffsetFile.writeLines(lines, done);
   }
 
   private writeHighWatermarks(directory: LogDirectory, done: (() => void) | null): void {
     directory.highWatermarkFile.writeLines(
-      this.linesOf(directory, (log) => log.highWatermark),
+      this.checkpointLines(directory, (log) => log.highWatermark),
       done,
     );
   }
 
   /** Returns the lines of a checkpoint file. Logs with offset 0 have no line. */
-  private linesOf(directory: LogDirectory, offsetOf: (log: Log) => number): string[] {
+  private checkpointLines(directory: LogDirectory, offsetOf: (log: Log) => number): string[] {
     const lines: string[] = [];
     for (const log of this.logs.logsIn(directory)) {
       if (log.failure !== null || !log.hasDirectory) continue;
@@ -260,11 +260,11 @@ export function saveEpochs(log: Log): void {
   if (log.epochs.isSaving || log.pendingTruncations.length > 0) return;
   log.epochs.isSaving = true;
   const path = `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`;
-  const task = new EpochsSaved(log, log.epochs.version, log.appendEndOffset);
+  const task = new EpochSaveCompletion(log, log.epochs.version, log.appendEndOffset);
   log.context.ports.disk.writeFileAtomically(path, encodeEpochs(log.epochs.entries), task);
 }
 
-class EpochsSaved implements DiskCompletion {
+class EpochSaveCompletion implements DiskCompletion {
   private readonly log: Log;
   private readonly version: number;
   private readonly endOffset: number;

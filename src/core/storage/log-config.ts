@@ -1,4 +1,4 @@
-import { DECOMPRESSED_MAX_BYTES } from "../protocol/records/compression.js";
+import { MAX_DECOMPRESSED_BYTES } from "../protocol/records/compression.js";
 
 /**
  * Storage settings of a topic, from its configs. Durations are in milliseconds, sizes in bytes, and
@@ -91,7 +91,7 @@ export interface CleanerConfig {
 }
 
 /** The part of a `StorageConfig` that can change while a broker runs. */
-export type ChangeableStorage = Pick<StorageConfig, "cleaner" | "producerIdExpirationMs" | "cordonedDirectories">;
+export type DynamicStorageConfig = Pick<StorageConfig, "cleaner" | "producerIdExpirationMs" | "cordonedDirectories">;
 
 /** Storage settings of a broker. */
 export interface StorageConfig {
@@ -169,7 +169,7 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   },
   producerIdExpirationMs: 86400000,
   cordonedDirectories: [],
-  decompressedBatchBytes: DECOMPRESSED_MAX_BYTES,
+  decompressedBatchBytes: MAX_DECOMPRESSED_BYTES,
   verifyReads: true,
   loadSliceMs: 8,
   maxOpenFiles: 4096,

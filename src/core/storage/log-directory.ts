@@ -39,7 +39,7 @@ const BROKER_EPOCH = "holdfast.broker-epoch";
  * after an unclean stop, a sync has failed, and the operating system may have dropped data that it
  * had reported as written.
  */
-const SYNCS_HOLD = "holdfast.syncs-hold";
+const SYNC_MARKER_FILE = "holdfast.syncs-hold";
 
 /** Formats a directory for a cluster and node. Throws DiskError. */
 export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, release: string): void {
@@ -252,7 +252,7 @@ export class LogDirectory {
     for (const offsets of files) for (const name of offsets.keys()) this.staleCheckpoints.add(name);
     const marker = readText(disk, `${this.path}/${CLEAN_SHUTDOWN}`);
     this.isClean = marker !== null;
-    this.mustRewrite = !this.isClean && !disk.exists(`${this.path}/${SYNCS_HOLD}`);
+    this.mustRewrite = !this.isClean && !disk.exists(`${this.path}/${SYNC_MARKER_FILE}`);
     const lines = readText(disk, `${this.path}/${BROKER_EPOCH}`)?.split("\n") ?? [];
     this.isSynced = this.isClean || lines[2] === "fsync";
     if (marker !== null) {
@@ -308,17 +308,17 @@ export class LogDirectory {
   }
 
   /**
-   * Creates the marker file `SYNCS_HOLD`. If a sync failed in the last run, the caller must first
-   * rewrite all data that may have been lost. The marker need not be durable, because a power
+   * Creates the marker file `SYNC_MARKER_FILE`. If a sync failed in the last run, the caller must
+   * first rewrite all data that may have been lost. The marker need not be durable, because a power
    * failure would also lose the affected pages.
    */
   createSyncMarker(): void {
-    this.ports.disk.open(`${this.path}/${SYNCS_HOLD}`, true).close();
+    this.ports.disk.open(`${this.path}/${SYNC_MARKER_FILE}`, true).close();
     this.mustRewrite = false;
   }
 
   removeSyncMarker(): void {
-    this.ports.disk.remove(`${this.path}/${SYNCS_HOLD}`);
+    this.ports.disk.remove(`${this.path}/${SYNC_MARKER_FILE}`);
   }
 
   writeWrittenPoints(lines: readonly string[], done: (() => void) | null): void {
@@ -386,7 +386,7 @@ class CheckpointWriter implements DiskCompletion {
       if (done !== null) this.waiting.push(done);
       return;
     }
-    if (isSame(bytes, this.last)) {
+    if (bytesEqual(bytes, this.last)) {
       done?.();
       return;
     }
@@ -427,7 +427,7 @@ class CheckpointWriter implements DiskCompletion {
   }
 }
 
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
+function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
   return true;

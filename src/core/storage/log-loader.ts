@@ -285,7 +285,7 @@ export class LogLoader implements DiskCompletion {
     for (let i = 0; i + 1 < segments.length; i++) {
       const next = segments[i + 1].baseOffset;
       if (segments[i].offsetIndex.lastOffset >= next) return i;
-      if (i + 1 === this.recoverIndex && this.endOf(segments[i]) > next) return i;
+      if (i + 1 === this.recoverIndex && this.segmentEndOffset(segments[i]) > next) return i;
     }
     return segments.length;
   }
@@ -294,7 +294,7 @@ export class LogLoader implements DiskCompletion {
    * Returns the end offset of a segment. Reads only the batches after the last index entry, without
    * checking them.
    */
-  private endOf(segment: Segment): number {
+  private segmentEndOffset(segment: Segment): number {
     const { offsetIndex } = segment;
     const position = offsetIndex.count === 0 ? 0 : offsetIndex.positionAt(offsetIndex.count - 1);
     const scan = new SegmentScan(this.context, segment, position, segment.writtenBytes);

@@ -7,8 +7,8 @@ import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideNam
 import { RecoverySync } from "./first-syncs.js";
 import { LoadTask } from "./load-task.js";
 import { Log } from "./log.js";
-import { type CheckpointedLogs, LogCheckpointer } from "./log-checkpointer.js";
-import type { ChangeableStorage, LogConfig, StorageConfig } from "./log-config.js";
+import { type CheckpointerOwner, LogCheckpointer } from "./log-checkpointer.js";
+import type { DynamicStorageConfig, LogConfig, StorageConfig } from "./log-config.js";
 import { LogContext, type LogIdentity } from "./log-context.js";
 import { LogDirectory } from "./log-directory.js";
 import { loadLogNow } from "./log-loader.js";
@@ -55,14 +55,14 @@ const EXPIRATION_CHECK_MS = 600000;
  * Maximum number of new logs whose directories are created immediately. The directories of further
  * logs are created on their first write.
  */
-const EAGER_DIRECTORIES_MAX = 64;
+const MAX_EAGER_DIRECTORIES = 64;
 
 /**
  * Manages the logs in a broker's log directories: loading, creation, deletion, maintenance and
  * shutdown.
  * Longer than 500 lines because every step changes the same two maps of logs.
  */
-export class LogManager implements CheckpointedLogs, TimerTask {
+export class LogManager implements CheckpointerOwner, TimerTask {
   /** Id of the cluster that all directories belong to. */
   readonly clusterId: string;
   readonly nodeId: number;
@@ -268,7 +268,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   }
 
   /** Applies configs that changed while the broker is running. */
-  reconfigure(changes: ChangeableStorage): void {
+  reconfigure(changes: DynamicStorageConfig): void {
     this.context.config = { ...this.config, ...changes };
     this.updateCordoned();
     this.cleaner.onReconfigured();
@@ -307,14 +307,14 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   create(topic: string, topicId: Uuid, partition: number, options: CreateLogOptions): Log {
     assert(this.log(topic, partition) === undefined, "a log must be created only once");
     const directory = this.directoryFor(options.directoryId);
-    const identity = this.identityOf(directory, topic, partition, topicId);
+    const identity = this.createIdentity(directory, topic, partition, topicId);
     const log = new Log(this.context, identity, options.config);
     log.hasDirectory = false;
     log.addSegment(0, this.ports.clock.wallMs());
     const key = partitionDirectoryName(topic, partition);
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
-    if (this.context.logsBeingCreated < EAGER_DIRECTORIES_MAX) log.makeDirectory();
+    if (this.context.logsBeingCreated < MAX_EAGER_DIRECTORIES) log.makeDirectory();
     if (directory.staleCheckpoints.delete(key)) {
       log.writer.hold();
       this.checkpointer.onReplaced(log, () => log.writer.release());
@@ -340,7 +340,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     return best;
   }
 
-  private identityOf(directory: LogDirectory, topic: string, partition: number, topicId: Uuid): LogIdentity {
+  private createIdentity(directory: LogDirectory, topic: string, partition: number, topicId: Uuid): LogIdentity {
     return {
       topic,
       partition,
@@ -408,7 +408,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
    */
   openMetadataLog(path: string, config: LogConfig): Log {
     const directory = this.openDirectories.find((one) => one.path === path) ?? this.openDirectories[0];
-    const identity = this.identityOf(directory, METADATA_TOPIC, 0, METADATA_TOPIC_ID);
+    const identity = this.createIdentity(directory, METADATA_TOPIC, 0, METADATA_TOPIC_ID);
     const { disk } = this.ports;
     const metadata = `${identity.directory}/${PARTITION_METADATA}`;
     if (!disk.exists(metadata)) {
@@ -512,10 +512,10 @@ export class LogManager implements CheckpointedLogs, TimerTask {
 
   /** Returns the logs that must be flushed before the directories are closed. */
   logsToClose(): Log[] {
-    return this.workingLogs().filter((log) => log.hasDirectory);
+    return this.healthyLogs().filter((log) => log.hasDirectory);
   }
 
-  private workingLogs(): Log[] {
+  private healthyLogs(): Log[] {
     return [...this.byName.values(), ...this.metadataLogs].filter((log) => log.failure === null);
   }
 
@@ -527,7 +527,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
     for (const directory of this.openDirectories) {
       if (directory.online && this.isLoaded) this.writeFinalCheckpoints(directory, brokerEpoch);
     }
-    for (const log of this.workingLogs()) log.dispose("the broker stopped");
+    for (const log of this.healthyLogs()) log.dispose("the broker stopped");
     for (const directory of this.openDirectories) directory.release();
   }
 
@@ -554,7 +554,7 @@ export class LogManager implements CheckpointedLogs, TimerTask {
   /** Stops immediately, like a killed process, because the node must not write anything else. */
   abandon(): void {
     this.stopMaintenance();
-    for (const log of this.workingLogs()) log.dispose("the broker stopped");
+    for (const log of this.healthyLogs()) log.dispose("the broker stopped");
     for (const directory of this.openDirectories) directory.release();
   }
 

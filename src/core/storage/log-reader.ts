@@ -57,7 +57,7 @@ function readTail(log: Log, read: LogRead): void {
     const length = entry.bytes.length;
     if (i > first && entry.endOffset <= read.maxOffset && length <= remaining) {
       read.chunks.push(entry.bytes);
-      borrowSlab(read, entry);
+      retainSlab(read, entry);
       read.bytes += length;
       read.nextOffset = entry.endOffset;
       remaining -= length;
@@ -69,7 +69,7 @@ function readTail(log: Log, read: LogRead): void {
   }
 }
 
-function borrowSlab(read: LogRead, { slab }: TailEntry): void {
+function retainSlab(read: LogRead, { slab }: TailEntry): void {
   if (slab === null || read.loans.at(-1) === slab) return;
   slab.use();
   read.borrow(slab);
@@ -101,7 +101,7 @@ function readEntry(entry: TailEntry, read: LogRead, remaining: number): number {
     read.segmentBaseOffset = entry.segment.baseOffset;
     read.position = entry.position + from;
   }
-  borrowSlab(read, entry);
+  retainSlab(read, entry);
   read.chunks.push(from === 0 && at === bytes.length ? bytes : bytes.subarray(from, at));
   read.bytes += at - from;
   return ended ? -1 : at - from;

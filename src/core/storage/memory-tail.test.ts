@@ -85,7 +85,7 @@ test("logs whose disk hangs leave room for other logs, even after large batches"
   for (let i = 0; !manager.isBackedUp; i++) appendTexts(create(`more-${i}`), "x".repeat(100_000));
   assert.ok(tail.unwrittenBytes < 4_000_000, `${tail.unwrittenBytes} bytes wait for disks`);
   ports.settle();
-  assert.ok(!tail.isTight);
+  assert.ok(!tail.isNearlyFull);
 });
 
 test("records that are truncated before they are written release their memory", () => {

@@ -151,21 +151,21 @@ export class LogTail {
  * Limit for written entries, in bytes. This is enough for consumers that read at the end of the
  * log, and fits into the CPU's caches.
  */
-const WRITTEN_BYTES_MAX = 8388608;
+const MAX_WRITTEN_BYTES = 8388608;
 /** Number of ticks after which entries are evicted, even if there is room. */
 const KEPT_TICKS = 8;
 /** Divisor of the block size. Batches larger than the resulting size get their own memory. */
-const SLAB_PART = 2;
+const SLAB_DIVISOR = 2;
 /**
  * A large batch stays in its receive buffer if it fills at least half of that buffer. Otherwise the
  * batch is copied, so that the buffer can be released.
  */
-const KEEP_PART = 2;
+const KEEP_DIVISOR = 2;
 
 /**
  * Divisor of the memory limit. The memory counts as full if less than the resulting size is free.
  */
-const FREE_PART = 64;
+const FREE_DIVISOR = 64;
 
 /**
  * Memory that the tails of all logs share. The oldest written entries are evicted first. Unwritten
@@ -198,7 +198,7 @@ export class MemoryTail {
 
   constructor(limit: number) {
     this.limit = limit;
-    this.writtenMax = Math.min(limit, WRITTEN_BYTES_MAX);
+    this.writtenMax = Math.min(limit, MAX_WRITTEN_BYTES);
     this.bytes = 0;
     this.unwrittenBytes = 0;
     this.occupiedBytes = 0;
@@ -211,14 +211,14 @@ export class MemoryTail {
 
   /** Whether there is no room left for unwritten entries. */
   get isBackedUp(): boolean {
-    return this.limit - this.occupiedBytes < this.limit / FREE_PART;
+    return this.limit - this.occupiedBytes < this.limit / FREE_DIVISOR;
   }
 
   /**
    * Whether appends to some logs may have to wait. If not, there is no need to check
    * `isBackedUpFor` for each log.
    */
-  get isTight(): boolean {
+  get isNearlyFull(): boolean {
     return this.occupiedBytes * 2 >= this.limit;
   }
 
@@ -294,11 +294,11 @@ export class MemoryTail {
     const { bytes, slab } = entry;
     if (slab !== null) return;
     if (entry.mustEvictWhenWritten) entry.bytes = bytes.slice();
-    else if (bytes.length * SLAB_PART <= this.slabs.slabBytes) {
+    else if (bytes.length * SLAB_DIVISOR <= this.slabs.slabBytes) {
       entry.slab = this.slabs.withRoom(bytes.length);
       entry.slab.use();
       entry.bytes = entry.slab.put(bytes);
-    } else if (bytes.length * KEEP_PART < bytes.buffer.byteLength) entry.bytes = bytes.slice();
+    } else if (bytes.length * KEEP_DIVISOR < bytes.buffer.byteLength) entry.bytes = bytes.slice();
     else this.keptCount++;
   }
 

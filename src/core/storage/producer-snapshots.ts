@@ -65,8 +65,8 @@ export class ProducerSnapshots {
   take(state: ProducerState): void {
     const offset = state.endOffset;
     const bytes = encodeProducerSnapshot(this.ports.digest, state);
-    writeWhole(this.ports, this.windowsPath(offset), encodeProducerWindows(this.ports.digest, state, bytes));
-    writeWhole(this.ports, this.path(offset), bytes);
+    writeFileWithoutSync(this.ports, this.windowsPath(offset), encodeProducerWindows(this.ports.digest, state, bytes));
+    writeFileWithoutSync(this.ports, this.path(offset), bytes);
     if (this.offsets.includes(offset)) return;
     this.offsets.push(offset);
     this.offsets.sort((a, b) => a - b);
@@ -145,7 +145,7 @@ export class ProducerSnapshots {
 }
 
 /** Writes a small file without syncing it. */
-function writeWhole(ports: Ports, path: string, bytes: Uint8Array): void {
+function writeFileWithoutSync(ports: Ports, path: string, bytes: Uint8Array): void {
   const file = ports.disk.open(path, true);
   try {
     file.writeSync(bytes, 0);

@@ -1,12 +1,12 @@
 import type { Loan } from "./slabs.js";
 
 /** A reused buffer may be larger than requested by up to this factor. */
-const SIZE_FACTOR_MAX = 2;
+const MAX_SIZE_FACTOR = 2;
 /**
  * Maximum number of unused buffers that are kept for reuse. Buffers of reads in progress and of
  * responses that are being sent do not count.
  */
-const UNUSED_MAX = 16;
+const MAX_UNUSED_BUFFERS = 16;
 
 /** A buffer for one disk read. The buffer is reused once its data is no longer needed. */
 export class ReadBuffer implements Loan {
@@ -39,7 +39,7 @@ export class ReadBuffers {
     const { unused } = this;
     for (let i = unused.length - 1; i >= 0; i--) {
       const buffer = unused[i];
-      if (buffer.memory.length < length || buffer.memory.length > length * SIZE_FACTOR_MAX) continue;
+      if (buffer.memory.length < length || buffer.memory.length > length * MAX_SIZE_FACTOR) continue;
       unused.splice(i, 1);
       return buffer;
     }
@@ -47,7 +47,7 @@ export class ReadBuffers {
   }
 
   onUnused(buffer: ReadBuffer): void {
-    if (this.unused.push(buffer) > UNUSED_MAX) this.unused.shift();
+    if (this.unused.push(buffer) > MAX_UNUSED_BUFFERS) this.unused.shift();
   }
 
   /** Releases half of the unused buffers. Called every few seconds. */

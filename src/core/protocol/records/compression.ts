@@ -8,7 +8,7 @@ export const DECOMPRESSED_MAX_CONFIG = "holdfast.decompressed.batch.max.bytes";
  * Maximum size of a batch's decompressed records, in bytes. This is the default of
  * `DECOMPRESSED_MAX_CONFIG`, and applies where no config is available.
  */
-export const DECOMPRESSED_MAX_BYTES = 268435456;
+export const MAX_DECOMPRESSED_BYTES = 268435456;
 
 /** Decompresses the records of a batch, `bytes[at, end)`. Throws CompressionError. */
 export function decompressRecords(
@@ -17,7 +17,7 @@ export function decompressRecords(
   bytes: Uint8Array,
   at: number,
   end: number,
-  limit: number = DECOMPRESSED_MAX_BYTES,
+  limit: number = MAX_DECOMPRESSED_BYTES,
 ): Uint8Array {
   if (codec < 1 || codec > 4) throw new CompressionError(`unknown codec ${codec}`);
   const id = codec as CodecId;

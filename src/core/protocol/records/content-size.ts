@@ -108,14 +108,14 @@ const ZSTD_BLOCK_BYTES_MAX = 131072;
 /**
  * Returns the decompressed size of the records in a batch without decompressing them. The size is
  * exact for gzip and snappy. It is an estimate for lz4 and for zstd frames that do not contain
- * their size. If `isBound` is true, the result for lz4 is an upper bound. Returns 0 for damaged
- * data, because decompressing it fails early.
+ * their size. If `isUpperBound` is true, the result for lz4 is an upper bound. Returns 0 for
+ * damaged data, because decompressing it fails early.
  */
-export function decompressedBytes(codec: number, b: Uint8Array, isBound = false): number {
+export function decompressedBytes(codec: number, b: Uint8Array, isUpperBound = false): number {
   try {
     if (codec === 1) return b.length >= 4 ? gzipBytes(b) : 0;
     if (codec === 2) return hasJavaFraming(b) ? javaSnappyBytes(b) : snappyBlockBytes(b);
-    if (codec === 3) return lz4FrameBytes(b, isBound ? "bound" : "estimate");
+    if (codec === 3) return lz4FrameBytes(b, isUpperBound ? "bound" : "estimate");
     return codec === 4 ? zstdFrameBytes(b) || zstdBlocksBytes(b) : 0;
   } catch (error) {
     if (error instanceof CompressionError) return 0;
@@ -141,7 +141,7 @@ function javaSnappyBytes(b: Uint8Array): number {
 }
 
 /** Assumed maximum compression ratio of the last block in a zstd frame. */
-const ZSTD_LAST_BLOCK_RATIO_MAX = 50;
+const MAX_ZSTD_LAST_BLOCK_RATIO = 50;
 
 /**
  * Estimates the decompressed size of a zstd frame whose header omits the content size. Assumes that
@@ -158,7 +158,7 @@ function zstdBlocksBytes(b: Uint8Array): number {
     const kind = (header >> 1) & 3;
     const isLast = (header & 1) !== 0;
     if (kind !== 2) total += size;
-    else total += isLast ? Math.min(ZSTD_BLOCK_BYTES_MAX, size * ZSTD_LAST_BLOCK_RATIO_MAX) : ZSTD_BLOCK_BYTES_MAX;
+    else total += isLast ? Math.min(ZSTD_BLOCK_BYTES_MAX, size * MAX_ZSTD_LAST_BLOCK_RATIO) : ZSTD_BLOCK_BYTES_MAX;
     at += 3 + (kind === 1 ? 1 : size);
     if (isLast) break;
   }

@@ -1,7 +1,7 @@
 import { readInt64 } from "../../base/bytes.js";
 import { type Compression, CompressionError } from "../../ports/index.js";
 import { BATCH_HEADER_BYTES, batchBytes, codecOf, isLogAppendTime, recordCount } from "./batch.js";
-import { DECOMPRESSED_MAX_BYTES, DECOMPRESSED_MAX_CONFIG, decompressRecords } from "./compression.js";
+import { DECOMPRESSED_MAX_CONFIG, decompressRecords, MAX_DECOMPRESSED_BYTES } from "./compression.js";
 
 /**
  * Reads the records of a batch without creating an object for each one. Reuse the same cursor for
@@ -56,7 +56,7 @@ export class RecordCursor {
   private batchAt: number;
   private logAppendTime: number;
 
-  constructor(compression: Compression, decompressedMax: number = DECOMPRESSED_MAX_BYTES) {
+  constructor(compression: Compression, decompressedMax: number = MAX_DECOMPRESSED_BYTES) {
     this.bytes = NOTHING;
     this.offset = 0;
     this.offsetDelta = 0;

@@ -56,7 +56,7 @@ export interface CheckedBatch {
 const TARGET_CODEC = { producer: -1, uncompressed: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 const NO_ERRORS: readonly RecordError[] = [];
 /** Minimum value of the length field, in any message format. */
-const LENGTH_MIN = 14;
+const MIN_LENGTH = 14;
 const MAX_RECORD_ERRORS = 1000;
 
 /**
@@ -167,7 +167,7 @@ export class BatchValidator {
   private checkBatch(b: Uint8Array, rules: ValidationRules, fromClient: boolean, requestVersion: number): boolean {
     if (b.length < LOG_OVERHEAD_BYTES) return this.fail(ErrorCode.INVALID_RECORD, "The record batch is missing.");
     const length = readInt32(b, 8);
-    if (length < LENGTH_MIN) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
+    if (length < MIN_LENGTH) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
     if (b.length <= MAGIC_AT) return this.fail(ErrorCode.INVALID_RECORD, "The record batch is incomplete.");
     const magic = b[MAGIC_AT];
     if (magic > 2) return this.fail(ErrorCode.CORRUPT_MESSAGE, `Message format ${magic} is unknown.`);
@@ -187,7 +187,7 @@ export class BatchValidator {
         `Produce requests of version ${requestVersion} must not use zstd.`,
       );
     }
-    if (!this.checkRest(b, size)) return false;
+    if (!this.checkTrailingBytes(b, size)) return false;
     if (fromClient && baseOffset(b, 0) !== 0) {
       return this.fail(ErrorCode.INVALID_RECORD, "The base offset of a produced batch must be 0.");
     }
@@ -231,11 +231,11 @@ export class BatchValidator {
    * Checks the bytes that follow the first batch. As in Apache Kafka, a second batch is rejected,
    * but an incomplete one is ignored.
    */
-  private checkRest(b: Uint8Array, at: number): boolean {
+  private checkTrailingBytes(b: Uint8Array, at: number): boolean {
     const rest = b.length - at;
     if (rest < LOG_OVERHEAD_BYTES) return true;
     const length = readInt32(b, at + 8);
-    if (length < LENGTH_MIN) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
+    if (length < MIN_LENGTH) return this.fail(ErrorCode.CORRUPT_MESSAGE, `The batch length ${length} is invalid.`);
     if (rest > MAGIC_AT && b[at + MAGIC_AT] > 2) {
       return this.fail(ErrorCode.CORRUPT_MESSAGE, `Message format ${b[at + MAGIC_AT]} is unknown.`);
     }
@@ -351,7 +351,7 @@ export class BatchValidator {
     cursor.reset(this.bytes, 0);
     let at = 0;
     while (cursor.next()) {
-      const body = renumberedBody(cursor, base);
+      const body = renumberedBodySize(cursor, base);
       at = writeVarint(records, at, body);
       records[at++] = cursor.attributes;
       at = writeVarlong(records, at, cursor.createTimestamp - base);
@@ -375,12 +375,12 @@ function baseTimestampOf(batch: Uint8Array): number {
   return readInt32(batch, 27) * 4294967296 + (readInt32(batch, 31) >>> 0);
 }
 
-function renumberedBody(cursor: RecordCursor, base: number): number {
+function renumberedBodySize(cursor: RecordCursor, base: number): number {
   return 1 + varlongSize(cursor.createTimestamp - base) + varintSize(cursor.index) + cursor.end - cursor.keyLengthAt;
 }
 
 function renumberedBytes(cursor: RecordCursor, base: number): number {
-  const body = renumberedBody(cursor, base);
+  const body = renumberedBodySize(cursor, base);
   return varintSize(body) + body;
 }
 

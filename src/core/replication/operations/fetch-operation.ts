@@ -5,7 +5,7 @@ import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { WaitingFetch } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
-import { type FetchedReplicas, preparePart } from "./partition-read.js";
+import { type FetchReplicaContext, preparePart } from "./partition-read.js";
 import type { WatchedParts } from "./watched-parts.js";
 
 /**
@@ -222,14 +222,14 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
    */
   private bytesReadable: number;
   /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
-  private readBytesMax: number;
+  private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
   private canGrow: boolean;
   /** Whether a partition has more data, but its next batch did not fit into the response. */
-  isStarving: boolean;
+  hasOmittedBatch: boolean;
   isDone: boolean;
   isWoken: boolean;
-  private manager: FetchedReplicas | null;
+  private manager: FetchReplicaContext | null;
   /** Number of partitions in this fetch that do not exist. */
   private unknownCount: number;
   private next: number;
@@ -262,9 +262,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.watched = null;
     this.bytes = 0;
     this.bytesReadable = 0;
-    this.readBytesMax = maxBytes;
+    this.maxReadBytes = maxBytes;
     this.canGrow = false;
-    this.isStarving = false;
+    this.hasOmittedBatch = false;
     this.isDone = false;
     this.isWoken = false;
     this.manager = null;
@@ -300,7 +300,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   abstract onFetched(): void;
 
   /** Starts the fetch. Called once by the replica manager. */
-  begin(manager: FetchedReplicas): void {
+  begin(manager: FetchReplicaContext): void {
     this.manager = manager;
     if (this.isFromFollower) manager.followers.onFetch(this.replicaId);
     this.deadlineMs = manager.ports.clock.monotonicMs() + this.maxWaitMs;
@@ -332,7 +332,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   forceComplete(): void {
     if (!this.isWaiting) return;
     this.isOverdue = true;
-    (this.manager as FetchedReplicas).operations.wake(this);
+    (this.manager as FetchReplicaContext).operations.wake(this);
   }
 
   onTimer(): void {
@@ -345,7 +345,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.bytes = 0;
     this.bytesReadable = 0;
     this.canGrow = false;
-    this.isStarving = false;
+    this.hasOmittedBatch = false;
     this.unknownCount = 0;
     this.next = 0;
     this.isDecided = false;
@@ -355,9 +355,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
 
   /** Reads the partitions, starting at index `next`, until a read must wait for the disk. */
   private readNextParts(): void {
-    const manager = this.manager as FetchedReplicas;
+    const manager = this.manager as FetchReplicaContext;
     const { parts } = this;
-    this.readBytesMax = Math.min(this.maxBytes, this.availableBytes());
+    this.maxReadBytes = Math.min(this.maxBytes, this.availableBytes());
     while (this.next < parts.length) {
       const part = parts[this.next++];
       part.operation = this;
@@ -366,7 +366,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
         this.addResultWithoutData(part);
         continue;
       }
-      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.readBytesMax - this.bytes));
+      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.maxReadBytes - this.bytes));
       part.minOneBatch = this.bytes === 0;
       if (!log.read(part)) {
         this.isReading = true;
@@ -412,7 +412,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       part.clear();
       part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else {
-      if (part.bytes === 0 && this.bytes > 0 && part.startOffset < part.maxOffset) this.isStarving = true;
+      if (part.bytes === 0 && this.bytes > 0 && part.startOffset < part.maxOffset) this.hasOmittedBatch = true;
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
@@ -427,7 +427,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
 
   private completeOrWait(): void {
     const isEnough =
-      this.bytesReadable >= Math.min(this.minBytes, this.readBytesMax) || (this.bytes > 0 && !this.canGrow);
+      this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
     if (this.isOverdue || this.isDecided || isEnough || this.hasNewHighWatermark) {
       this.isDone = true;
       this.onMemoryUsed(0);
@@ -446,9 +446,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       if (partition === null || part.watched !== null) continue;
       (this.isFromFollower ? partition.followerFetches : partition.consumerFetches).push(this);
     }
-    const manager = this.manager as FetchedReplicas;
+    const manager = this.manager as FetchReplicaContext;
     let left = Math.max(1, this.deadlineMs - manager.ports.clock.monotonicMs());
-    if (this.isFromFollower && this.parts.some(isFirst)) left = Math.min(left, FIRST_WAIT_MS);
+    if (this.isFromFollower && this.parts.some(isFirstFetch)) left = Math.min(left, FIRST_WAIT_MS);
     this.timer = manager.ports.timers.schedule(left, this);
   }
 
@@ -488,7 +488,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   }
 }
 
-function isFirst(part: FetchPart): boolean {
+function isFirstFetch(part: FetchPart): boolean {
   return part.sentHighWatermark < 0;
 }
 

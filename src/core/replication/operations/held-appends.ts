@@ -50,15 +50,15 @@ export class HeldAppends {
   private readonly sources: Map<object | string, number>;
   private readonly deadlines: Deadlines;
   /** Limit for `orphanedBytes`. */
-  private readonly orphanedMax: number;
+  private readonly maxOrphanedBytes: number;
   private orphanedBytes: number;
   private readonly onTimedOut: (operation: AppendOperation) => void;
 
-  constructor(deadlines: Deadlines, orphanedMax: number, onTimedOut: (operation: AppendOperation) => void) {
+  constructor(deadlines: Deadlines, maxOrphanedBytes: number, onTimedOut: (operation: AppendOperation) => void) {
     this.queue = new Set();
     this.sources = new Map();
     this.deadlines = deadlines;
-    this.orphanedMax = orphanedMax;
+    this.maxOrphanedBytes = maxOrphanedBytes;
     this.orphanedBytes = 0;
     this.onTimedOut = onTimedOut;
   }
@@ -111,7 +111,7 @@ export class HeldAppends {
   private onClientGone(held: HeldAppend): void {
     // A producer with acks=0 may close the connection right after sending its last records, which
     // must still be appended.
-    if (held.operation.acks === 0 && this.orphanedBytes + held.bytes <= this.orphanedMax) {
+    if (held.operation.acks === 0 && this.orphanedBytes + held.bytes <= this.maxOrphanedBytes) {
       held.isOrphaned = true;
       this.orphanedBytes += held.bytes;
       return;

@@ -29,7 +29,7 @@ export type OffsetReader = "uncommitted" | "committed" | "follower" | "debug";
 export abstract class ListOffsetsQuery extends OffsetLookup {
   private manager: ReplicaManager | null = null;
   private limit = 0;
-  private laggingError: number = ErrorCode.NONE;
+  private offsetUnavailableError: number = ErrorCode.NONE;
   private initialEpoch = -1;
   private partition: Partition | null = null;
 
@@ -59,13 +59,13 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
     }
     this.partition = partition;
     this.initialEpoch = partition.leaderEpoch;
-    this.limit = limitOf(log, reader);
+    this.limit = readLimit(log, reader);
     // A new leader that has not committed all records before its epoch may have a lower high
     // watermark than clients have already seen. Open transactions do not matter here, although they
     // hold back the last stable offset.
     const lags = partition.isLeader && partition.epochStartOffset > log.highWatermark;
     if (lags && (reader === "committed" || reader === "uncommitted")) {
-      this.laggingError = version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
+      this.offsetUnavailableError = version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
     }
     return this.lookUp(partition, log);
   }
@@ -73,7 +73,7 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
   private lookUp(partition: Partition, log: Log): boolean {
     switch (this.timestamp) {
       case OffsetSpec.LATEST:
-        if (this.laggingError !== ErrorCode.NONE) return this.fail(this.laggingError);
+        if (this.offsetUnavailableError !== ErrorCode.NONE) return this.fail(this.offsetUnavailableError);
         return this.setResult(this.limit, partition.leaderEpoch);
       case OffsetSpec.EARLIEST:
       case OffsetSpec.EARLIEST_LOCAL:
@@ -106,7 +106,7 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
     } else if (this.offset >= this.limit || this.offset < 0) {
       this.setResult(-1, -1);
       this.foundTimestamp = -1;
-      if (this.laggingError !== ErrorCode.NONE) this.fail(this.laggingError);
+      if (this.offsetUnavailableError !== ErrorCode.NONE) this.fail(this.offsetUnavailableError);
     }
   }
 
@@ -125,7 +125,7 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
   }
 }
 
-function limitOf(log: Log, reader: OffsetReader): number {
+function readLimit(log: Log, reader: OffsetReader): number {
   if (reader === "follower" || reader === "debug") return log.appendEndOffset;
   return reader === "committed" ? log.lastStableOffset : log.highWatermark;
 }

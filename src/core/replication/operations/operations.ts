@@ -54,7 +54,7 @@ export class Operations implements AppendCompletion {
 
   private mustWait(operation: AppendOperation): boolean {
     if (this.held.size > 0 && this.held.hasEarlier(operation)) return true;
-    return this.manager.options.logs.context.tail.isTight && this.isBackedUp(operation);
+    return this.manager.options.logs.context.tail.isNearlyFull && this.isBackedUp(operation);
   }
 
   private isBackedUp({ parts }: AppendOperation): boolean {

@@ -8,7 +8,7 @@ import { preferredReplica, type RackSelection } from "../replica-selector.js";
 import type { FetchOperation, FetchPart } from "./fetch-operation.js";
 
 /** The part of `ReplicaManager` that fetches use. */
-export interface FetchedReplicas extends ReplicaContext, RackSelection {
+export interface FetchReplicaContext extends ReplicaContext, RackSelection {
   readonly followers: { onFetch(brokerId: number): void; onResponse(brokerId: number): void };
   readonly operations: { wake(fetch: WaitingFetch): void };
   partitionOf(part: Pick<FetchPart, "topic" | "topicId" | "index">): Partition | null;
@@ -21,13 +21,13 @@ export interface FetchedReplicas extends ReplicaContext, RackSelection {
 }
 
 /** First Fetch version with which consumers can read from followers (KIP-392). */
-const FOLLOWER_READS_VERSION_MIN = 11;
+const FOLLOWER_READS_FROM = 11;
 
 /**
  * Finds the partition, checks that this broker may serve this reader at this offset, and prepares
  * the read. Returns the log to read, or null if the result is already complete.
  */
-export function preparePart(manager: FetchedReplicas, operation: FetchOperation, part: FetchPart): Log | null {
+export function preparePart(manager: FetchReplicaContext, operation: FetchOperation, part: FetchPart): Log | null {
   part.resetResult();
   part.isStale = false;
   const partition = findPartition(manager, part);
@@ -56,7 +56,7 @@ export function preparePart(manager: FetchedReplicas, operation: FetchOperation,
   return null;
 }
 
-function findPartition(manager: FetchedReplicas, part: FetchPart): Partition | null {
+function findPartition(manager: FetchReplicaContext, part: FetchPart): Partition | null {
   const known = part.partition;
   if (known !== null && !known.isRemoved) return known;
   const found = manager.partitionOf(part);
@@ -129,7 +129,7 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
 }
 
 function prepareConsumer(
-  manager: FetchedReplicas,
+  manager: FetchReplicaContext,
   operation: FetchOperation,
   part: FetchPart,
   partition: Partition,
@@ -139,7 +139,7 @@ function prepareConsumer(
   const servesForLeader = !partition.isLeader && manager.servesInsteadOfLeader(partition);
   if (!partition.isLeader && !servesForLeader) {
     const isFollowing = partition.fetchState !== null && log.damage === null;
-    if (operation.version < FOLLOWER_READS_VERSION_MIN || !isFollowing) return failAsNotLeader(partition, part);
+    if (operation.version < FOLLOWER_READS_FROM || !isFollowing) return failAsNotLeader(partition, part);
   }
   if (offset < log.logStartOffset || offset > log.appendEndOffset) {
     if (!servesForLeader || offset < log.logStartOffset) {
@@ -161,7 +161,7 @@ function prepareConsumer(
     }
   }
   setLogOffsets(part, log);
-  if (partition.isLeader && operation.rackId !== "" && operation.version >= FOLLOWER_READS_VERSION_MIN) {
+  if (partition.isLeader && operation.rackId !== "" && operation.version >= FOLLOWER_READS_FROM) {
     part.preferredReadReplica = preferredReplica(manager, partition, operation.rackId, offset);
     if (part.preferredReadReplica >= 0) return null;
   }

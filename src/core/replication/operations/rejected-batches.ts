@@ -26,7 +26,7 @@ interface Rejection {
  * Time after which a rejection is forgotten, in ms. By then the producer has given up on the batch
  * (`delivery.timeout.ms`, `message.timeout.ms`), and all batches that it sent later have arrived.
  */
-const IN_FLIGHT_MAX_MS = 600_000;
+const MAX_IN_FLIGHT_MS = 600_000;
 const REJECTIONS_MAX = 10_000;
 /** Producers do not resend records after these errors, so there is nothing to wait for. */
 const FINAL_ERRORS: ReadonlySet<number> = new Set([
@@ -62,11 +62,11 @@ export class RejectedBatches {
    */
   mustWaitForEarlier(part: SentBatch, log: Log, clock: Clock): boolean {
     if (this.rejections.size === 0 || part.producerId < 0) return false;
-    const key = keyOf(part);
+    const key = rejectionKey(part);
     const rejection = this.rejections.get(key);
     if (rejection === undefined) return false;
     const isOver =
-      clock.monotonicMs() - rejection.atMs > IN_FLIGHT_MAX_MS ||
+      clock.monotonicMs() - rejection.atMs > MAX_IN_FLIGHT_MS ||
       part.producerEpoch !== rejection.epoch ||
       (rejection.topicId !== "" && rejection.topicId !== log.topicId) ||
       log.producers.lastEntry(part.producerId) !== undefined;
@@ -83,13 +83,13 @@ export class RejectedBatches {
    */
   mayPrecedeEarlier(part: SentBatch, log: Log): boolean {
     if (part.producerId < 0 || part.baseSequence === 0) return false;
-    return log.producers.lastEntry(part.producerId) === undefined && !this.rejections.has(keyOf(part));
+    return log.producers.lastEntry(part.producerId) === undefined && !this.rejections.has(rejectionKey(part));
   }
 
   /** Remembers that `part` was rejected, unless the producer will not resend it. */
   add(part: SentBatch & { readonly error: number }, topicId: Uuid, nowMs: number): void {
     if (FINAL_ERRORS.has(part.error) || part.producerId < 0) return;
-    const key = keyOf(part);
+    const key = rejectionKey(part);
     const { producerEpoch: epoch, baseSequence: sequence } = part;
     const known = this.rejections.get(key);
     if (known !== undefined && known.epoch === epoch && isLaterSequence(sequence, known.sequence)) return;
@@ -103,6 +103,6 @@ export class RejectedBatches {
   }
 }
 
-function keyOf(part: SentBatch): string {
+function rejectionKey(part: SentBatch): string {
   return `${part.producerId} ${part.index} ${part.topicId === "" ? part.topic : part.topicId}`;
 }

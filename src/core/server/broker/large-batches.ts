@@ -58,7 +58,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
     const { request } = this;
     let check = new BatchesCheck(this);
     for (const part of parts) {
-      const settings = this.settingsOf(part);
+      const settings = this.checkSettingsFor(part);
       // The append will fail anyway, because this broker does not lead the partition.
       if (settings === null) continue;
       check.add(part, settings);
@@ -82,7 +82,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
    * Returns the settings for checking the batch, or null if this broker does not lead the
    * partition.
    */
-  private settingsOf(part: AppendPart): CheckSettings | null {
+  private checkSettingsFor(part: AppendPart): CheckSettings | null {
     const partition = this.replicas.partitionOf(part);
     const log = partition?.isLeader ? partition.log : null;
     if (log === null) return null;

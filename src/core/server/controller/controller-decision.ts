@@ -12,7 +12,7 @@ import type { ServerScope } from "../front/scope.js";
 const TIMEOUT_MS = 30_000;
 
 /** An API that is handled by the active controller, with its timeout rules. */
-export interface DecidedApi<A extends Api = Api> extends ControllerHandler<A> {
+export interface ControllerApi<A extends Api = Api> extends ControllerHandler<A> {
   /**
    * Whether a timeout of 0 or less fails the request immediately, as in Apache Kafka. Other APIs
    * ignore such timeouts.
@@ -35,7 +35,7 @@ export interface Restriction<A extends Api> {
   complete(response: Input<A["response"]>): Input<A["response"]>;
 }
 
-interface Rules<A extends Api> extends Pick<DecidedApi, "expiresImmediately" | "isSplittable" | "quotaErrorFrom"> {
+interface Rules<A extends Api> extends Pick<ControllerApi, "expiresImmediately" | "isSplittable" | "quotaErrorFrom"> {
   /**
    * Reduces the request to the part that its client is authorized for. Only called if there is an
    * authorizer.
@@ -44,8 +44,8 @@ interface Rules<A extends Api> extends Pick<DecidedApi, "expiresImmediately" | "
 }
 
 /** Declares an API so that the compiler checks its fields against each other. */
-export function decidedApi<A extends Api>(declaration: DecidedApi<A>): DecidedApi {
-  return declaration as unknown as DecidedApi;
+export function controllerApi<A extends Api>(declaration: ControllerApi<A>): ControllerApi {
+  return declaration as unknown as ControllerApi;
 }
 
 /**
@@ -53,12 +53,12 @@ export function decidedApi<A extends Api>(declaration: DecidedApi<A>): DecidedAp
  * requests are forwarded to the active controller. On a controller's listener, they are passed to
  * this node's controller.
  */
-export function decidedByController<A extends Api>(
+export function handledByController<A extends Api>(
   api: A,
-  decide: DecidedApi<A>["decide"],
+  decide: ControllerApi<A>["decide"],
   { restrict, ...rules }: Rules<A> = {},
 ): Handler {
-  const decided = decidedApi({ api, decide, ...rules });
+  const decided = controllerApi({ api, decide, ...rules });
   return handler<A>({
     api,
     isForwarded: true,
@@ -66,10 +66,10 @@ export function decidedByController<A extends Api>(
       const untyped = request as unknown as Request;
       if (request.connection.listener.kind === "broker") forward(untyped, scope);
       else if (restrict === undefined || scope.authorizer === null || scope.controller?.active !== true) {
-        decideLocally(decided, untyped, untyped.body, scope, (response) => untyped.respond(response));
+        handleLocally(decided, untyped, untyped.body, scope, (response) => untyped.respond(response));
       } else {
         const { body, complete } = restrict(request, scope);
-        decideLocally(decided, untyped, body, scope, (response) =>
+        handleLocally(decided, untyped, body, scope, (response) =>
           request.respond(complete(response as Input<A["response"]>)),
         );
       }
@@ -81,8 +81,8 @@ export function decidedByController<A extends Api>(
  * Passes the request to this node's controller. Responds with NOT_CONTROLLER if that controller is
  * not active.
  */
-export function decideLocally(
-  decided: DecidedApi,
+export function handleLocally(
+  decided: ControllerApi,
   request: Request,
   body: unknown,
   scope: ServerScope,
@@ -104,9 +104,9 @@ export function decideLocally(
   const mutations =
     quotaErrorFrom === undefined
       ? null
-      : scope.services.quotas.mutationsOf(request, version >= quotaErrorFrom, scope.image.clientQuotas);
+      : scope.services.quotas.mutationQuotaFor(request, version >= quotaErrorFrom, scope.image.clientQuotas);
   const later = request.wrapCallback((response: unknown) => {
-    if (mutations !== null) request.throttle(mutations.pauseMs);
+    if (mutations !== null) request.throttle(mutations.throttleTimeMs);
     reply(response as Input<Api["response"]>);
   });
   controller.handle({ handler: decided, version, body, timeoutMs: waitMs, mutations: mutations ?? undefined }, later);

@@ -60,7 +60,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
     if (known === connection) return;
     if (known !== undefined) this.stopObserving(brokerId, known);
     if (!connection.isOpen) {
-      this.onBroken(brokerId);
+      this.onConnectionBroken(brokerId);
       return;
     }
     this.heartbeats.set(brokerId, connection);
@@ -71,11 +71,11 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
     for (const [brokerId, known] of [...this.heartbeats]) {
       if (known !== connection) continue;
       this.heartbeats.delete(brokerId);
-      this.onBroken(brokerId);
+      this.onConnectionBroken(brokerId);
     }
   }
 
-  private onBroken(brokerId: number): void {
+  private onConnectionBroken(brokerId: number): void {
     if (!this.controller.active) return;
     this.controller.onBrokerConnectionBroken(brokerId);
     this.probe(brokerId);
@@ -130,7 +130,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
     const broker = this.controller.state?.brokers.get(brokerId);
     if (broker === undefined || broker.fenced) return;
     for (const probe of this.probes) if (probe.brokerId === brokerId && probe.brokerEpoch === broker.epoch) return;
-    const endpoint = endpointOf(broker, this.listenerName);
+    const endpoint = findEndpoint(broker, this.listenerName);
     if (endpoint === undefined) return;
     const probe = new Probe(this, brokerId, broker.epoch);
     this.probes.add(probe);
@@ -169,7 +169,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   }
 }
 
-function endpointOf(broker: BrokerRegistration, listenerName: string): Endpoint | undefined {
+function findEndpoint(broker: BrokerRegistration, listenerName: string): Endpoint | undefined {
   return broker.listeners.get(listenerName) ?? broker.listeners.values().next().value;
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { brokerConfigOf } from "../../config/testing/broker-config.js";
-import { BufferedResponses, bufferedResponsesMax } from "./buffered-responses.js";
+import { BufferedResponses, maxBufferedResponseBytes } from "./buffered-responses.js";
 
 const MB = 1048576;
 
@@ -28,7 +28,7 @@ test("clients that do not read their responses leave room for other clients, and
 test("the memory limit accepts its former config name, but the current name takes precedence", () => {
   const name = "holdfast.buffered.responses.max.bytes";
   const earlierName = "holdfast.unread.answers.max.bytes";
-  const boundOf = (properties: Record<string, string>) => bufferedResponsesMax(brokerConfigOf(properties));
+  const boundOf = (properties: Record<string, string>) => maxBufferedResponseBytes(brokerConfigOf(properties));
   assert.equal(boundOf({}), 256 * MB);
   assert.equal(boundOf({ [name]: "2000000" }), 2_000_000);
   assert.equal(boundOf({ [earlierName]: "3000000" }), 3_000_000);

@@ -34,7 +34,7 @@ export class BufferedResponses {
 }
 
 /** Returns the configured limit, in bytes. The config's former name is also accepted. */
-export function bufferedResponsesMax(config: NodeConfig): number {
+export function maxBufferedResponseBytes(config: NodeConfig): number {
   const name = "holdfast.buffered.responses.max.bytes";
   const earlierName = "holdfast.unread.answers.max.bytes";
   const isEarlier = config.properties.has(earlierName) && !config.properties.has(name);

@@ -1,7 +1,7 @@
 import type { Clock, Loop, Timers } from "../../ports/index.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { Dispatcher } from "./dispatcher.js";
-import type { LogGate } from "./log-gate.js";
+import type { RateLimitedLogger } from "./rate-limited-logger.js";
 import type { RequestMemory } from "./request-memory.js";
 import type { ServerConnection } from "./server-connection.js";
 import type { ServerMetrics } from "./server-metrics.js";
@@ -15,13 +15,13 @@ export interface ConnectionFront {
   readonly bufferedResponses: BufferedResponses;
   readonly memory: RequestMemory;
   readonly dispatcher: Dispatcher;
-  readonly logGate: LogGate;
+  readonly rateLimitedLogger: RateLimitedLogger;
   /** Value of `socket.request.max.bytes`. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /**
    * Value of `sasl.server.max.receive.size`, which limits requests until the client has
    * authenticated.
    */
-  readonly loginBytesMax: number;
+  readonly maxLoginBytes: number;
   onConnectionGone(connection: ServerConnection): void;
 }

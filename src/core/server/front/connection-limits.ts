@@ -26,7 +26,7 @@ export class ConnectionLimits {
   /** Returns whether this address may open another connection. */
   admits(address: string): boolean {
     const values = this.values();
-    const max = this.overrideOf(address, values) ?? values.number("max.connections.per.ip");
+    const max = this.findOverride(address, values) ?? values.number("max.connections.per.ip");
     return (this.byAddress.get(address) ?? 0) < max;
   }
 
@@ -42,11 +42,11 @@ export class ConnectionLimits {
     else this.byAddress.delete(address);
   }
 
-  private overrideOf(address: string, values: ConfigValues): number | undefined {
+  private findOverride(address: string, values: ConfigValues): number | undefined {
     const text = values.text("max.connections.per.ip.overrides");
     if (text !== this.overridesText) {
       this.overridesText = text;
-      this.overrides = overridesOf(text);
+      this.overrides = parseOverrides(text);
     }
     return this.overrides.get(address);
   }
@@ -56,7 +56,7 @@ export class ConnectionLimits {
  * Parses `host:count,host:count`. The count follows the last colon, because an IPv6 address
  * contains colons.
  */
-function overridesOf(text: string): ReadonlyMap<string, number> {
+function parseOverrides(text: string): ReadonlyMap<string, number> {
   const overrides = new Map<string, number>();
   for (const entry of text.split(",")) {
     const colon = entry.lastIndexOf(":");

@@ -27,8 +27,8 @@ export class Dispatcher {
     this.scope = scope;
     this.metrics = metrics;
     this.logger = logger;
-    this.brokerHandlers = tableOf(handlers, "broker");
-    this.controllerHandlers = tableOf(handlers, "controller");
+    this.brokerHandlers = buildHandlerTable(handlers, "broker");
+    this.controllerHandlers = buildHandlerTable(handlers, "controller");
   }
 
   /** Returns the handler, or null if the API is not served on listeners of this type. */
@@ -50,11 +50,11 @@ export class Dispatcher {
   dispatch(handler: Handler, request: Request): void {
     this.metrics.requests[request.api.key]++;
     const { ports, services, image } = this.scope;
-    if (!services.quotas.limitsTime(image.clientQuotas) || isFromBroker(request)) {
+    if (!services.quotas.hasRequestTimeQuota(image.clientQuotas) || isFromBroker(request)) {
       this.startHandling(handler, request);
       return;
     }
-    request.throttle(services.quotas.timePauseMs(request, image.clientQuotas));
+    request.throttle(services.quotas.requestThrottleTimeMs(request, image.clientQuotas));
     const startMs = ports.clock.monotonicMs();
     this.startHandling(handler, request);
     services.quotas.countTime(ports.clock.monotonicMs() - startMs, request, image.clientQuotas);
@@ -141,7 +141,7 @@ function isFromBroker({ api, version, body, connection }: Request): boolean {
   return replicaId >= 0 || (replicaState?.replicaId ?? -1) >= 0;
 }
 
-function tableOf(handlers: readonly Handler[], kind: ListenerKind): (Handler | null)[] {
+function buildHandlerTable(handlers: readonly Handler[], kind: ListenerKind): (Handler | null)[] {
   const keyMax = handlers.reduce((max, { api }) => Math.max(max, api.key), 0);
   const table: (Handler | null)[] = new Array(keyMax + 1).fill(null);
   for (const handler of handlers) {

@@ -84,10 +84,10 @@ function send<A extends Api>(
     clientHostAddress: addressToBytes(request.caller.host) ?? UNKNOWN_ADDRESS,
   };
   const handler = new EnvelopeCall(request, api, version, call as unknown as ForwardedCall);
-  channel.call(Apis.Envelope, envelope, handler, { timeoutMs: timeoutOf(body) });
+  channel.call(Apis.Envelope, envelope, handler, { timeoutMs: forwardTimeoutMs(body) });
 }
 
-function timeoutOf({ timeoutMs = 0 }: { readonly timeoutMs?: number }): number {
+function forwardTimeoutMs({ timeoutMs = 0 }: { readonly timeoutMs?: number }): number {
   return timeoutMs > 0 ? Math.min(timeoutMs, FORWARD_TIMEOUT_MS) : FORWARD_TIMEOUT_MS;
 }
 

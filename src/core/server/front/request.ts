@@ -60,7 +60,7 @@ export interface ConnectionObserver {
 }
 
 /** Origin of a request. */
-export interface Arrival {
+export interface RequestOrigin {
   readonly connection: ClientConnection;
   /**
    * Identity of the client. For a request in an envelope, this is the original client, not the
@@ -89,7 +89,7 @@ export interface Responder {
  * A decoded request. Exactly one of `respond`, `finish` and `abort` must be called once, in this
  * turn or later.
  */
-export class Request<A extends Api = Api> implements Arrival {
+export class Request<A extends Api = Api> implements RequestOrigin {
   readonly api: A;
   readonly version: number;
   readonly correlationId: number;
@@ -123,7 +123,7 @@ export class Request<A extends Api = Api> implements Arrival {
     api: A,
     header: Pick<DecodedRequestHeader, "apiVersion" | "correlationId" | "clientId">,
     body: Value<A["request"]>,
-    arrival: Arrival,
+    arrival: RequestOrigin,
     responder: Responder,
   ) {
     this.api = api;

@@ -24,18 +24,18 @@ import type { RequestContext } from "./request-context.js";
 import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
 
 /** Maximum number of requests in progress for one connection, and their maximum total size. */
-const REQUESTS_MAX = 64;
-const REQUEST_BYTES_MAX = 32 * 1024 * 1024;
+const MAX_REQUESTS = 64;
+const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
 /**
  * Maximum input to buffer while no request may start, in bytes. Above this limit, the socket is
  * paused.
  */
-const INPUT_BYTES_MAX = 256 * 1024;
+const MAX_INPUT_BYTES = 256 * 1024;
 /**
  * Maximum unread response data at which a request may still start, in bytes. The limit is above the
  * network port's own threshold, so `onDrain` is guaranteed to be called.
  */
-const OUTPUT_BYTES_MAX = 1024 * 1024;
+const MAX_OUTPUT_BYTES = 1024 * 1024;
 
 /**
  * Responses up to this size do not count as unread, because a connection itself uses about as much
@@ -125,7 +125,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.largestReadBytes = 0;
     this.unreadBytes = 0;
     this.lastActiveMs = front.clock.monotonicMs();
-    this.reader = new FrameReader(authentication.isComplete ? front.requestBytesMax : front.loginBytesMax);
+    this.reader = new FrameReader(authentication.isComplete ? front.maxRequestBytes : front.maxLoginBytes);
     this.observers = [];
     this.inFlight = [];
     this.responses = [];
@@ -155,7 +155,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   onAuthenticated(): void {
     if (!this.authentication.isComplete) return;
     this.caller = { ...this.caller, principal: this.authentication.principal };
-    this.reader.maxBytes = this.front.requestBytesMax;
+    this.reader.maxBytes = this.front.maxRequestBytes;
   }
 
   sendToken(token: Uint8Array): void {
@@ -334,9 +334,9 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       this.isAdvancing = false;
     }
     if (!this.isOpen || this.muteTimer.isRunning) return;
-    const isBlocked = this.nextFrame !== null || this.socket.bufferedBytes > OUTPUT_BYTES_MAX;
+    const isBlocked = this.nextFrame !== null || this.socket.bufferedBytes > MAX_OUTPUT_BYTES;
     if (this.nextFrame === null && this.memoryState === "none") this.reserveMemory();
-    this.setPaused(this.memoryState === "waiting" || (isBlocked && this.reader.bufferedBytes > INPUT_BYTES_MAX));
+    this.setPaused(this.memoryState === "waiting" || (isBlocked && this.reader.bufferedBytes > MAX_INPUT_BYTES));
   }
 
   /** Reserves memory for the rest of a request, unless it is small. */
@@ -381,7 +381,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
 
   /** Starts the next request. Returns false if there is none or it cannot start yet. */
   private startNext(): boolean {
-    if (this.socket.bufferedBytes > OUTPUT_BYTES_MAX) return false;
+    if (this.socket.bufferedBytes > MAX_OUTPUT_BYTES) return false;
     const frame = this.nextFrame ?? this.reader.next();
     if (frame === null) return false;
     if (this.onToken !== null) {
@@ -404,8 +404,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private mayStart(isPipelined: boolean): boolean {
     const { length } = this.inFlight;
     if (length === 0) return true;
-    if (!isPipelined || !this.allowsPipelining || length >= REQUESTS_MAX) return false;
-    return this.inFlightBytes < REQUEST_BYTES_MAX && (this.isOnControllerListener || this.front.memory.hasRoom);
+    if (!isPipelined || !this.allowsPipelining || length >= MAX_REQUESTS) return false;
+    return this.inFlightBytes < MAX_REQUEST_BYTES && (this.isOnControllerListener || this.front.memory.hasRoom);
   }
 
   private handlerOf(header: DecodedRequestHeader): Handler {
@@ -462,7 +462,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   }
 
   reject(reason: string): void {
-    this.front.logGate.warn("Closing a client connection.", {
+    this.front.rateLimitedLogger.warn("Closing a client connection.", {
       listener: this.listener.name,
       remoteAddress: this.remoteAddress,
       remotePort: this.remotePort,

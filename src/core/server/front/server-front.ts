@@ -24,7 +24,7 @@ import type { ConnectionFront } from "./connection-front.js";
 import { ConnectionLimits } from "./connection-limits.js";
 import { Dispatcher } from "./dispatcher.js";
 import type { Handler } from "./handler.js";
-import { LogGate } from "./log-gate.js";
+import { RateLimitedLogger } from "./rate-limited-logger.js";
 import type { ListenerInfo } from "./request.js";
 import { RequestMemory } from "./request-memory.js";
 import type { ServerScope } from "./scope.js";
@@ -48,7 +48,7 @@ const IDLE_CHECK_MS = 10_000;
  * Maximum number of connections that wait because of `max.connections`. Further connections are
  * closed.
  */
-const WAITING_MAX = 1000;
+const MAX_WAITING_CONNECTIONS = 1000;
 /** How long a bound listener accepts connections while the node is still starting, in ms. */
 const START_GRACE_MS = 250;
 
@@ -63,14 +63,14 @@ export class ServerFront implements ConnectionFront, TimerTask {
   readonly loop: Loop;
   readonly timers: Timers;
   readonly dispatcher: Dispatcher;
-  readonly logGate: LogGate;
-  readonly requestBytesMax: number;
-  readonly loginBytesMax: number;
+  readonly rateLimitedLogger: RateLimitedLogger;
+  readonly maxRequestBytes: number;
+  readonly maxLoginBytes: number;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly scope: ServerScope;
   private readonly limits: ConnectionLimits;
-  private readonly idleMaxMs: number;
+  private readonly maxIdleMs: number;
   private readonly acceptors: Acceptor[];
   private readonly connections: Set<ServerConnection>;
   /**
@@ -98,13 +98,13 @@ export class ServerFront implements ConnectionFront, TimerTask {
     const logger = ports.logger.child({ component: "server" });
     this.dispatcher = new Dispatcher(scope, handlers, this.metrics, logger);
     scope.services.dispatcher = this.dispatcher;
-    this.logGate = new LogGate(ports.clock, logger);
-    this.requestBytesMax = config.number("socket.request.max.bytes");
-    this.loginBytesMax = config.number("sasl.server.max.receive.size");
-    this.memory = new RequestMemory(requestMemoryOf(config), ports.loop, ports.timers);
+    this.rateLimitedLogger = new RateLimitedLogger(ports.clock, logger);
+    this.maxRequestBytes = config.number("socket.request.max.bytes");
+    this.maxLoginBytes = config.number("sasl.server.max.receive.size");
+    this.memory = new RequestMemory(requestMemoryLimit(config), ports.loop, ports.timers);
     const configs = new ImageConfigs(config);
     this.limits = new ConnectionLimits(() => configs.brokerValues(scope.image));
-    this.idleMaxMs = config.number("connections.max.idle.ms");
+    this.maxIdleMs = config.number("connections.max.idle.ms");
     this.acceptors = [];
     this.connections = new Set();
     this.waiting = new Set();
@@ -208,18 +208,18 @@ export class ServerFront implements ConnectionFront, TimerTask {
   rejectAboveQuota(acceptor: Acceptor, socket: Connection): boolean {
     if (acceptor.info.kind === "controller") return false;
     const { services, image } = this.scope;
-    const pauseMs = services.quotas.countConnection(socket.remoteAddress, image.clientQuotas);
-    if (pauseMs === 0) return false;
+    const throttleTimeMs = services.quotas.countConnection(socket.remoteAddress, image.clientQuotas);
+    if (throttleTimeMs === 0) return false;
     this.reportRefusal(acceptor.info, plainAddress(socket.remoteAddress));
     socket.pause();
-    this.timers.schedule(pauseMs, { onTimer: () => socket.destroy() });
+    this.timers.schedule(throttleTimeMs, { onTimer: () => socket.destroy() });
     return true;
   }
 
   /** Counts a handshake like a connection, or aborts it if there are too many. */
   admitHandshake({ info, isProtected }: Acceptor, handshake: Handshake): void {
     const address = plainAddress(handshake.remoteAddress);
-    const mayWait = this.waiting.size + this.handshakes.size < WAITING_MAX;
+    const mayWait = this.waiting.size + this.handshakes.size < MAX_WAITING_CONNECTIONS;
     if (this.limits.admits(address) && (isProtected || this.limits.hasRoom || mayWait)) {
       this.handshakes.add(handshake);
       this.limits.add(address);
@@ -244,14 +244,18 @@ export class ServerFront implements ConnectionFront, TimerTask {
     // New connections must not overtake waiting ones.
     const mayStart = isProtected || (this.waiting.size === 0 && this.limits.hasRoom);
     const address = plainAddress(socket.remoteAddress);
-    if (mayStart ? !this.limits.admits(address) : this.waiting.size >= WAITING_MAX) {
+    if (mayStart ? !this.limits.admits(address) : this.waiting.size >= MAX_WAITING_CONNECTIONS) {
       this.reportRefusal(info, address);
       return null;
     }
     const authentication = acceptor.authenticator.accept(socket);
     if (authentication === null) {
       const reason = "no rule in ssl.principal.mapping.rules matches its certificate";
-      this.logGate.warn("Closing a client connection.", { listener: info.name, remoteAddress: address, reason });
+      this.rateLimitedLogger.warn("Closing a client connection.", {
+        listener: info.name,
+        remoteAddress: address,
+        reason,
+      });
       return null;
     }
     const isServed = mayStart && this.served.has(info.kind);
@@ -262,10 +266,13 @@ export class ServerFront implements ConnectionFront, TimerTask {
       return connection;
     }
     this.waiting.add(connection);
-    this.logGate.warn("A new connection must wait until another one closes, because max.connections is reached.", {
-      listener: info.name,
-      remoteAddress: address,
-    });
+    this.rateLimitedLogger.warn(
+      "A new connection must wait until another one closes, because max.connections is reached.",
+      {
+        listener: info.name,
+        remoteAddress: address,
+      },
+    );
     return connection;
   }
 
@@ -278,7 +285,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
 
   private reportRefusal(listener: ListenerInfo, remoteAddress: string): void {
     this.metrics.connectionsRefused++;
-    this.logGate.warn("Rejecting a connection because the connection limit is reached.", {
+    this.rateLimitedLogger.warn("Rejecting a connection because the connection limit is reached.", {
       listener: listener.name,
       remoteAddress,
     });
@@ -323,7 +330,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
       if (stallMs > 0) connection.lastActiveMs += stallMs;
       const isLoginLate =
         stallMs <= 0 && now >= connection.authentication.deadlineMs && !connection.authentication.isComplete;
-      const isIdle = this.idleMaxMs > 0 && now - connection.lastActiveMs >= this.idleMaxMs;
+      const isIdle = this.maxIdleMs > 0 && now - connection.lastActiveMs >= this.maxIdleMs;
       if (!isLoginLate && (!isIdle || connection.requestsInFlight > 0)) continue;
       // Connections that are already closing are not counted, because their client did not read the
       // remaining data.
@@ -345,7 +352,7 @@ const REQUEST_MEMORY_BYTES = 268435456;
  * Returns the memory limit for requests, in bytes. Unlike in Apache Kafka, there is a limit by
  * default. It is disabled only if the config is set to 0 or less.
  */
-function requestMemoryOf(config: NodeConfig): number {
+function requestMemoryLimit(config: NodeConfig): number {
   const name = "queued.max.request.bytes";
   if (!config.properties.has(name)) return Math.max(REQUEST_MEMORY_BYTES, config.number("socket.request.max.bytes"));
   const bytes = config.number(name);
@@ -437,7 +444,7 @@ class Acceptor implements ListenHandler, TimerTask {
 
   onHandshakeFailed(remoteAddress: string, error: NetworkError): void {
     const fields = { listener: this.info.name, remoteAddress, reason: error.message };
-    this.front.logGate.warn("A client failed the TLS handshake.", fields);
+    this.front.rateLimitedLogger.warn("A client failed the TLS handshake.", fields);
   }
 
   onAccept(socket: Connection): ConnectionHandler {

@@ -4,7 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { DescribeAclsResponse } from "../../protocol/messages/29-describe-acls.js";
 import { principalText } from "../../security/principal.js";
-import { decidedByController } from "../controller/controller-decision.js";
+import { handledByController } from "../controller/controller-decision.js";
 import { type Handler, handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
@@ -53,7 +53,7 @@ function addToResource(resources: Map<string, Resource>, acl: Acl): void {
 
 /** CreateAcls (key 30): adds ACLs and logs them. */
 export const createAcls = withAuthorizer(
-  decidedByController(Apis.CreateAcls, decideCreation, {
+  handledByController(Apis.CreateAcls, decideCreation, {
     isSplittable: true,
     restrict: (request, scope) => ({
       body: request.body,
@@ -69,7 +69,7 @@ export const createAcls = withAuthorizer(
 
 /** DeleteAcls (key 31): deletes the ACLs that match a filter and logs them. */
 export const deleteAcls = withAuthorizer(
-  decidedByController(Apis.DeleteAcls, decideDeletion, {
+  handledByController(Apis.DeleteAcls, decideDeletion, {
     isSplittable: true,
     restrict: (request, scope) => ({
       body: request.body,
@@ -85,7 +85,7 @@ export const deleteAcls = withAuthorizer(
 );
 
 /** Maximum number of entries that one log line shows. */
-const LOGGED_MAX = 10;
+const MAX_LOGGED_ENTRIES = 10;
 
 /**
  * Logs the client and the changed entries, so that administrators can trace changes to permissions.
@@ -101,7 +101,7 @@ function logChange(
     principal: principalText(caller.principal),
     host: caller.host,
     count: acls.length,
-    entries: acls.slice(0, LOGGED_MAX).map(aclText).join("; "),
+    entries: acls.slice(0, MAX_LOGGED_ENTRIES).map(aclText).join("; "),
   });
 }
 

@@ -54,7 +54,7 @@ export const addPartitionsToTxn = handler({
       request.wrapCallback((errorOf) => {
         const producerErrorOf: ErrorOf = (topic, partition) =>
           producerError(errorOf(topic, partition), version, FENCED_FROM);
-        request.respond({ resultsByTopicV3AndBelow: resultsOf(topics, producerErrorOf) });
+        request.respond({ resultsByTopicV3AndBelow: buildTopicResults(topics, producerErrorOf) });
       }),
     );
   },
@@ -71,7 +71,7 @@ function respondToBroker(request: Request<AddPartitionsToTxn>, scope: ServerScop
       null,
       scope,
       request.wrapCallback((errorOf) => {
-        results[at].topicResults = resultsOf(transaction.topics, errorOf);
+        results[at].topicResults = buildTopicResults(transaction.topics, errorOf);
         pendingCount--;
         if (pendingCount === 0) request.respond({ resultsByTransaction: results });
       }),
@@ -110,7 +110,7 @@ function checkOrAddPartitions(
   } else if (transaction.verifyOnly) {
     coordinator.verifyPartitions(transactionalId, transaction, reply);
   } else {
-    coordinator.addPartitions(transactionalId, transaction, partitionSetsOf(topics), isFromBroker, (error) =>
+    coordinator.addPartitions(transactionalId, transaction, toPartitionSets(topics), isFromBroker, (error) =>
       reply(() => error),
     );
   }
@@ -127,13 +127,13 @@ function topicError(name: string, partition: number, isFromBroker: boolean, imag
 }
 
 /** Returns the partitions without duplicates. */
-function partitionSetsOf(topics: Topics): PartitionSets {
+function toPartitionSets(topics: Topics): PartitionSets {
   const sets = new Map<string, Set<number>>();
   for (const { name, partitions } of topics) sets.set(name, new Set([...(sets.get(name) ?? []), ...partitions]));
   return sets;
 }
 
-function resultsOf(topics: Topics, errorOf: ErrorOf): TopicResults {
+function buildTopicResults(topics: Topics, errorOf: ErrorOf): TopicResults {
   return topics.map(({ name, partitions }) => ({
     name,
     resultsByPartition: partitions.map((partitionIndex) => ({

@@ -8,7 +8,7 @@ import { type Api, Apis, type RequestOf, type ResponseOf } from "../../protocol/
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import { principalText } from "../../security/principal.js";
-import { decidedApi, decideLocally } from "../controller/controller-decision.js";
+import { controllerApi, handleLocally } from "../controller/controller-decision.js";
 import { authorize } from "../front/access.js";
 import { type ForwardedCall, forwardAs } from "../front/forwarding.js";
 import { handler } from "../front/handler.js";
@@ -32,8 +32,8 @@ const PERSISTENT: ReadonlySet<number> = new Set([topic, broker, clientMetrics, g
 const DELETE = 1;
 const SUCCESS: Outcome = { code: ErrorCode.NONE, message: null };
 
-const LEGACY = decidedApi({ api: Apis.AlterConfigs, decide: decideLegacy, isSplittable: true });
-const INCREMENTAL = decidedApi({ api: Apis.IncrementalAlterConfigs, decide, isSplittable: true });
+const LEGACY = controllerApi({ api: Apis.AlterConfigs, decide: decideLegacy, isSplittable: true });
+const INCREMENTAL = controllerApi({ api: Apis.IncrementalAlterConfigs, decide, isSplittable: true });
 
 export const alterConfigs = handler({ api: Apis.AlterConfigs, handle: changeConfigs });
 export const incrementalAlterConfigs = handler({ api: Apis.IncrementalAlterConfigs, handle: changeConfigs });
@@ -59,7 +59,7 @@ function changeConfigs(request: Request<LegacyApi> | Request<IncrementalApi>, sc
   } else {
     const decided = request.api.key === LEGACY.api.key ? LEGACY : INCREMENTAL;
     const isWhole = rest.length === resources.length;
-    decideLocally(decided, untyped, body, scope, (response) => {
+    handleLocally(decided, untyped, body, scope, (response) => {
       if (isWhole) untyped.respond(response);
       else merger.onForwarded(response as unknown as Response);
     });
@@ -151,7 +151,7 @@ function outcomeOf(
   }
   if (!PERSISTENT.has(type)) return invalid(`Unknown resource type ${type}`);
   if (type !== broker) return null;
-  const before = overridesOf(scope);
+  const before = currentOverrides(scope);
   const layer = name === "" ? "cluster" : "broker";
   const after = { ...before, [layer]: changedOverrides(before[layer], configs, isIncremental) };
   const reason =
@@ -163,7 +163,7 @@ function outcomeOf(
   return reason === null ? null : invalid(reason);
 }
 
-function overridesOf({ image, config }: ServerScope): BrokerOverrides {
+function currentOverrides({ image, config }: ServerScope): BrokerOverrides {
   return { cluster: image.configs.of(broker, ""), broker: image.configs.of(broker, String(config.nodeId)) };
 }
 

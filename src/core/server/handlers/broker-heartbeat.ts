@@ -2,18 +2,18 @@ import { brokerHeartbeat as decide } from "../../metadata/controller/brokers.js"
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { BrokerHeartbeatResponse } from "../../protocol/messages/63-broker-heartbeat.js";
-import { decidedApi, decideLocally } from "../controller/controller-decision.js";
+import { controllerApi, handleLocally } from "../controller/controller-decision.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
 
-const HEARTBEAT_API = decidedApi({ api: Apis.BrokerHeartbeat, decide });
+const HEARTBEAT_API = controllerApi({ api: Apis.BrokerHeartbeat, decide });
 
 export const brokerHeartbeat = handler({
   api: Apis.BrokerHeartbeat,
   listeners: ["controller"],
   handle(request, scope) {
     const { connection, body } = request;
-    decideLocally(HEARTBEAT_API, request as unknown as Request, body, scope, (result) => {
+    handleLocally(HEARTBEAT_API, request as unknown as Request, body, scope, (result) => {
       const response = result as Partial<BrokerHeartbeatResponse>;
       if (response.errorCode === ErrorCode.NONE) {
         scope.failureDetector?.onHeartbeat(body.brokerId, connection, response.shouldShutDown === true);

@@ -15,20 +15,20 @@ export interface BrokerNode {
 /** Returns the broker, or null if it does not exist or lacks the listener. */
 export function brokerNode(image: MetadataImage, id: number, listener: string): BrokerNode | null {
   const broker = image.cluster.brokers.get(id);
-  return broker === undefined ? null : nodeOf(broker, listener);
+  return broker === undefined ? null : toBrokerNode(broker, listener);
 }
 
 /** Returns all registered brokers that have the listener, sorted by id. */
 export function brokerNodes(image: MetadataImage, listener: string): BrokerNode[] {
   const nodes: BrokerNode[] = [];
   for (const broker of image.cluster.brokers.values()) {
-    const node = nodeOf(broker, listener);
+    const node = toBrokerNode(broker, listener);
     if (node !== null) nodes.push(node);
   }
   return nodes.sort((a, b) => a.nodeId - b.nodeId);
 }
 
-function nodeOf(broker: BrokerRegistration, listener: string): BrokerNode | null {
+function toBrokerNode(broker: BrokerRegistration, listener: string): BrokerNode | null {
   const endpoint = broker.listeners.get(listener);
   if (endpoint === undefined) return null;
   return {

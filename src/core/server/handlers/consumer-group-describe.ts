@@ -31,7 +31,7 @@ export const consumerGroupDescribe = handler({
     const isVisible = (topic: string): boolean => isAuthorized(request, scope, RULES.topic, topic);
     const visible = groups.map((group): Group => {
       if (group.errorCode) return group;
-      if (scope.authorizer !== null && !topicsOf(group).every(isVisible)) {
+      if (scope.authorizer !== null && !assignedTopics(group).every(isVisible)) {
         const errorMessage = "The client may not describe all topics of this group.";
         return { groupId: group.groupId, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage };
       }
@@ -43,7 +43,7 @@ export const consumerGroupDescribe = handler({
 });
 
 /** Returns the names of all topics that are in the current or target assignment of a member. */
-function topicsOf({ members = [] }: Group): string[] {
+function assignedTopics({ members = [] }: Group): string[] {
   return members.flatMap(({ assignment, targetAssignment }) =>
     [assignment, targetAssignment].flatMap((each) =>
       (each?.topicPartitions ?? []).map(({ topicName }) => topicName ?? ""),

@@ -1,11 +1,11 @@
 import { deleteTopics as decide } from "../../metadata/controller/topics.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { decidedByController } from "../controller/controller-decision.js";
+import { handledByController } from "../controller/controller-decision.js";
 import { handler } from "../front/handler.js";
 import { restrictDeletion } from "./authorized-topics.js";
 
-const decided = decidedByController(Apis.DeleteTopics, decide, {
+const decided = handledByController(Apis.DeleteTopics, decide, {
   isSplittable: true,
   expiresImmediately: true,
   quotaErrorFrom: 5,

@@ -86,7 +86,7 @@ function buildPage(
     const start = name === startTopic ? startPartition : 0;
     const end = Math.min(topic.partitions.length, start + remaining);
     const partitions: Partition[] = [];
-    for (let i = start; i < end; i++) partitions.push(partitionOf(topic, i, listener, scope));
+    for (let i = start; i < end; i++) partitions.push(describePartition(topic, i, listener, scope));
     topics.push({
       errorCode: ErrorCode.NONE,
       name,
@@ -101,7 +101,7 @@ function buildPage(
   return { topics, nextCursor: null };
 }
 
-function partitionOf(topic: TopicImage, index: number, listener: string, scope: ServerScope): Partition {
+function describePartition(topic: TopicImage, index: number, listener: string, scope: ServerScope): Partition {
   const partition = topic.partitions[index];
   const leader = leaderToReport(scope, topic, partition);
   return {

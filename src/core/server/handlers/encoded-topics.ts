@@ -8,7 +8,7 @@ import { isError, type MetadataTopic, type TopicView } from "./topic-view.js";
 /**
  * Maximum total size of the cached lists, in bytes. This is enough for about 400,000 partitions.
  */
-const CACHE_BYTES_MAX = 16 * 1024 * 1024;
+const MAX_CACHE_BYTES = 16 * 1024 * 1024;
 
 /** Initial buffer size for a selection of topics. */
 const INITIAL_BYTES = 64 * 1024;
@@ -51,7 +51,7 @@ export class EncodedTopics {
   private readonly lists: Map<string, TopicList>;
   private bytes: number;
 
-  constructor(maxBytes = CACHE_BYTES_MAX) {
+  constructor(maxBytes = MAX_CACHE_BYTES) {
     this.maxBytes = maxBytes;
     this.lists = new Map();
     this.bytes = 0;
@@ -107,11 +107,11 @@ export class EncodedTopics {
   }
 }
 
-function isCurrent(list: TopicList, { image, namesOtherLeaders }: TopicView): boolean {
+function isCurrent(list: TopicList, { image, mayReportOtherLeaders }: TopicView): boolean {
   return (
     list.topics === image.topics &&
     list.brokers === image.cluster.brokers &&
-    !namesOtherLeaders &&
+    !mayReportOtherLeaders &&
     list.otherLeaders.size === 0
   );
 }
@@ -128,7 +128,7 @@ function encodeList(view: TopicView, before: TopicList | null): TopicList {
     const leaders = view.otherLeaders(topic);
     if (leaders !== null) otherLeaders.set(topic, leaders);
     const index = known?.topicIndexes.get(topic);
-    if (known !== null && index !== undefined && areSame(leaders, known.otherLeaders.get(topic) ?? null)) {
+    if (known !== null && index !== undefined && sameNumbers(leaders, known.otherLeaders.get(topic) ?? null)) {
       append(w, known.elements.bytes.subarray(known.starts[index], known.starts[index + 1]));
     } else {
       encodeInto(TOPIC, view.version, view.describeTopic(topic, leaders), w);
@@ -146,7 +146,7 @@ function append(w: Writer, bytes: Uint8Array): void {
   w.at += bytes.length;
 }
 
-function areSame(a: readonly number[] | null, b: readonly number[] | null): boolean {
+function sameNumbers(a: readonly number[] | null, b: readonly number[] | null): boolean {
   if (a === null || b === null) return a === b;
   return a.length === b.length && a.every((leader, i) => leader === b[i]);
 }

@@ -89,7 +89,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     const quotaBytes =
       replicaId >= 0
         ? Number.POSITIVE_INFINITY
-        : scope.services.quotas.fetchBytesMax(request, scope.image.clientQuotas);
+        : scope.services.quotas.maxFetchBytes(request, scope.image.clientQuotas);
     super(
       version,
       replicaId,
@@ -161,7 +161,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
 
   private respond(): void {
     const { request, scope, version } = this;
-    request.loans = loansOf(this.parts);
+    request.loans = collectLoans(this.parts);
     const leaders = new Set<number>();
     const responses: TopicResponse[] = [];
     let partitions: PartitionResponse[] = [];
@@ -189,7 +189,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
     } else {
       request.respond({ sessionId, responses });
     }
-    if (this.session !== null && (this.isStarving || this.bytes >= this.maxBytes)) this.session.rotate();
+    if (this.session !== null && (this.hasOmittedBatch || this.bytes >= this.maxBytes)) this.session.rotate();
   }
 
   private responseFor(part: FetchPart, leaders: Set<number>): PartitionResponse {
@@ -255,7 +255,7 @@ function deniedParts(request: Request<Fetch>, scope: ServerScope, parts: readonl
   });
 }
 
-function loansOf(parts: readonly FetchPart[]): readonly Loan[] {
+function collectLoans(parts: readonly FetchPart[]): readonly Loan[] {
   const all: Loan[] = [];
   for (const { loans } of parts) for (let i = 0; i < loans.length; i++) all.push(loans[i]);
   return all;

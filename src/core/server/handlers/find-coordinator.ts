@@ -60,7 +60,7 @@ function respond(request: FindCoordinatorRequest, scope: ServerScope, denied: Re
   const coordinator = (key: string): Coordinator =>
     denied.has(key)
       ? noCoordinator(RULES[body.keyType].errorCode)
-      : coordinatorOf(body.keyType, key, caller.listener, scope);
+      : lookUpCoordinator(body.keyType, key, caller.listener, scope);
   if (version < KEYS_FROM) {
     request.respond(coordinator(body.key));
     return;
@@ -69,7 +69,7 @@ function respond(request: FindCoordinatorRequest, scope: ServerScope, denied: Re
   request.respond({ coordinators });
 }
 
-function coordinatorOf(keyType: number, key: string, listener: string, scope: ServerScope): Coordinator {
+function lookUpCoordinator(keyType: number, key: string, listener: string, scope: ServerScope): Coordinator {
   const type = COORDINATOR_TYPES.find((known) => known.keyType === keyType);
   if (type === undefined) return noCoordinator(ErrorCode.INVALID_REQUEST, `Unknown coordinator type ${keyType}.`);
   if (!type.isServed)

@@ -23,7 +23,7 @@ export const listConfigResources = handler({
     const configResources: { resourceName: string; resourceType: number }[] = [];
     for (const resourceType of TYPES) {
       if (!wanted.includes(resourceType)) continue;
-      for (const resourceName of namesOf(resourceType, caller.listener, scope)) {
+      for (const resourceName of listResourceNames(resourceType, caller.listener, scope)) {
         configResources.push({ resourceName, resourceType });
       }
     }
@@ -31,7 +31,7 @@ export const listConfigResources = handler({
   },
 });
 
-function namesOf(type: number, listener: string, scope: ServerScope): string[] {
+function listResourceNames(type: number, listener: string, scope: ServerScope): string[] {
   const { image } = scope;
   switch (type) {
     case topic:

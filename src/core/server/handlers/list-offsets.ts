@@ -56,7 +56,7 @@ class OffsetListing implements ConnectionObserver {
     const { request, scope } = this;
     const { body, version } = request;
     const replicas = scope.replicas as ReplicaManager;
-    const reader = readerOf(body.replicaId, body.isolationLevel);
+    const reader = toOffsetReader(body.replicaId, body.isolationLevel);
     const seen = new Set<string>();
     const duplicates = new Set<string>();
     for (const { name, partitions } of body.topics) {
@@ -137,7 +137,7 @@ class PartitionQuery extends ListOffsetsQuery {
   }
 }
 
-function readerOf(replicaId: number, isolationLevel: number): OffsetReader {
+function toOffsetReader(replicaId: number, isolationLevel: number): OffsetReader {
   if (replicaId >= 0) return "follower";
   if (replicaId === DEBUGGING_REPLICA) return "debug";
   return isolationLevel === READ_COMMITTED ? "committed" : "uncommitted";

@@ -17,7 +17,7 @@ export const listTransactions = handler({
   api: Apis.ListTransactions,
   handle(request, scope) {
     const { body } = request;
-    const pattern = patternOf(body.transactionalIdPattern);
+    const pattern = compilePattern(body.transactionalIdPattern);
     if (pattern === undefined) {
       request.respond({ errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION });
       return;
@@ -49,7 +49,7 @@ export const listTransactions = handler({
 });
 
 /** Returns the compiled pattern, null if there is none, or undefined if it is invalid. */
-function patternOf(text: string | null): IdPattern | null | undefined {
+function compilePattern(text: string | null): IdPattern | null | undefined {
   if (text === null || text === "") return null;
   try {
     return new IdPattern(text);

@@ -57,7 +57,7 @@ function respond(request: Request<MetadataApi>, scope: ServerScope, denied: Read
     brokers: brokerNodes(scope.image, caller.listener).filter(({ isFenced }) => !isFenced),
     clusterId: scope.clusterId,
     controllerId: randomAliveBrokerId(scope),
-    topics: topicsOf(request, scope, denied),
+    topics: describeTopics(request, scope, denied),
     clusterAuthorizedOperations: includesOperations ? clusterOperations(request, scope) : NO_OPERATIONS,
   });
 }
@@ -91,7 +91,7 @@ function errorResponse(request: Request<MetadataApi>, errorCode: number): Partia
   return { errorCode, topics };
 }
 
-function topicsOf(
+function describeTopics(
   request: Request<MetadataApi>,
   scope: ServerScope,
   denied: ReadonlySet<string>,

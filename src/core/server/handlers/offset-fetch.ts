@@ -31,7 +31,7 @@ export const offsetFetch = handler({
   api: Apis.OffsetFetch,
   coordinator: GROUP_COORDINATOR,
   handle(request, scope) {
-    const groups = groupsOf(request.body, request.version);
+    const groups = requestedGroups(request.body, request.version);
     const results: FetchResult[] = new Array(groups.length);
     let pendingCount = groups.length;
     if (pendingCount === 0) respond(request, groups, results);
@@ -44,7 +44,7 @@ export const offsetFetch = handler({
   },
 });
 
-function groupsOf(body: OffsetFetchRequest, version: number): RequestedGroup[] {
+function requestedGroups(body: OffsetFetchRequest, version: number): RequestedGroup[] {
   if (version >= GROUPS_VERSION) return body.groups;
   const topics = body.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null;
   return [{ groupId: body.groupId, memberId: null, memberEpoch: -1, topics }];

@@ -44,9 +44,9 @@ export const produce = handler({
     // end, and consumers with read_committed would be blocked.
     const isDenied =
       transactionalId === null
-        ? hasTransactional(request.body.topicData)
+        ? hasTransactionalRecords(request.body.topicData)
         : scope.authorizer !== null &&
-          hasTransactional(request.body.topicData) &&
+          hasTransactionalRecords(request.body.topicData) &&
           !authorize(request, scope, WRITE_TRANSACTION, transactionalId);
     if (isDenied) {
       operation.failAll(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -63,7 +63,7 @@ export const produce = handler({
  * Returns whether the request has transactional records. Checking the first batch of each partition
  * is enough, because the append rejects further batches.
  */
-function hasTransactional(topics: Request<Produce>["body"]["topicData"]): boolean {
+function hasTransactionalRecords(topics: Request<Produce>["body"]["topicData"]): boolean {
   return topics.some(({ partitionData }) =>
     partitionData.some(({ records }) => records !== null && isTransactionalBatch(records)),
   );

@@ -11,7 +11,7 @@ import { registerBroker, registerController } from "../../metadata/controller/re
 import { alterUserScramCredentials } from "../../metadata/controller/scram.js";
 import { createTopics } from "../../metadata/controller/topics.js";
 import { type ApiName, Apis } from "../../protocol/apis.js";
-import { decidedByController } from "../controller/controller-decision.js";
+import { handledByController } from "../controller/controller-decision.js";
 import { servedByQuorum } from "../controller/quorum-handler.js";
 import type { Handler } from "../front/handler.js";
 import { createAcls, deleteAcls, describeAcls } from "./acls.js";
@@ -97,7 +97,7 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   SaslHandshake: served(saslHandshake),
   ApiVersions: served(apiVersions),
   CreateTopics: forwarded(
-    decidedByController(Apis.CreateTopics, createTopics, {
+    handledByController(Apis.CreateTopics, createTopics, {
       ...USER_REQUEST_RULES,
       quotaErrorFrom: 6,
       restrict: restrictCreation,
@@ -121,7 +121,7 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   DescribeLogDirs: served(describeLogDirs),
   SaslAuthenticate: served(saslAuthenticate),
   CreatePartitions: forwarded(
-    decidedByController(Apis.CreatePartitions, createPartitions, {
+    handledByController(Apis.CreatePartitions, createPartitions, {
       ...USER_REQUEST_RULES,
       quotaErrorFrom: 3,
       restrict: restrictPartitionCreation,
@@ -132,41 +132,41 @@ export const API_REGISTRY: Readonly<Record<ApiName, ServedApi>> = {
   ExpireDelegationToken: forwarded(),
   DescribeDelegationToken: served(),
   DeleteGroups: served(deleteGroups),
-  ElectLeaders: forwarded(decidedByController(Apis.ElectLeaders, electLeaders, USER_REQUEST_RULES)),
+  ElectLeaders: forwarded(handledByController(Apis.ElectLeaders, electLeaders, USER_REQUEST_RULES)),
   IncrementalAlterConfigs: forwarded(incrementalAlterConfigs),
   AlterPartitionReassignments: forwarded(
-    decidedByController(Apis.AlterPartitionReassignments, alterPartitionReassignments, USER_REQUEST_RULES),
+    handledByController(Apis.AlterPartitionReassignments, alterPartitionReassignments, USER_REQUEST_RULES),
   ),
   ListPartitionReassignments: forwarded(
-    decidedByController(Apis.ListPartitionReassignments, listPartitionReassignments),
+    handledByController(Apis.ListPartitionReassignments, listPartitionReassignments),
   ),
   OffsetDelete: served(offsetDelete),
   DescribeClientQuotas: served(describeClientQuotas),
-  AlterClientQuotas: forwarded(decidedByController(Apis.AlterClientQuotas, alterClientQuotas)),
+  AlterClientQuotas: forwarded(handledByController(Apis.AlterClientQuotas, alterClientQuotas)),
   DescribeUserScramCredentials: served(describeUserScramCredentials),
-  AlterUserScramCredentials: forwarded(decidedByController(Apis.AlterUserScramCredentials, alterUserScramCredentials)),
+  AlterUserScramCredentials: forwarded(handledByController(Apis.AlterUserScramCredentials, alterUserScramCredentials)),
   Vote: served(servedByQuorum(Apis.Vote)),
   BeginQuorumEpoch: served(servedByQuorum(Apis.BeginQuorumEpoch)),
   EndQuorumEpoch: served(servedByQuorum(Apis.EndQuorumEpoch)),
   DescribeQuorum: forwarded(servedByQuorum(Apis.DescribeQuorum)),
-  AlterPartition: served(decidedByController(Apis.AlterPartition, alterPartition)),
-  UpdateFeatures: forwarded(decidedByController(Apis.UpdateFeatures, updateFeatures)),
+  AlterPartition: served(handledByController(Apis.AlterPartition, alterPartition)),
+  UpdateFeatures: forwarded(handledByController(Apis.UpdateFeatures, updateFeatures)),
   Envelope: served(envelope((api) => API_REGISTRY[api.name as ApiName].isForwardable)),
   FetchSnapshot: served(servedByQuorum(Apis.FetchSnapshot)),
   DescribeCluster: served(describeCluster),
   DescribeProducers: served(describeProducers),
-  BrokerRegistration: served(decidedByController(Apis.BrokerRegistration, registerBroker)),
+  BrokerRegistration: served(handledByController(Apis.BrokerRegistration, registerBroker)),
   BrokerHeartbeat: served(brokerHeartbeat),
-  UnregisterBroker: forwarded(decidedByController(Apis.UnregisterBroker, unregisterBroker)),
+  UnregisterBroker: forwarded(handledByController(Apis.UnregisterBroker, unregisterBroker)),
   DescribeTransactions: served(describeTransactions),
   ListTransactions: served(listTransactions),
-  AllocateProducerIds: forwarded(decidedByController(Apis.AllocateProducerIds, allocateProducerIds)),
+  AllocateProducerIds: forwarded(handledByController(Apis.AllocateProducerIds, allocateProducerIds)),
   ConsumerGroupHeartbeat: served(consumerGroupHeartbeat),
   ConsumerGroupDescribe: served(consumerGroupDescribe),
-  ControllerRegistration: served(decidedByController(Apis.ControllerRegistration, registerController)),
+  ControllerRegistration: served(handledByController(Apis.ControllerRegistration, registerController)),
   GetTelemetrySubscriptions: served(),
   PushTelemetry: served(),
-  AssignReplicasToDirs: served(decidedByController(Apis.AssignReplicasToDirs, assignReplicasToDirectories)),
+  AssignReplicasToDirs: served(handledByController(Apis.AssignReplicasToDirs, assignReplicasToDirectories)),
   ListConfigResources: served(listConfigResources),
   DescribeTopicPartitions: served(describeTopicPartitions),
   ShareGroupHeartbeat: served(),

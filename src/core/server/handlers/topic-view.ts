@@ -26,7 +26,7 @@ export class TopicView {
   readonly listener: string;
   readonly topicOperations: number;
   /** Whether the reported leaders may differ from those in the image. See `leaderToReport`. */
-  readonly namesOtherLeaders: boolean;
+  readonly mayReportOtherLeaders: boolean;
   private readonly scope: ServerScope;
 
   constructor(scope: ServerScope, version: number, listener: string, topicOperations: number) {
@@ -34,13 +34,13 @@ export class TopicView {
     this.version = version;
     this.listener = listener;
     this.topicOperations = topicOperations;
-    this.namesOtherLeaders = scope.replicas?.mayReportOtherLeaders ?? false;
+    this.mayReportOtherLeaders = scope.replicas?.mayReportOtherLeaders ?? false;
     this.scope = scope;
   }
 
   /** Returns the leaders to report, by partition, or null if they equal those of the image. */
   otherLeaders(topic: TopicImage): readonly number[] | null {
-    if (!this.namesOtherLeaders) return null;
+    if (!this.mayReportOtherLeaders) return null;
     let leaders: number[] | null = null;
     for (let i = 0; i < topic.partitions.length; i++) {
       const partition = topic.partitions[i];

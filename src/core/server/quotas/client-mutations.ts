@@ -24,7 +24,7 @@ export class TokenBucket {
   }
 
   /** Returns how long the client must wait, in ms. */
-  pauseMs(perSecond: number, nowMs: number): number {
+  throttleTimeMs(perSecond: number, nowMs: number): number {
     const max = (perSecond * this.windows.count * this.windows.ms) / 1000;
     this.tokens = Math.min(max, this.tokens + (perSecond * (nowMs - this.updatedMs)) / 1000);
     this.updatedMs = nowMs;
@@ -40,7 +40,7 @@ export class TokenBucket {
 /** Applies a client's quota to one request that changes topics (Kafka: ControllerMutationQuota). */
 export class ClientMutations implements MutationQuota {
   /** Throttle time of this request, in ms. */
-  pauseMs: number;
+  throttleTimeMs: number;
   private readonly clock: Clock;
   private readonly bucket: TokenBucket;
   private readonly perSecond: number;
@@ -51,7 +51,7 @@ export class ClientMutations implements MutationQuota {
   private readonly isStrict: boolean;
 
   constructor(clock: Clock, bucket: TokenBucket, perSecond: number, isStrict: boolean) {
-    this.pauseMs = 0;
+    this.throttleTimeMs = 0;
     this.clock = clock;
     this.bucket = bucket;
     this.perSecond = perSecond;
@@ -59,17 +59,17 @@ export class ClientMutations implements MutationQuota {
   }
 
   take(partitions: number): ApiError | null {
-    this.pauseMs = this.currentPauseMs;
-    if (this.isStrict && this.pauseMs > 0) {
-      const message = `The client may create and delete ${this.perSecond} partitions per second (controller_mutation_rate). Try again in ${this.pauseMs} ms.`;
+    this.throttleTimeMs = this.currentThrottleTimeMs;
+    if (this.isStrict && this.throttleTimeMs > 0) {
+      const message = `The client may create and delete ${this.perSecond} partitions per second (controller_mutation_rate). Try again in ${this.throttleTimeMs} ms.`;
       return { code: ErrorCode.THROTTLING_QUOTA_EXCEEDED, message };
     }
     this.bucket.take(partitions);
-    if (!this.isStrict) this.pauseMs = this.currentPauseMs;
+    if (!this.isStrict) this.throttleTimeMs = this.currentThrottleTimeMs;
     return null;
   }
 
-  private get currentPauseMs(): number {
-    return this.bucket.pauseMs(this.perSecond, this.clock.monotonicMs());
+  private get currentThrottleTimeMs(): number {
+    return this.bucket.throttleTimeMs(this.perSecond, this.clock.monotonicMs());
   }
 }

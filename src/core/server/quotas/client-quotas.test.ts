@@ -54,10 +54,10 @@ test("a producer that exceeds its quota is throttled until its rate drops back t
   assert.equal(produce(bench, client, 100_000), 0, "without a quota");
   setQuota(bench, { "client-id": CLIENT_ID }, "producer_byte_rate", 1000);
   assert.equal(produce(bench, client, 9000), 0, "a burst of ten seconds' records is allowed");
-  const pauseMs = produce(bench, client, 3000);
-  assert.ok(pauseMs > 2 * SECOND_MS && pauseMs < 3 * SECOND_MS, String(pauseMs));
+  const throttleTimeMs = produce(bench, client, 3000);
+  assert.ok(throttleTimeMs > 2 * SECOND_MS && throttleTimeMs < 3 * SECOND_MS, String(throttleTimeMs));
   assert.equal(client.socket.isPaused, true);
-  bench.testPorts.advance(pauseMs);
+  bench.testPorts.advance(throttleTimeMs);
   assert.equal(client.socket.isPaused, false);
   bench.testPorts.advance(11 * SECOND_MS);
   assert.equal(produce(bench, client, 9000), 0, "older records no longer count");
@@ -105,7 +105,7 @@ test("the most specific quota applies, and default quotas apply to each client s
   for (const [entity, limit] of steps) {
     setQuota(bench, entity, "consumer_byte_rate", limit);
     const { quotas } = bench.services;
-    assert.equal(quotas.fetchBytesMax(request, bench.cluster.image.clientQuotas), 10 * limit, JSON.stringify(entity));
+    assert.equal(quotas.maxFetchBytes(request, bench.cluster.image.clientQuotas), 10 * limit, JSON.stringify(entity));
   }
 });
 

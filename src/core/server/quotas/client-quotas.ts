@@ -8,7 +8,7 @@ import { ClientMutations, TokenBucket } from "./client-mutations.js";
 import { Rate, type RateWindows } from "./rate.js";
 
 /** Number of tracked clients above which idle clients are evicted. */
-const CLIENTS_KEPT = 1000;
+const CLIENT_EVICTION_THRESHOLD = 1000;
 
 type Quotas = MetadataImage["clientQuotas"];
 
@@ -29,10 +29,10 @@ export class ClientQuotas {
   private readonly mutationWindows: RateWindows;
   private readonly rates: UsageTable<Rate>;
   private readonly buckets: UsageTable<TokenBucket>;
-  /** The quotas from which `found` and `byAddress` were computed. */
+  /** The quotas from which `quotaCache` and `byAddress` were computed. */
   private quotas: Quotas | null;
   /** Quotas of clients that have sent requests, by quota name, client id and user. */
-  private found: Map<string, ClientQuota | null>;
+  private quotaCache: Map<string, ClientQuota | null>;
   /** Connection rate limits per second, by IP address. The default limit has an empty address. */
   private byAddress: Map<string, number>;
   /** Whether any quota limits request processing time. */
@@ -40,41 +40,41 @@ export class ClientQuotas {
 
   constructor(clock: Clock, config: NodeConfig) {
     this.clock = clock;
-    this.windows = windowsOf(config.number("quota.window.num"), config.number("quota.window.size.seconds"));
-    this.mutationWindows = windowsOf(
+    this.windows = createWindows(config.number("quota.window.num"), config.number("quota.window.size.seconds"));
+    this.mutationWindows = createWindows(
       config.number("controller.quota.window.num"),
       config.number("controller.quota.window.size.seconds"),
     );
     this.rates = new UsageTable(() => new Rate(this.windows));
     this.buckets = new UsageTable(() => new TokenBucket(this.mutationWindows));
     this.quotas = null;
-    this.found = new Map();
+    this.quotaCache = new Map();
     this.byAddress = new Map();
     this.hasTimeQuota = false;
   }
 
   /** Records transferred bytes. Returns the client's throttle time, in ms. */
   countBytes(name: "producer_byte_rate" | "consumer_byte_rate", bytes: number, client: Client, quotas: Quotas): number {
-    const quota = this.quotaOf(name, client, quotas);
+    const quota = this.findQuota(name, client, quotas);
     if (quota === null) return 0;
     const nowMs = this.clock.monotonicMs();
     const rate = this.rates.of(`${name} ${quota.sharedBy}`, nowMs);
     rate.add(bytes, nowMs);
-    return rate.pauseMs(quota.limit, nowMs);
+    return rate.throttleTimeMs(quota.limit, nowMs);
   }
 
   /**
    * Returns the maximum size of one fetch, in bytes, which is the client's quota summed over all
    * windows.
    */
-  fetchBytesMax(client: Client, quotas: Quotas): number {
-    const quota = this.quotaOf("consumer_byte_rate", client, quotas);
+  maxFetchBytes(client: Client, quotas: Quotas): number {
+    const quota = this.findQuota("consumer_byte_rate", client, quotas);
     if (quota === null) return Number.POSITIVE_INFINITY;
     return (quota.limit * Math.max(1, this.windows.count - 1) * this.windows.ms) / 1000;
   }
 
   /** Returns whether request processing time must be measured. */
-  limitsTime(quotas: Quotas): boolean {
+  hasRequestTimeQuota(quotas: Quotas): boolean {
     if (quotas.size === 0) return false;
     this.updateQuotas(quotas);
     return this.hasTimeQuota;
@@ -82,7 +82,7 @@ export class ClientQuotas {
 
   /** Records the event loop time that was spent on a client's request. */
   countTime(ms: number, client: Client, quotas: Quotas): void {
-    const quota = this.quotaOf("request_percentage", client, quotas);
+    const quota = this.findQuota("request_percentage", client, quotas);
     if (quota === null) return;
     const nowMs = this.clock.monotonicMs();
     // 10 ms per second is 1%.
@@ -93,19 +93,19 @@ export class ClientQuotas {
    * Returns the throttle time caused by the client's request processing time, in ms. As in Apache
    * Kafka, the result is at most one window.
    */
-  timePauseMs(client: Client, quotas: Quotas): number {
-    const quota = this.quotaOf("request_percentage", client, quotas);
+  requestThrottleTimeMs(client: Client, quotas: Quotas): number {
+    const quota = this.findQuota("request_percentage", client, quotas);
     if (quota === null) return 0;
     const nowMs = this.clock.monotonicMs();
     const rate = this.rates.of(`request_percentage ${quota.sharedBy}`, nowMs);
-    return Math.min(this.windows.ms, rate.pauseMs(quota.limit, nowMs));
+    return Math.min(this.windows.ms, rate.throttleTimeMs(quota.limit, nowMs));
   }
 
   /**
    * Returns the quota for a request that creates or deletes partitions, or null if there is none.
    */
-  mutationsOf(client: Client, isStrict: boolean, quotas: Quotas): ClientMutations | null {
-    const quota = this.quotaOf("controller_mutation_rate", client, quotas);
+  mutationQuotaFor(client: Client, isStrict: boolean, quotas: Quotas): ClientMutations | null {
+    const quota = this.findQuota("controller_mutation_rate", client, quotas);
     if (quota === null) return null;
     const bucket = this.buckets.of(quota.sharedBy, this.clock.monotonicMs());
     return new ClientMutations(this.clock, bucket, quota.limit, isStrict);
@@ -124,23 +124,23 @@ export class ClientQuotas {
     const nowMs = this.clock.monotonicMs();
     const rate = this.rates.of(`connection_creation_rate ${host}`, nowMs);
     rate.add(1, nowMs);
-    const pauseMs = Math.min(this.windows.ms, rate.pauseMs(limit, nowMs));
+    const throttleTimeMs = Math.min(this.windows.ms, rate.throttleTimeMs(limit, nowMs));
     // A rejected connection is not counted, because otherwise a client that keeps retrying could
     // never connect.
-    if (pauseMs > 0) rate.subtract(1);
-    return pauseMs;
+    if (throttleTimeMs > 0) rate.subtract(1);
+    return throttleTimeMs;
   }
 
-  private quotaOf(name: QuotaName, { caller, clientId }: Client, quotas: Quotas): ClientQuota | null {
+  private findQuota(name: QuotaName, { caller, clientId }: Client, quotas: Quotas): ClientQuota | null {
     if (quotas.size === 0) return null;
     this.updateQuotas(quotas);
     const user = caller.principal.name;
     const key = JSON.stringify([name, clientId, user]);
-    let quota = this.found.get(key);
+    let quota = this.quotaCache.get(key);
     if (quota === undefined) {
       quota = clientQuotaOf(quotas, name, user, clientId ?? "");
-      if (this.found.size >= CLIENTS_KEPT) this.found.clear();
-      this.found.set(key, quota);
+      if (this.quotaCache.size >= CLIENT_EVICTION_THRESHOLD) this.quotaCache.clear();
+      this.quotaCache.set(key, quota);
     }
     return quota;
   }
@@ -148,7 +148,7 @@ export class ClientQuotas {
   private updateQuotas(quotas: Quotas): void {
     if (quotas === this.quotas) return;
     this.quotas = quotas;
-    this.found.clear();
+    this.quotaCache.clear();
     this.byAddress.clear();
     this.hasTimeQuota = false;
     for (const { entity, quotas: limits } of quotas.values()) {
@@ -159,7 +159,7 @@ export class ClientQuotas {
   }
 }
 
-function windowsOf(count: number, seconds: number): RateWindows {
+function createWindows(count: number, seconds: number): RateWindows {
   return { count, ms: seconds * 1000 };
 }
 
@@ -171,25 +171,25 @@ interface Usage {
 class UsageTable<U extends Usage> {
   private readonly create: () => U;
   private readonly byClient: Map<string, U>;
-  private sizeMax: number;
+  private maxSize: number;
 
   constructor(create: () => U) {
     this.create = create;
     this.byClient = new Map();
-    this.sizeMax = CLIENTS_KEPT;
+    this.maxSize = CLIENT_EVICTION_THRESHOLD;
   }
 
   of(client: string, nowMs: number): U {
     let usage = this.byClient.get(client);
     if (usage !== undefined) return usage;
-    if (this.byClient.size >= this.sizeMax) this.forgetIdle(nowMs);
+    if (this.byClient.size >= this.maxSize) this.evictIdle(nowMs);
     usage = this.create();
     this.byClient.set(client, usage);
     return usage;
   }
 
-  private forgetIdle(nowMs: number): void {
+  private evictIdle(nowMs: number): void {
     for (const [client, usage] of this.byClient) if (usage.isIdle(nowMs)) this.byClient.delete(client);
-    this.sizeMax = Math.max(CLIENTS_KEPT, 2 * this.byClient.size);
+    this.maxSize = Math.max(CLIENT_EVICTION_THRESHOLD, 2 * this.byClient.size);
   }
 }

@@ -10,7 +10,7 @@ interface Window {
 }
 
 /** Longest throttle time that a response can represent, in ms. */
-const PAUSE_MAX_MS = 2 ** 31 - 1;
+const MAX_THROTTLE_TIME_MS = 2 ** 31 - 1;
 
 /** An amount per second, measured over the most recent windows (Kafka: Rate). */
 export class Rate {
@@ -36,21 +36,21 @@ export class Rate {
   }
 
   /** Returns the time until the rate falls back to `limit` if nothing is added, in ms. */
-  pauseMs(limit: number, nowMs: number): number {
-    this.forgetOld(nowMs);
+  throttleTimeMs(limit: number, nowMs: number): number {
+    this.expireWindows(nowMs);
     if (this.recent.length === 0) return 0;
     const lengthMs = this.lengthMs(nowMs);
     const rate = (this.recent.reduce((sum, { amount }) => sum + amount, 0) * 1000) / lengthMs;
-    return rate <= limit ? 0 : Math.min(PAUSE_MAX_MS, Math.round(((rate - limit) / limit) * lengthMs));
+    return rate <= limit ? 0 : Math.min(MAX_THROTTLE_TIME_MS, Math.round(((rate - limit) / limit) * lengthMs));
   }
 
   /** Returns whether the rate is 0, so that this object can be discarded. */
   isIdle(nowMs: number): boolean {
-    this.forgetOld(nowMs);
+    this.expireWindows(nowMs);
     return this.recent.length === 0;
   }
 
-  private forgetOld(nowMs: number): void {
+  private expireWindows(nowMs: number): void {
     const { count, ms } = this.windows;
     while (this.recent.length > 0 && nowMs - this.recent[0].startMs >= count * ms) this.recent.shift();
   }

@@ -22,7 +22,7 @@ import { varintSize, varlongSize, writeVarint, writeVarlong } from "../../protoc
 import type { OffsetMap } from "./offset-map.js";
 
 /** How much of a batch remains after filtering. */
-export type Remains = "all" | "some" | "nothing";
+export type FilterOutcome = "all" | "some" | "nothing";
 
 /** The criteria by which records are removed. */
 export interface FilterSettings {
@@ -77,7 +77,7 @@ export class BatchFilter {
    * data. `mustKeepEmpty` means that the batch stays even without records, because its offset or
    * its producer's sequence is needed.
    */
-  apply(bytes: Uint8Array, at: number, isDiscardable: boolean, mustKeepEmpty: boolean): Remains {
+  apply(bytes: Uint8Array, at: number, isDiscardable: boolean, mustKeepEmpty: boolean): FilterOutcome {
     this.flaw = null;
     const { nowMs, deleteRetentionMs } = this.settings;
     const horizon = deleteHorizon(bytes, at);

@@ -24,7 +24,7 @@ export interface KeysJob extends WorkerJob {
 export interface KeysResult extends WorkerResult {
   readonly map: OffsetMapMemory;
   /** Base offset of the first batch whose keys did not all fit into the map; −1 if all keys fit. */
-  readonly fullAt: number;
+  readonly overflowOffset: number;
   readonly flaw: BatchFlaw | null;
 }
 
@@ -33,7 +33,12 @@ export const collectKeys: JobKind<KeysJob, KeysResult> = {
   run(ports, { bytes: [piece], batchPositions, map: memory, dirtyFrom, decompressedMax }) {
     const map = new OffsetMap(memory, ports);
     const cursor = new RecordCursor(ports.compression, decompressedMax);
-    const result = (fullAt: number, flaw: BatchFlaw | null) => ({ bytes: [], map: map.memory, fullAt, flaw });
+    const result = (overflowOffset: number, flaw: BatchFlaw | null) => ({
+      bytes: [],
+      map: map.memory,
+      overflowOffset,
+      flaw,
+    });
     for (const at of batchPositions) {
       cursor.reset(piece, at);
       while (cursor.next()) {

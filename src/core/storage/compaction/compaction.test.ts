@@ -10,7 +10,7 @@ import type { Log } from "../log.js";
 import type { LogConfig, StorageConfig } from "../log-config.js";
 import { OffsetLookup } from "../log-read.js";
 import { ascii, readNow } from "../testing/batches.js";
-import { closeCleanly, type Opened, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
 import { TestPorts } from "../testing/ports.js";
 
 const COMPACT: Partial<LogConfig> = {
@@ -33,7 +33,7 @@ function parseRecords(text: string): { key: Uint8Array; value: Uint8Array | null
   });
 }
 
-function append(opened: Opened, text: string, options: Partial<BatchOptions> = {}): void {
+function append(opened: OpenedLog, text: string, options: Partial<BatchOptions> = {}): void {
   const timestamp = opened.ports.clock.wallMs();
   const batch = buildBatch({ timestamp, ...options }, parseRecords(text), opened.ports);
   const result = opened.log.appendAsLeader(batch, 0, "coordinator");
@@ -41,7 +41,7 @@ function append(opened: Opened, text: string, options: Partial<BatchOptions> = {
   opened.ports.settle();
 }
 
-function endTransaction(opened: Opened, producerId: number, commit: boolean): void {
+function endTransaction(opened: OpenedLog, producerId: number, commit: boolean): void {
   const { ports, log } = opened;
   const marker = buildEndTransactionMarker(
     { timestamp: ports.clock.wallMs(), producerId, producerEpoch: 0, coordinatorEpoch: 0, commit },
@@ -52,7 +52,7 @@ function endTransaction(opened: Opened, producerId: number, commit: boolean): vo
 }
 
 /** Marks all records as replicated and runs the cleaner. */
-function clean(opened: Opened, rolls = true): void {
+function clean(opened: OpenedLog, rolls = true): void {
   const { log, ports } = opened;
   if (rolls) log.roll();
   ports.settle();
@@ -61,7 +61,7 @@ function clean(opened: Opened, rolls = true): void {
 }
 
 /** Returns `offset:k=v` for each remaining record, and the offsets of empty batches. */
-function contents(opened: Opened): string {
+function contents(opened: OpenedLog): string {
   const { ports, log } = opened;
   const cursor = new RecordCursor(ports.compression);
   const found: string[] = [];

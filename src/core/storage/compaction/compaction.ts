@@ -301,14 +301,14 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.job = jobs.add(kind, job, Number.isFinite(load) ? load : 1, this, { onJobDone });
   }
 
-  private onKeys({ map, fullAt, flaw }: KeysResult, bytesRead: number): void {
+  private onKeys({ map, overflowOffset, flaw }: KeysResult, bytesRead: number): void {
     this.map = map;
     if (flaw !== null) this.onFlaw(flaw);
-    else if (fullAt < 0) this.continueReading(bytesRead);
-    else if (fullAt <= this.plan.dirtyFrom) {
+    else if (overflowOffset < 0) this.continueReading(bytesRead);
+    else if (overflowOffset <= this.plan.dirtyFrom) {
       this.fail("log.cleaner.dedupe.buffer.size is too small for the keys of one batch");
     } else {
-      this.mapEnd = fullAt;
+      this.mapEnd = overflowOffset;
       this.queue = [];
       this.beginRewriting();
     }

@@ -6,7 +6,7 @@ import { Compaction, type CompactionOwner } from "./compaction.js";
 import { DueCleanings } from "./due-cleanings.js";
 
 /** The part of `LogManager` that the cleaner uses. */
-export interface CleanedLogs {
+export interface CleanerOwner {
   logs(): Iterable<Log>;
   /** Raises the recovery points of these logs as far as possible, without waiting for the timer. */
   raiseRecoveryPoints(logs: readonly Log[]): void;
@@ -28,7 +28,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   /** Number of finished cleanings. */
   cleanings: number;
   readonly due: DueCleanings;
-  private readonly owner: CleanedLogs;
+  private readonly owner: CleanerOwner;
   private readonly context: LogContext;
   /** Logs that cannot be cleaned until the next restart. */
   private readonly uncleanable: WeakSet<Log>;
@@ -38,7 +38,7 @@ export class LogCleaner implements CompactionOwner, TimerTask {
   private running: Compaction | null;
   private isStopped: boolean;
 
-  constructor(owner: CleanedLogs, context: LogContext) {
+  constructor(owner: CleanerOwner, context: LogContext) {
     this.cleanings = 0;
     this.due = new DueCleanings(context);
     this.owner = owner;

@@ -17,7 +17,7 @@ type Allocator = Pick<Worker, "allocate">;
  */
 export interface OffsetMapMemory {
   readonly seed: number;
-  readonly sizeMax: number;
+  readonly maxSize: number;
   /** Number of keys, including those that a worker thread added before it died. */
   readonly size: Int32Array;
   readonly hashes: Int32Array;
@@ -48,7 +48,7 @@ export class OffsetMap {
   static createMemory(random: Random, keyBytes: number, allocator: Allocator): OffsetMapMemory {
     return {
       seed: random.below(0x100000000) | 0,
-      sizeMax: Math.max(1, Math.floor(keyBytes / SLOT_BYTES)),
+      maxSize: Math.max(1, Math.floor(keyBytes / SLOT_BYTES)),
       size: new Int32Array(allocator.allocate(4)),
       ...emptySlots(allocator, FIRST_CAPACITY),
     };
@@ -60,7 +60,7 @@ export class OffsetMap {
   }
 
   get isFull(): boolean {
-    return this.memory.size[0] >= this.memory.sizeMax;
+    return this.memory.size[0] >= this.memory.maxSize;
   }
 
   /**
@@ -86,11 +86,11 @@ export class OffsetMap {
   private find(bytes: Uint8Array, at: number, length: number): number {
     const { hash } = this;
     hash128(bytes, at, length, this.memory.seed, hash);
-    return this.slotOf(hash[0], hash[1], hash[2], hash[3]);
+    return this.findSlot(hash[0], hash[1], hash[2], hash[3]);
   }
 
   /** Returns the slot that contains this hash, or the free slot where the hash belongs. */
-  private slotOf(a: number, b: number, c: number, d: number): number {
+  private findSlot(a: number, b: number, c: number, d: number): number {
     const { hashes, offsets } = this.memory;
     const mask = this.capacity - 1;
     let slot = a & mask;
@@ -111,7 +111,7 @@ export class OffsetMap {
     for (let i = 0; i < capacity; i++) {
       if (offsets[i] < 0) continue;
       const from = i * 4;
-      const slot = this.slotOf(hashes[from], hashes[from + 1], hashes[from + 2], hashes[from + 3]);
+      const slot = this.findSlot(hashes[from], hashes[from + 1], hashes[from + 2], hashes[from + 3]);
       for (let word = 0; word < 4; word++) to.hashes[slot * 4 + word] = hashes[from + word];
       to.offsets[slot] = offsets[i];
     }

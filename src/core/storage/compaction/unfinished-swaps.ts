@@ -43,7 +43,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
     const isWhole = hasRecords && INDEXES.every((each) => present.has(prefix + each + SWAP_FILE_SUFFIX));
     if (hasRecords) {
       logger.info("An interrupted swap of compacted segments was completed.", { path: `${directory}/${records}` });
-      const end = endOf(context, log, base);
+      const end = segmentEndOffset(context, log, base);
       for (const name of [...present]) {
         const other = Math.max(...[LOG_SUFFIX, ...INDEXES].map((each) => offsetOfName(name, each)));
         if (other > base && other < end) remove(name);
@@ -69,7 +69,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
 }
 
 /** Returns the offset after the last batch of the segment, or its base offset if it is empty. */
-function endOf(context: LogContext, log: Log, base: number): number {
+function segmentEndOffset(context: LogContext, log: Log, base: number): number {
   const segment = new Segment(context.files, log.directory, base, log.config, 0, 0);
   segment.setSuffix(SWAP_FILE_SUFFIX);
   let end = base;

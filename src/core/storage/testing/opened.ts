@@ -7,7 +7,7 @@ import { TestPorts } from "./ports.js";
 export const TEST_TOPIC_ID = "JZH3TQyVTOCWWpLhbxpxjQ";
 
 /** A loaded `LogManager` on an in-memory disk, with the log of partition `t-0`. */
-export interface Opened {
+export interface OpenedLog {
   readonly ports: TestPorts;
   readonly manager: LogManager;
   readonly log: Log;
@@ -17,7 +17,7 @@ export function openLog(
   config: Partial<LogConfig> = {},
   storage: Partial<StorageConfig> = {},
   ports = new TestPorts(),
-): Opened {
+): OpenedLog {
   const logConfig = { ...DEFAULT_LOG_CONFIG, ...config };
   const manager = openManager(ports, { ...storage, logConfig });
   const log = manager.log("t", 0) ?? manager.create("t", TEST_TOPIC_ID, 0, { config: logConfig });
@@ -44,11 +44,11 @@ export function openManager(
 
 /** Opens the same disk in a new process, as after a crash. */
 export function reopenAfterCrash(
-  old: Opened,
+  old: OpenedLog,
   config: Partial<LogConfig> = {},
   storage: Partial<StorageConfig> = {},
   powerLost = false,
-): Opened {
+): OpenedLog {
   const ports = old.ports.afterCrash();
   if (powerLost) ports.disk.boot = `${old.ports.disk.boot}+`;
   return openLog(config, storage, ports);

@@ -7,7 +7,7 @@ const LINES_MAX = 10;
  * Rate-limits log lines that unknown clients can trigger. Writes a few lines per time window,
  * followed by the number of omitted lines.
  */
-export class LogGate {
+export class RateLimitedLogger {
   private readonly clock: Clock;
   private readonly logger: Logger;
   private windowEndMs: number;

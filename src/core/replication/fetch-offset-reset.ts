@@ -15,7 +15,7 @@ const VERSION = 7;
  * after an unclean election, it is truncated. If it ends below the leader's log start offset, its
  * records are deleted and fetching resumes at that offset.
  */
-export class ResetPosition implements CallHandler<ListOffsets> {
+export class FetchOffsetReset implements CallHandler<ListOffsets> {
   private readonly fetcher: ReplicaFetcher;
   private readonly fetchState: PartitionFetchState;
   private readonly leaderEpoch: number;
