@@ -7,23 +7,23 @@ import type { Log } from "./log.js";
 const SHARE = 5;
 
 /**
- * Syncs a log when much of its data is only in the page cache, even if no acknowledgement waits for
- * the sync. When a file system commits, it writes all pending data, which delays other writers.
- * Small, frequent syncs go unnoticed, but syncing half a minute's data would block writers for a
- * second.
+ * Syncs a log when a large amount of its data is only in the page cache, even if no acknowledgement
+ * is waiting for the sync. When a file system commits, it writes all pending data, which delays
+ * other writers. Small, frequent syncs go unnoticed, but syncing half a minute's data would block
+ * writers for a second.
  */
 export class EarlySyncs {
   private readonly clock: Clock;
-  /** The log of the current sync; null if none is in progress. */
+  /** Log that is being synced; null if no sync is in progress. */
   private log: Log | null;
   private startedMs: number;
-  private restUntilMs: number;
+  private idleUntilMs: number;
 
   constructor(clock: Clock) {
     this.clock = clock;
     this.log = null;
     this.startedMs = 0;
-    this.restUntilMs = 0;
+    this.idleUntilMs = 0;
   }
 
   /**
@@ -33,7 +33,7 @@ export class EarlySyncs {
   begin(log: Log): boolean {
     if (this.log !== null && !this.log.syncer.isIdle) return false;
     const now = this.clock.monotonicMs();
-    if (now < this.restUntilMs) return false;
+    if (now < this.idleUntilMs) return false;
     this.log = log;
     this.startedMs = now;
     return true;
@@ -43,6 +43,6 @@ export class EarlySyncs {
     if (this.log !== log) return;
     this.log = null;
     const now = this.clock.monotonicMs();
-    this.restUntilMs = now + (now - this.startedMs) * (SHARE - 1);
+    this.idleUntilMs = now + (now - this.startedMs) * (SHARE - 1);
   }
 }

@@ -4,7 +4,7 @@ import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../por
  * Maximum number of files that are synced at the same time. A file must stay open while it is
  * synced, and more parallel syncs would not finish sooner.
  */
-const SYNCS_MAX = 64;
+const MAX_CONCURRENT_SYNCS = 64;
 
 /** A file that opens when it is used, and may be closed while idle. */
 export class PooledFile {
@@ -32,8 +32,8 @@ export class PooledFile {
 
   /**
    * Syncs everything written to the file so far, even through a descriptor that has since been
-   * closed. If many files are being synced, the sync starts later. If the file cannot be opened,
-   * the error is thrown now or passed to `completion` later.
+   * closed. If too many files are being synced, the sync starts later. If the file cannot be
+   * opened, the error is thrown now or passed to `completion` later.
    */
   sync(completion: DiskCompletion): void {
     this.pool.sync(new FileSync(this.pool, this, completion));
@@ -139,7 +139,7 @@ export class FilePool {
    * must remain available for closing.
    */
   private get canSync(): boolean {
-    return this.syncs === 0 || this.syncs < Math.min(SYNCS_MAX, this.limit / 2);
+    return this.syncs === 0 || this.syncs < Math.min(MAX_CONCURRENT_SYNCS, this.limit / 2);
   }
 
   sync(sync: FileSync): void {
@@ -151,7 +151,7 @@ export class FilePool {
     this.syncs++;
   }
 
-  /** Called after each sync. Starts the next one. */
+  /** Starts the next waiting sync. Called after each sync. */
   onSynced(): void {
     this.syncs--;
     while (this.canSync) {

@@ -19,7 +19,7 @@ import type { Segment } from "./segment.js";
 
 /**
  * Number of additional bytes to read if the exact start is unknown, because an index entry may
- * point this far before it.
+ * point this far before the start.
  */
 const SEEK_BYTES = 16384;
 const LARGEST_READ = 16777216;
@@ -57,7 +57,7 @@ function readTail(log: Log, read: LogRead): void {
     const length = entry.bytes.length;
     if (i > first && entry.endOffset <= read.maxOffset && length <= remaining) {
       read.chunks.push(entry.bytes);
-      borrowSlab(read, entry);
+      retainSlab(read, entry);
       read.bytes += length;
       read.nextOffset = entry.endOffset;
       remaining -= length;
@@ -69,7 +69,7 @@ function readTail(log: Log, read: LogRead): void {
   }
 }
 
-function borrowSlab(read: LogRead, { slab }: TailEntry): void {
+function retainSlab(read: LogRead, { slab }: TailEntry): void {
   if (slab === null || read.loans.at(-1) === slab) return;
   slab.use();
   read.borrow(slab);
@@ -101,22 +101,22 @@ function readEntry(entry: TailEntry, read: LogRead, remaining: number): number {
     read.segmentBaseOffset = entry.segment.baseOffset;
     read.position = entry.position + from;
   }
-  borrowSlab(read, entry);
+  retainSlab(read, entry);
   read.chunks.push(from === 0 && at === bytes.length ? bytes : bytes.subarray(from, at));
   read.bytes += at - from;
   return ended ? -1 : at - from;
 }
 
 /**
- * Reads from the disk. It usually reads one large piece, and then a second one if the first batch
- * did not fit into it.
+ * A read from disk. It usually reads one large piece, followed by a second piece if the first batch
+ * did not fit.
  */
 class DiskReader implements DiskReadCompletion {
   private readonly log: Log;
   private readonly read: LogRead;
   private segment: Segment;
   private position: number;
-  /** Memory of the last read; null after it was passed to the caller. */
+  /** Buffer of the last read; null once it has been passed to the caller. */
   private held: ReadBuffer | null;
   private buffer: Uint8Array;
   private truncations: number;
@@ -270,8 +270,8 @@ class DiskReader implements DiskReadCompletion {
   }
 
   /**
-   * Reads the segment from its start, because there is no batch where the index points, so the
-   * index may be damaged.
+   * Reads the segment from its start. Called if there is no batch where the index points, which
+   * means that the index may be damaged.
    */
   private readFromSegmentStart(): boolean {
     this.position = 0;

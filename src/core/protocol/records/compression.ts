@@ -5,10 +5,10 @@ export const CODEC_NAMES = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 export const DECOMPRESSED_MAX_CONFIG = "holdfast.decompressed.batch.max.bytes";
 /**
- * Maximum size of a batch's decompressed records, in bytes. The default of
- * `DECOMPRESSED_MAX_CONFIG`, which also applies where no config is available.
+ * Maximum size of a batch's decompressed records, in bytes. This is the default of
+ * `DECOMPRESSED_MAX_CONFIG`, and applies where no config is available.
  */
-export const DECOMPRESSED_MAX_BYTES = 268435456;
+export const MAX_DECOMPRESSED_BYTES = 268435456;
 
 /** Decompresses the records of a batch, `bytes[at, end)`. Throws CompressionError. */
 export function decompressRecords(
@@ -17,7 +17,7 @@ export function decompressRecords(
   bytes: Uint8Array,
   at: number,
   end: number,
-  limit: number = DECOMPRESSED_MAX_BYTES,
+  limit: number = MAX_DECOMPRESSED_BYTES,
 ): Uint8Array {
   if (codec < 1 || codec > 4) throw new CompressionError(`unknown codec ${codec}`);
   const id = codec as CodecId;
@@ -43,7 +43,7 @@ export function compressRecords(
 
 /**
  * Header that snappy-java's SnappyOutputStream writes, with version 1 and lowest compatible version
- * 1. Blocks follow, each after its int32 length.
+ * 1. The blocks follow, each prefixed with its int32 length.
  */
 const JAVA_SNAPPY = new Uint8Array([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0, 0, 0, 0, 1, 0, 0, 0, 1]);
 const JAVA_SNAPPY_BLOCK_BYTES = 32768;

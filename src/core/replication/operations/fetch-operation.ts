@@ -5,7 +5,7 @@ import { type AbortedTransaction, LogRead } from "../../storage/log-read.js";
 import type { Partition } from "../partition.js";
 import type { WaitingFetch } from "../partition-waits.js";
 import type { RemoteReplica } from "../remote-replica.js";
-import { type FetchedReplicas, preparePart } from "./partition-read.js";
+import { type FetchReplicaContext, preparePart } from "./partition-read.js";
 import type { WatchedParts } from "./watched-parts.js";
 
 /**
@@ -24,7 +24,7 @@ export class FetchPart extends LogRead {
    * fetch has a limit too.
    */
   partitionMaxBytes: number;
-  /** Leader epoch that the reader knows, or −1. */
+  /** Leader epoch known to the reader; −1 if it sent none. */
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
   followerLogStart: number;
@@ -38,7 +38,7 @@ export class FetchPart extends LogRead {
   /** Epoch after which the reader's log diverges from the leader's; −1 if it does not diverge. */
   divergingEpoch: number;
   divergingEndOffset: number;
-  /** Current leader, set with NOT_LEADER_OR_FOLLOWER and FENCED_LEADER_EPOCH; −1 if unknown. */
+  /** Current leader to return with NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH; −1 if unknown. */
   leaderId: number;
   leaderEpoch: number;
   /** Broker from which the consumer should fetch instead; −1 for this broker. */
@@ -55,13 +55,15 @@ export class FetchPart extends LogRead {
   readEpoch: number;
   operation: FetchOperation | null;
 
-  /** The partitions of the follower's session; null for consumers and without a session. */
+  /**
+   * The partitions of the follower's session; null for consumers and for fetches without a session.
+   */
   watched: WatchedParts | null;
   /** Whether `watched.due` contains this part. */
   isDue: boolean;
   /** Whether the partition has changed since it was last checked. */
   isStale: boolean;
-  /** The follower's state, as the leader knows it; null for a consumer. */
+  /** The leader's view of the follower's state; null for a consumer. */
   replica: RemoteReplica | null;
 
   constructor(topic: string, topicId: Uuid, index: number) {
@@ -97,7 +99,7 @@ export class FetchPart extends LogRead {
     this.replica = null;
   }
 
-  /** Marks the partition, so that the waiting or the next fetch checks it. */
+  /** Marks the partition as changed, so that the waiting fetch or the next fetch checks it. */
   markStale(): void {
     const { watched } = this;
     if (watched === null) return;
@@ -190,15 +192,15 @@ export class FetchPart extends LogRead {
 const FIRST_WAIT_MS = 20;
 
 /**
- * A fetch by a consumer or follower. It reads available data, or else waits for `minBytes` up to
- * `maxWaitMs`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, within that call or
- * in a later turn.
+ * A fetch by a consumer or follower. It returns the available data, waiting up to `maxWaitMs` for
+ * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, within that call or in
+ * a later turn.
  */
 export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly version: number;
   /** Broker id of the follower; −1 for a consumer. */
   readonly replicaId: number;
-  /** The follower's broker epoch, or −1. */
+  /** The follower's broker epoch; −1 if it sent none. */
   readonly replicaEpoch: number;
   readonly maxWaitMs: number;
   readonly minBytes: number;
@@ -207,7 +209,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly rackId: string;
   /** Partitions to check, in the order in which they are read. */
   parts: readonly FetchPart[];
-  /** All partitions of the follower's session; null for consumers and without a session. */
+  /**
+   * All partitions of the follower's session; null for consumers and for fetches without a session.
+   */
   watched: WatchedParts | null;
 
   /** Bytes read from all partitions. */
@@ -217,15 +221,15 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
    * `minBytes` is compared with this number.
    */
   private bytesReadable: number;
-  /** Maximum number of bytes to read. Less than `maxBytes` if memory is short. */
-  private readBytesMax: number;
+  /** Maximum number of bytes to read. Less than `maxBytes` if memory is low. */
+  private maxReadBytes: number;
   /** Whether the response has room for records that have not been appended yet. */
   private canGrow: boolean;
   /** Whether a partition has more data, but its next batch did not fit into the response. */
-  isStarving: boolean;
+  hasOmittedBatch: boolean;
   isDone: boolean;
   isWoken: boolean;
-  private manager: FetchedReplicas | null;
+  private manager: FetchReplicaContext | null;
   /** Number of partitions in this fetch that do not exist. */
   private unknownCount: number;
   private next: number;
@@ -258,9 +262,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.watched = null;
     this.bytes = 0;
     this.bytesReadable = 0;
-    this.readBytesMax = maxBytes;
+    this.maxReadBytes = maxBytes;
     this.canGrow = false;
-    this.isStarving = false;
+    this.hasOmittedBatch = false;
     this.isDone = false;
     this.isWoken = false;
     this.manager = null;
@@ -284,8 +288,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   }
 
   /**
-   * Called with the number of bytes that the response uses, or will use after a disk read. 0 when
-   * the fetch is done.
+   * Called with the number of bytes that the response uses, or will use after a disk read. The
+   * number is 0 when the fetch is done.
    */
   protected onMemoryUsed(_bytes: number): void {}
 
@@ -296,7 +300,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   abstract onFetched(): void;
 
   /** Starts the fetch. Called once by the replica manager. */
-  begin(manager: FetchedReplicas): void {
+  begin(manager: FetchReplicaContext): void {
     this.manager = manager;
     if (this.isFromFollower) manager.followers.onFetch(this.replicaId);
     this.deadlineMs = manager.ports.clock.monotonicMs() + this.maxWaitMs;
@@ -328,7 +332,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   forceComplete(): void {
     if (!this.isWaiting) return;
     this.isOverdue = true;
-    (this.manager as FetchedReplicas).operations.wake(this);
+    (this.manager as FetchReplicaContext).operations.wake(this);
   }
 
   onTimer(): void {
@@ -341,7 +345,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.bytes = 0;
     this.bytesReadable = 0;
     this.canGrow = false;
-    this.isStarving = false;
+    this.hasOmittedBatch = false;
     this.unknownCount = 0;
     this.next = 0;
     this.isDecided = false;
@@ -349,11 +353,11 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.readNextParts();
   }
 
-  /** Reads the partitions from `next` on, until a read must wait for the disk. */
+  /** Reads the partitions, starting at index `next`, until a read must wait for the disk. */
   private readNextParts(): void {
-    const manager = this.manager as FetchedReplicas;
+    const manager = this.manager as FetchReplicaContext;
     const { parts } = this;
-    this.readBytesMax = Math.min(this.maxBytes, this.availableBytes());
+    this.maxReadBytes = Math.min(this.maxBytes, this.availableBytes());
     while (this.next < parts.length) {
       const part = parts[this.next++];
       part.operation = this;
@@ -362,7 +366,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
         this.addResultWithoutData(part);
         continue;
       }
-      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.readBytesMax - this.bytes));
+      part.maxBytes = Math.max(0, Math.min(part.partitionMaxBytes, this.maxReadBytes - this.bytes));
       part.minOneBatch = this.bytes === 0;
       if (!log.read(part)) {
         this.isReading = true;
@@ -408,7 +412,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       part.clear();
       part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else {
-      if (part.bytes === 0 && this.bytes > 0 && part.startOffset < part.maxOffset) this.isStarving = true;
+      if (part.bytes === 0 && this.bytes > 0 && part.startOffset < part.maxOffset) this.hasOmittedBatch = true;
       const isFull = part.nextOffset < part.maxOffset && (part.bytes > 0 || !part.minOneBatch);
       if (!isFull) this.canGrow = true;
       this.bytesReadable += isFull ? Math.max(part.bytes, part.maxBytes) : part.bytes;
@@ -423,7 +427,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
 
   private completeOrWait(): void {
     const isEnough =
-      this.bytesReadable >= Math.min(this.minBytes, this.readBytesMax) || (this.bytes > 0 && !this.canGrow);
+      this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
     if (this.isOverdue || this.isDecided || isEnough || this.hasNewHighWatermark) {
       this.isDone = true;
       this.onMemoryUsed(0);
@@ -442,9 +446,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       if (partition === null || part.watched !== null) continue;
       (this.isFromFollower ? partition.followerFetches : partition.consumerFetches).push(this);
     }
-    const manager = this.manager as FetchedReplicas;
+    const manager = this.manager as FetchReplicaContext;
     let left = Math.max(1, this.deadlineMs - manager.ports.clock.monotonicMs());
-    if (this.isFromFollower && this.parts.some(isFirst)) left = Math.min(left, FIRST_WAIT_MS);
+    if (this.isFromFollower && this.parts.some(isFirstFetch)) left = Math.min(left, FIRST_WAIT_MS);
     this.timer = manager.ports.timers.schedule(left, this);
   }
 
@@ -484,7 +488,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   }
 }
 
-function isFirst(part: FetchPart): boolean {
+function isFirstFetch(part: FetchPart): boolean {
   return part.sentHighWatermark < 0;
 }
 

@@ -24,15 +24,18 @@ import type { RequestContext } from "./request-context.js";
 import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
 
 /** Maximum number of requests in progress for one connection, and their maximum total size. */
-const REQUESTS_MAX = 64;
-const REQUEST_BYTES_MAX = 32 * 1024 * 1024;
-/** While no request may start, the socket is not read if more than this is buffered, in bytes. */
-const INPUT_BYTES_MAX = 256 * 1024;
+const MAX_REQUESTS = 64;
+const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
 /**
- * No request starts while the client has more unread response data than this, in bytes. The limit
- * is above the port's own threshold, so that `onDrain` follows.
+ * Maximum input to buffer while no request may start, in bytes. Above this limit, the socket is
+ * paused.
  */
-const OUTPUT_BYTES_MAX = 1024 * 1024;
+const MAX_INPUT_BYTES = 256 * 1024;
+/**
+ * Maximum unread response data at which a request may still start, in bytes. The limit is above the
+ * network port's own threshold, so `onDrain` is guaranteed to be called.
+ */
+const MAX_OUTPUT_BYTES = 1024 * 1024;
 
 /**
  * Responses up to this size do not count as unread, because a connection itself uses about as much
@@ -46,8 +49,8 @@ const NO_RESPONSE: readonly Uint8Array[] = [];
  * One accepted connection. Decodes requests and sends the responses in the same order.
  *
  * As in Kafka, a request starts after the previous response. Only a pipelined request (Produce) may
- * start while other pipelined ones wait for their responses, because their records are already
- * appended in order. All buffers are bounded, and data that does not fit stays in the client's
+ * start while other pipelined requests wait for their responses, because their records have already
+ * been appended in order. All buffers are bounded, and data that does not fit stays in the client's
  * socket.
  */
 export class ServerConnection implements ClientConnection, ConnectionHandler, Responder, TurnTask, MemoryUser {
@@ -72,14 +75,14 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private readonly socket: Connection;
   private readonly reader: FrameReader;
   private observers: ConnectionObserver[];
-  /** Requests in order of arrival. Those after the first one may already have a response. */
+  /** Requests in order of arrival. Any request except the first may already have a response. */
   private inFlight: Request[];
   /** Responses to `inFlight`, in the same order; null if there is none yet. */
   private responses: (readonly Uint8Array[] | null)[];
   private inFlightBytes: number;
   /** Whether another pipelined request may start now. */
   private allowsPipelining: boolean;
-  /** A complete request that may not start yet; null if there is none. */
+  /** A complete request that cannot start yet; null if there is none. */
   private nextFrame: Uint8Array | null;
   private readonly muteTimer: MuteTimer;
   private isServed: boolean;
@@ -122,7 +125,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.largestReadBytes = 0;
     this.unreadBytes = 0;
     this.lastActiveMs = front.clock.monotonicMs();
-    this.reader = new FrameReader(authentication.isComplete ? front.requestBytesMax : front.loginBytesMax);
+    this.reader = new FrameReader(authentication.isComplete ? front.maxRequestBytes : front.maxLoginBytes);
     this.observers = [];
     this.inFlight = [];
     this.responses = [];
@@ -152,7 +155,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   onAuthenticated(): void {
     if (!this.authentication.isComplete) return;
     this.caller = { ...this.caller, principal: this.authentication.principal };
-    this.reader.maxBytes = this.front.requestBytesMax;
+    this.reader.maxBytes = this.front.maxRequestBytes;
   }
 
   sendToken(token: Uint8Array): void {
@@ -331,9 +334,9 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       this.isAdvancing = false;
     }
     if (!this.isOpen || this.muteTimer.isRunning) return;
-    const isBlocked = this.nextFrame !== null || this.socket.bufferedBytes > OUTPUT_BYTES_MAX;
+    const isBlocked = this.nextFrame !== null || this.socket.bufferedBytes > MAX_OUTPUT_BYTES;
     if (this.nextFrame === null && this.memoryState === "none") this.reserveMemory();
-    this.setPaused(this.memoryState === "waiting" || (isBlocked && this.reader.bufferedBytes > INPUT_BYTES_MAX));
+    this.setPaused(this.memoryState === "waiting" || (isBlocked && this.reader.bufferedBytes > MAX_INPUT_BYTES));
   }
 
   /** Reserves memory for the rest of a request, unless it is small. */
@@ -376,9 +379,9 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     this.reject("the client stopped in the middle of a request while others wait for memory");
   }
 
-  /** Starts the next request. Returns false if there is none or it may not start yet. */
+  /** Starts the next request. Returns false if there is none or it cannot start yet. */
   private startNext(): boolean {
-    if (this.socket.bufferedBytes > OUTPUT_BYTES_MAX) return false;
+    if (this.socket.bufferedBytes > MAX_OUTPUT_BYTES) return false;
     const frame = this.nextFrame ?? this.reader.next();
     if (frame === null) return false;
     if (this.onToken !== null) {
@@ -401,8 +404,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private mayStart(isPipelined: boolean): boolean {
     const { length } = this.inFlight;
     if (length === 0) return true;
-    if (!isPipelined || !this.allowsPipelining || length >= REQUESTS_MAX) return false;
-    return this.inFlightBytes < REQUEST_BYTES_MAX && (this.isOnControllerListener || this.front.memory.hasRoom);
+    if (!isPipelined || !this.allowsPipelining || length >= MAX_REQUESTS) return false;
+    return this.inFlightBytes < MAX_REQUEST_BYTES && (this.isOnControllerListener || this.front.memory.hasRoom);
   }
 
   private handlerOf(header: DecodedRequestHeader): Handler {
@@ -459,7 +462,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   }
 
   reject(reason: string): void {
-    this.front.logGate.warn("Closing a client connection.", {
+    this.front.rateLimitedLogger.warn("Closing a client connection.", {
       listener: this.listener.name,
       remoteAddress: this.remoteAddress,
       remotePort: this.remotePort,

@@ -17,9 +17,11 @@ type Topics = Request<AddPartitionsToTxn>["body"]["v3AndBelowTopics"];
 type TopicResults = AddPartitionsToTxnResponse["resultsByTopicV3AndBelow"];
 type Transaction = Request<AddPartitionsToTxn>["body"]["transactions"][number];
 
-/** First version that brokers send instead of producers, for several transactions at a time. */
+/**
+ * First version that is sent by brokers instead of producers. It can contain several transactions.
+ */
 const BROKER_REQUESTS_FROM = 4;
-/** First version whose clients know PRODUCER_FENCED. */
+/** First version whose clients support PRODUCER_FENCED. */
 const FENCED_FROM = 2;
 
 /**
@@ -52,7 +54,7 @@ export const addPartitionsToTxn = handler({
       request.wrapCallback((errorOf) => {
         const producerErrorOf: ErrorOf = (topic, partition) =>
           producerError(errorOf(topic, partition), version, FENCED_FROM);
-        request.respond({ resultsByTopicV3AndBelow: resultsOf(topics, producerErrorOf) });
+        request.respond({ resultsByTopicV3AndBelow: buildTopicResults(topics, producerErrorOf) });
       }),
     );
   },
@@ -69,7 +71,7 @@ function respondToBroker(request: Request<AddPartitionsToTxn>, scope: ServerScop
       null,
       scope,
       request.wrapCallback((errorOf) => {
-        results[at].topicResults = resultsOf(transaction.topics, errorOf);
+        results[at].topicResults = buildTopicResults(transaction.topics, errorOf);
         pendingCount--;
         if (pendingCount === 0) request.respond({ resultsByTransaction: results });
       }),
@@ -108,14 +110,14 @@ function checkOrAddPartitions(
   } else if (transaction.verifyOnly) {
     coordinator.verifyPartitions(transactionalId, transaction, reply);
   } else {
-    coordinator.addPartitions(transactionalId, transaction, partitionSetsOf(topics), isFromBroker, (error) =>
+    coordinator.addPartitions(transactionalId, transaction, toPartitionSets(topics), isFromBroker, (error) =>
       reply(() => error),
     );
   }
 }
 
 /**
- * Rejects partitions that are missing in this broker's metadata. When the transaction ends, the
+ * Rejects partitions that are missing from this broker's metadata. When the transaction ends, the
  * coordinator would consider them deleted and never send them a marker.
  */
 function topicError(name: string, partition: number, isFromBroker: boolean, image: MetadataImage): number {
@@ -125,13 +127,13 @@ function topicError(name: string, partition: number, isFromBroker: boolean, imag
 }
 
 /** Returns the partitions without duplicates. */
-function partitionSetsOf(topics: Topics): PartitionSets {
+function toPartitionSets(topics: Topics): PartitionSets {
   const sets = new Map<string, Set<number>>();
   for (const { name, partitions } of topics) sets.set(name, new Set([...(sets.get(name) ?? []), ...partitions]));
   return sets;
 }
 
-function resultsOf(topics: Topics, errorOf: ErrorOf): TopicResults {
+function buildTopicResults(topics: Topics, errorOf: ErrorOf): TopicResults {
   return topics.map(({ name, partitions }) => ({
     name,
     resultsByPartition: partitions.map((partitionIndex) => ({

@@ -1,22 +1,22 @@
 import { deleteTopics as decide } from "../../metadata/controller/topics.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { decidedByController } from "../controller/controller-decision.js";
+import { handledByController } from "../controller/controller-decision.js";
 import { handler } from "../front/handler.js";
 import { restrictDeletion } from "./authorized-topics.js";
 
-const decided = decidedByController(Apis.DeleteTopics, decide, {
+const decided = handledByController(Apis.DeleteTopics, decide, {
   isSplittable: true,
   expiresImmediately: true,
   quotaErrorFrom: 5,
   restrict: restrictDeletion,
 });
-/** First version whose clients know TOPIC_DELETION_DISABLED. */
+/** First version whose clients support TOPIC_DELETION_DISABLED. */
 const DISABLED_ERROR_FROM = 3;
 
 /**
- * DeleteTopics (key 20). As in Apache Kafka, only the controller's `delete.topic.enable` counts,
- * not the brokers'.
+ * DeleteTopics (key 20): deletes topics. As in Apache Kafka, only the controller's
+ * `delete.topic.enable` applies, not that of the brokers.
  */
 export const deleteTopics = handler({
   api: Apis.DeleteTopics,

@@ -22,9 +22,9 @@ const NO_LEADER_ID = -1;
 const DESCRIBE_TOPIC = API_RULES.DescribeTopicPartitions.topic;
 
 /**
- * DescribeTopicPartitions (key 75, KIP-966): topics by name, starting at the cursor, up to the
- * partition limits of the client and the broker. If partitions are left, the response contains a
- * cursor for the next request.
+ * DescribeTopicPartitions (key 75, KIP-966): describes topics in order of name, starting at the
+ * cursor, up to the partition limits of the client and the broker. If partitions remain, the
+ * response contains a cursor for the next request.
  */
 export const describeTopicPartitions = handler({
   api: Apis.DescribeTopicPartitions,
@@ -37,8 +37,8 @@ export const describeTopicPartitions = handler({
     )
       .filter((name) => name >= startTopic)
       .sort();
-    // If all topics are requested, the cursor's topic may have been deleted meanwhile. The list
-    // then continues with the topic after it.
+    // If all topics are requested, the cursor's topic may have been deleted in the meantime. The
+    // list then continues with the next topic.
     if (cursor !== null && (cursor.partitionIndex < 0 || (!isForAllTopics && !names.includes(startTopic)))) {
       request.respond({
         topics: topics.map(({ name }) => unknownTopic(name, ErrorCode.INVALID_REQUEST, NO_OPERATIONS)),
@@ -86,7 +86,7 @@ function buildPage(
     const start = name === startTopic ? startPartition : 0;
     const end = Math.min(topic.partitions.length, start + remaining);
     const partitions: Partition[] = [];
-    for (let i = start; i < end; i++) partitions.push(partitionOf(topic, i, listener, scope));
+    for (let i = start; i < end; i++) partitions.push(describePartition(topic, i, listener, scope));
     topics.push({
       errorCode: ErrorCode.NONE,
       name,
@@ -101,7 +101,7 @@ function buildPage(
   return { topics, nextCursor: null };
 }
 
-function partitionOf(topic: TopicImage, index: number, listener: string, scope: ServerScope): Partition {
+function describePartition(topic: TopicImage, index: number, listener: string, scope: ServerScope): Partition {
   const partition = topic.partitions[index];
   const leader = leaderToReport(scope, topic, partition);
   return {

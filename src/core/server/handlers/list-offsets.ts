@@ -56,7 +56,7 @@ class OffsetListing implements ConnectionObserver {
     const { request, scope } = this;
     const { body, version } = request;
     const replicas = scope.replicas as ReplicaManager;
-    const reader = readerOf(body.replicaId, body.isolationLevel);
+    const reader = toOffsetReader(body.replicaId, body.isolationLevel);
     const seen = new Set<string>();
     const duplicates = new Set<string>();
     for (const { name, partitions } of body.topics) {
@@ -66,7 +66,7 @@ class OffsetListing implements ConnectionObserver {
         seen.add(key);
       }
     }
-    // Starts at 1, so that immediate results do not complete the response too early.
+    // The count starts at 1, so that immediate results do not complete the response too early.
     this.pendingCount = 1;
     for (const { name, partitions } of body.topics) {
       const isAllowed = authorize(request, scope, API_RULES.ListOffsets.topic, name);
@@ -137,7 +137,7 @@ class PartitionQuery extends ListOffsetsQuery {
   }
 }
 
-function readerOf(replicaId: number, isolationLevel: number): OffsetReader {
+function toOffsetReader(replicaId: number, isolationLevel: number): OffsetReader {
   if (replicaId >= 0) return "follower";
   if (replicaId === DEBUGGING_REPLICA) return "debug";
   return isolationLevel === READ_COMMITTED ? "committed" : "uncommitted";

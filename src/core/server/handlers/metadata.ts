@@ -47,7 +47,8 @@ export const metadata = handler({
 });
 
 /**
- * Responds to the request. `denied` are the names of missing topics that the client may not create.
+ * Responds to the request. `denied` contains the names of missing topics that the client may not
+ * create.
  */
 function respond(request: Request<MetadataApi>, scope: ServerScope, denied: ReadonlySet<string>): void {
   const { body, version, caller } = request;
@@ -56,7 +57,7 @@ function respond(request: Request<MetadataApi>, scope: ServerScope, denied: Read
     brokers: brokerNodes(scope.image, caller.listener).filter(({ isFenced }) => !isFenced),
     clusterId: scope.clusterId,
     controllerId: randomAliveBrokerId(scope),
-    topics: topicsOf(request, scope, denied),
+    topics: describeTopics(request, scope, denied),
     clusterAuthorizedOperations: includesOperations ? clusterOperations(request, scope) : NO_OPERATIONS,
   });
 }
@@ -90,7 +91,7 @@ function errorResponse(request: Request<MetadataApi>, errorCode: number): Partia
   return { errorCode, topics };
 }
 
-function topicsOf(
+function describeTopics(
   request: Request<MetadataApi>,
   scope: ServerScope,
   denied: ReadonlySet<string>,

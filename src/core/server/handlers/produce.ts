@@ -44,9 +44,9 @@ export const produce = handler({
     // end, and consumers with read_committed would be blocked.
     const isDenied =
       transactionalId === null
-        ? hasTransactional(request.body.topicData)
+        ? hasTransactionalRecords(request.body.topicData)
         : scope.authorizer !== null &&
-          hasTransactional(request.body.topicData) &&
+          hasTransactionalRecords(request.body.topicData) &&
           !authorize(request, scope, WRITE_TRANSACTION, transactionalId);
     if (isDenied) {
       operation.failAll(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -63,7 +63,7 @@ export const produce = handler({
  * Returns whether the request has transactional records. Checking the first batch of each partition
  * is enough, because the append rejects further batches.
  */
-function hasTransactional(topics: Request<Produce>["body"]["topicData"]): boolean {
+function hasTransactionalRecords(topics: Request<Produce>["body"]["topicData"]): boolean {
   return topics.some(({ partitionData }) =>
     partitionData.some(({ records }) => records !== null && isTransactionalBatch(records)),
   );
@@ -73,8 +73,8 @@ class ProduceOperation extends AppendOperation {
   private readonly request: Request<Produce>;
   private readonly scope: ServerScope;
   /**
-   * All partitions of the request, in order. Those rejected before the append are missing in
-   * `parts`.
+   * All partitions of the request, in order. Unlike `parts`, this includes partitions that were
+   * rejected before the append.
    */
   private readonly all: AppendPart[];
 
@@ -145,7 +145,8 @@ class ProduceOperation extends AppendOperation {
     const { clientQuotas } = scope.image;
     request.throttle(scope.services.quotas.countBytes("producer_byte_rate", request.size, request, clientQuotas));
     if (this.acks === 0) {
-      // Without a response, only a closed connection tells the client to refresh its metadata.
+      // With acks=0, closing the connection is the only way to make the client refresh its
+      // metadata.
       if (this.all.some((part) => part.error !== ErrorCode.NONE)) request.abort("a request with acks=0 failed");
       else request.finish();
       return;

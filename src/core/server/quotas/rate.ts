@@ -1,4 +1,4 @@
-/** The time over which a rate is measured: a number of windows of equal length. */
+/** The period over which a rate is measured, as a number of windows of equal length. */
 export interface RateWindows {
   readonly count: number;
   readonly ms: number;
@@ -9,13 +9,13 @@ interface Window {
   amount: number;
 }
 
-/** Longest pause that fits into a response, in ms. */
-const PAUSE_MAX_MS = 2 ** 31 - 1;
+/** Longest throttle time that a response can represent, in ms. */
+const MAX_THROTTLE_TIME_MS = 2 ** 31 - 1;
 
-/** An amount per second, measured over the last windows (Kafka: Rate). */
+/** An amount per second, measured over the most recent windows (Kafka: Rate). */
 export class Rate {
   private readonly windows: RateWindows;
-  /** Windows that are not over for long enough to be forgotten, oldest first. */
+  /** Windows that have not expired yet, oldest first. */
   private recent: Window[];
 
   constructor(windows: RateWindows) {
@@ -29,35 +29,35 @@ export class Rate {
     else this.recent.push({ startMs: nowMs, amount });
   }
 
-  /** Takes back an amount that was just added. */
+  /** Subtracts an amount that was just added. */
   subtract(amount: number): void {
     const last = this.recent.at(-1);
     if (last !== undefined) last.amount -= amount;
   }
 
-  /** Returns for how long nothing may be added until the rate is at the limit again, in ms. */
-  pauseMs(limit: number, nowMs: number): number {
-    this.forgetOld(nowMs);
+  /** Returns the time until the rate falls back to `limit` if nothing is added, in ms. */
+  throttleTimeMs(limit: number, nowMs: number): number {
+    this.expireWindows(nowMs);
     if (this.recent.length === 0) return 0;
     const lengthMs = this.lengthMs(nowMs);
     const rate = (this.recent.reduce((sum, { amount }) => sum + amount, 0) * 1000) / lengthMs;
-    return rate <= limit ? 0 : Math.min(PAUSE_MAX_MS, Math.round(((rate - limit) / limit) * lengthMs));
+    return rate <= limit ? 0 : Math.min(MAX_THROTTLE_TIME_MS, Math.round(((rate - limit) / limit) * lengthMs));
   }
 
-  /** Whether the rate is 0, so that a new object would give the same results. */
+  /** Returns whether the rate is 0, so that this object can be discarded. */
   isIdle(nowMs: number): boolean {
-    this.forgetOld(nowMs);
+    this.expireWindows(nowMs);
     return this.recent.length === 0;
   }
 
-  private forgetOld(nowMs: number): void {
+  private expireWindows(nowMs: number): void {
     const { count, ms } = this.windows;
     while (this.recent.length > 0 && nowMs - this.recent[0].startMs >= count * ms) this.recent.shift();
   }
 
   /**
-   * Returns the measured time. It is at least all windows but one, so that a client may start with a
-   * burst.
+   * Returns the length of the measured period, in ms. The period spans at least all but one of the
+   * windows, so that a client may start with a burst.
    */
   private lengthMs(nowMs: number): number {
     const { count, ms } = this.windows;

@@ -23,8 +23,8 @@ export interface KeysJob extends WorkerJob {
 
 export interface KeysResult extends WorkerResult {
   readonly map: OffsetMapMemory;
-  /** Base offset of the first batch whose keys did not all fit into the map; −1 if all fitted. */
-  readonly fullAt: number;
+  /** Base offset of the first batch whose keys did not all fit into the map; −1 if all keys fit. */
+  readonly overflowOffset: number;
   readonly flaw: BatchFlaw | null;
 }
 
@@ -33,13 +33,18 @@ export const collectKeys: JobKind<KeysJob, KeysResult> = {
   run(ports, { bytes: [piece], batchPositions, map: memory, dirtyFrom, decompressedMax }) {
     const map = new OffsetMap(memory, ports);
     const cursor = new RecordCursor(ports.compression, decompressedMax);
-    const result = (fullAt: number, flaw: BatchFlaw | null) => ({ bytes: [], map: map.memory, fullAt, flaw });
+    const result = (overflowOffset: number, flaw: BatchFlaw | null) => ({
+      bytes: [],
+      map: map.memory,
+      overflowOffset,
+      flaw,
+    });
     for (const at of batchPositions) {
       cursor.reset(piece, at);
       while (cursor.next()) {
         if (cursor.keyLength < 0 || cursor.offset < dirtyFrom) continue;
-        // The map has no room for the other keys of this batch. Those that were already added are
-        // correct.
+        // The map has no room for the remaining keys of this batch, but the entries already added
+        // are valid.
         if (map.isFull) return result(baseOffset(piece, at), null);
         map.put(cursor.bytes, cursor.keyAt, cursor.keyLength, cursor.offset);
       }

@@ -10,7 +10,7 @@ import type { Log } from "../log.js";
 import type { LogConfig, StorageConfig } from "../log-config.js";
 import { OffsetLookup } from "../log-read.js";
 import { ascii, readNow } from "../testing/batches.js";
-import { closeCleanly, type Opened, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
 import { TestPorts } from "../testing/ports.js";
 
 const COMPACT: Partial<LogConfig> = {
@@ -33,7 +33,7 @@ function parseRecords(text: string): { key: Uint8Array; value: Uint8Array | null
   });
 }
 
-function append(opened: Opened, text: string, options: Partial<BatchOptions> = {}): void {
+function append(opened: OpenedLog, text: string, options: Partial<BatchOptions> = {}): void {
   const timestamp = opened.ports.clock.wallMs();
   const batch = buildBatch({ timestamp, ...options }, parseRecords(text), opened.ports);
   const result = opened.log.appendAsLeader(batch, 0, "coordinator");
@@ -41,7 +41,7 @@ function append(opened: Opened, text: string, options: Partial<BatchOptions> = {
   opened.ports.settle();
 }
 
-function endTransaction(opened: Opened, producerId: number, commit: boolean): void {
+function endTransaction(opened: OpenedLog, producerId: number, commit: boolean): void {
   const { ports, log } = opened;
   const marker = buildEndTransactionMarker(
     { timestamp: ports.clock.wallMs(), producerId, producerEpoch: 0, coordinatorEpoch: 0, commit },
@@ -52,7 +52,7 @@ function endTransaction(opened: Opened, producerId: number, commit: boolean): vo
 }
 
 /** Marks all records as replicated and runs the cleaner. */
-function clean(opened: Opened, rolls = true): void {
+function clean(opened: OpenedLog, rolls = true): void {
   const { log, ports } = opened;
   if (rolls) log.roll();
   ports.settle();
@@ -61,7 +61,7 @@ function clean(opened: Opened, rolls = true): void {
 }
 
 /** Returns `offset:k=v` for each remaining record, and the offsets of empty batches. */
-function contents(opened: Opened): string {
+function contents(opened: OpenedLog): string {
   const { ports, log } = opened;
   const cursor = new RecordCursor(ports.compression);
   const found: string[] = [];
@@ -95,7 +95,7 @@ class Lookup extends OffsetLookup {
   override onOffsetFound(): void {}
 }
 
-test("only the last record of each key stays, and the active segment is not changed", () => {
+test("compaction keeps only the last record of each key, and leaves the active segment unchanged", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1 b=1");
   append(opened, "a=2 c=1");
@@ -150,7 +150,7 @@ test("a tombstone stays for delete.retention.ms after its first compaction", () 
   assert.equal(contents(opened), "1:b=1 3:x=1 4:y=1 5:z=1");
 });
 
-test("timestamps do not change, even if a delete horizon replaces the base timestamp", () => {
+test("compaction preserves timestamps, even if a delete horizon replaces the base timestamp", () => {
   const opened = openLog(COMPACT, STORAGE);
   const start = opened.ports.clock.wallMs();
   append(opened, "a=1 b=1", { timestamp: start + 1000 });
@@ -174,7 +174,7 @@ test("timestamps do not change, even if a delete horizon replaces the base times
   assert.equal(lookup.foundTimestamp, start + 3000);
 });
 
-test("aborted records are removed, but their marker and each producer's last batch stay", () => {
+test("compaction removes aborted records, but keeps their marker and each producer's last batch", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1", { producerId: 5, producerEpoch: 0, baseSequence: 0, isTransactional: true });
   endTransaction(opened, 5, false);
@@ -290,7 +290,7 @@ test("truncating a log cancels its running compaction and removes the unfinished
   assert.equal(contents(opened), "0:k0=0 1:k1=1 2:z=1");
 });
 
-test("a worker thread compacts large batches, with the same result", () => {
+test("a worker thread compacts large batches with the same result as the main thread", () => {
   const [onLoop, onWorker] = [1, 0].map((loopLoad) => {
     const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
     opened.ports.worker.loopLoad = loopLoad;
