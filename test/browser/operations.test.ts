@@ -140,7 +140,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
   await stage.cluster.broker(first).start();
   await untilInSync(stage.cluster, name);
   await page.getByRole("button", { name: "Elect the preferred leaders" }).click();
-  await dialog.getByText(`Broker ${first} leads instead of broker ${second}. Nothing is lost.`).waitFor();
+  await dialog.getByText(`Broker ${first} takes over as leader from broker ${second}. Nothing is lost.`).waitFor();
   await dialog.getByRole("button", { name: "Elect", exact: true }).click();
   await dialog.waitFor({ state: "detached" });
   await leads(first);
@@ -154,7 +154,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
     return leader === null && !offlineReplicas.includes(second);
   });
   await page.getByRole("button", { name: "Force a leader" }).click();
-  await dialog.getByText(`that only broker ${first} has are lost for good`).waitFor();
+  await dialog.getByText(`that only broker ${first} has are lost permanently`).waitFor();
   assert.equal(await axe(page), "");
   assert.ok(await page.getByRole("button", { name: "Force it" }).isDisabled());
   await dialog.getByLabel("Type the topic's name to confirm").fill(name);

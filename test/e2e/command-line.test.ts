@@ -137,7 +137,7 @@ test("topics are created, listed, described and deleted from the command line", 
   assert.equal(tooFew.code, 1);
   assert.equal(
     tooFew.stderr,
-    "holdfast: made has 3 replicas per partition, but --brokers names 2 brokers.\nName at least 3, or add --replication-factor 2.\n",
+    "holdfast: made has 3 replicas per partition, but --brokers names 2 brokers.\nList at least 3 brokers, or add --replication-factor 2.\n",
   );
   assert.equal((await holdfast(["topic", "delete", "made"])).code, 0);
   assert.equal((await holdfast(["topic", "describe", "made"])).code, 1);
@@ -190,7 +190,7 @@ test("commands find a cluster after another cluster with a copy of its data dire
   assert.equal(twin.ready.clusterId, original.ready.clusterId);
   const { code, stderr } = await shell.stop(twin);
   assert.equal(code, 0);
-  assert.match(stderr, /The cluster of .*original has the same id/);
+  assert.match(stderr, /The cluster in .*original has the same id/);
   const killed = await holdfast(["fault", "kill", "1", "--json"]);
   assert.equal(JSON.parse(killed.stdout).pid, original.ready.brokers[0].pid);
   assert.equal((await shell.stop(original)).code, 0);

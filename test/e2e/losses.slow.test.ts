@@ -57,7 +57,7 @@ test("an out-of-sync replica becomes leader only after a warning and a confirmat
   assert.match(preferred.stderr, /the first replica, cannot lead: the partition has no leader/);
   const unconfirmed = await cli.run([...elect, "--unclean"]);
   assert.equal(unconfirmed.code, 2);
-  const loss = `late-0: Broker ${second} becomes leader; its log ends at 1. Later records that only broker ${first} has are lost for good`;
+  const loss = `late-0: Broker ${second} becomes leader; its log ends at 1. Later records that only broker ${first} has are lost permanently`;
   assert.ok(unconfirmed.stderr.includes(loss), unconfirmed.stderr);
   assert.match(unconfirmed.stderr, /Use --yes/);
   assert.equal((await partition()).leader, null);

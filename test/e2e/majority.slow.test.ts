@@ -62,7 +62,7 @@ test("produce reports immediately what it waits for, and succeeds when the broke
   await cli.out("fault", "heal", "all");
   const { code, stderr } = await produce.ended;
   assert.equal(code, 0);
-  assert.match(stderr, /^Retrying\. There is no producer id yet\. This requires a majority of the controllers\.$/m);
+  assert.match(stderr, /^Retrying\. Still waiting for a producer id, which requires a majority of the controllers\.$/m);
 });
 
 test("`fault restart` returns when the broker accepts connections", async () => {

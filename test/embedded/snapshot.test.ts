@@ -216,7 +216,7 @@ describe("snapshots", () => {
       message: /^The snapshot is \{"takenAt":1\}, but/,
     });
     await using other = await Holdfast.start({ brokers: 1 });
-    await assert.rejects(other.restore(seeded), { code, message: /Start another cluster with the option `from`/ });
+    await assert.rejects(other.restore(seeded), { code, message: /Start another cluster with the `from` option/ });
     await assert.rejects(Holdfast.start({ from: "missing.snapshot" }), {
       code: "INVALID_OPTION",
       message:
