@@ -1,4 +1,4 @@
-// Describes access control lists in sentences, for the console's server and for its pages.
+// Describes ACLs in plain sentences. Used by the console's server and by its pages.
 
 /** The parts of an access control entry that matter when the resource is known. */
 export interface Entry {

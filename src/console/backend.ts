@@ -23,8 +23,8 @@ export interface Backend {
   /** Whether the brokers run in this page, without a server that could send a security policy. */
   readonly isInPage: boolean;
   /**
-   * Runs in which the leader is killed at a chosen event; null for real brokers, because only
-   * simulated brokers support such runs.
+   * Runs simulations that kill the leader at a chosen event; null for real brokers, which do not
+   * support this.
    */
   readonly moments: MomentRuns | null;
   ask(path: string): Promise<Response>;

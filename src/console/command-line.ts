@@ -2,10 +2,12 @@
 
 import type { ProduceRequest } from "./shapes.js";
 
-/** Returns the command line of Holdfast with these words, for the cluster that the page shows. */
+/**
+ * Returns the `holdfast` command line with these arguments, for the cluster that the page shows.
+ */
 export type HoldfastCommand = (words: readonly string[]) => string;
 
-/** Joins words to a command, with quotes where they are necessary. */
+/** Joins arguments into a command line, quoting them where necessary. */
 export function shellWords(words: readonly string[]): string {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }

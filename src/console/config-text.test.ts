@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { configChanges, configText, parseConfig } from "./config-text.js";
 
-test("values with several lines, quotation marks and backslashes survive their text form", () => {
+test("values with line breaks, quotation marks and backslashes round-trip through the text form", () => {
   const config = { query: "SELECT *\n\nWHERE a=1\n", script: 'a\n"""\nb', fence: '"""', regex: "a\\.b", name: '"A"' };
   assert.deepEqual(parseConfig(configText(config)), config);
 });
 
-test("only edited, added and removed configs are changes", () => {
+test("only edited, added and removed configs are reported as changes", () => {
   const before = { pem: "a\r\nb", file: "a", topic: "t" };
   const after = parseConfig(configText(before).replace("file=a", "file=b").replace("topic=t", "topics=t"));
   assert.deepEqual(configChanges(before, after), { file: "b", topic: null, topics: "t" });
 });
 
-test("an invalid line and a value without its closing fence are named", () => {
+test("a parse error names the invalid line or the unterminated value", () => {
   assert.throws(() => parseConfig("a=1\nb"), /“b” is not NAME=VALUE/);
   assert.throws(() => parseConfig('query="""\nSELECT'), /The value of query must end with a line/);
 });

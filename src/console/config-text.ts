@@ -1,5 +1,5 @@
-// The text form of a connector's config: one NAME=VALUE per line. A value with several lines is
-// enclosed in a fence of three or more quotation marks, so that no character needs an escape.
+// The text form of a connector's config: one NAME=VALUE per line. A multi-line value is enclosed in
+// three or more quotation marks, so that no character needs escaping.
 
 export type Config = Readonly<Record<string, string>>;
 
@@ -42,8 +42,8 @@ export function parseConfig(text: string): Config {
 }
 
 /**
- * Returns the configs that differ, with null for those that were removed. Line endings do not
- * count, because a text field changes them.
+ * Returns the configs that differ, with null for those that were removed. Line endings are ignored,
+ * because a text field normalizes them.
  */
 export function configChanges(before: Config, after: Config): Record<string, string | null> {
   const isSame = (name: string) => name in before && linesOf(before[name]).join("\n") === after[name];

@@ -2,27 +2,30 @@ import type { BrokerEvent, BrokerEventKind } from "../core/base/events.js";
 
 /** An event as the console sends it to its pages and writes it into a saved run. */
 export interface ConsoleEvent extends Omit<BrokerEvent, "kind"> {
-  /** Number of the event. The first event after the console started has number 1. */
+  /** Sequence number of the event, counted from 1 since the console started. */
   readonly seq: number;
   /**
    * Time of the event on the monotonic clock of its machine, in ns. Comparable among brokers that
    * read the same clock.
    */
   readonly tNs: number;
-  /** Broker at which the event happened; −1 if there is none. */
+  /** Id of the broker on which the event occurred; −1 if there is none. */
   readonly broker: number;
   readonly kind: ConsoleEventKind;
 }
 
 /** The first message of an event stream. */
 export interface Hello {
-  /** Number of the newest event when the stream was opened. */
+  /** Sequence number of the newest event when the stream was opened. */
   readonly newest: number;
   /** "events" if the brokers publish events, "protocol" if the console polls them. */
   readonly source: "events" | "protocol";
   /** Id of the console's process. If it changes, event numbers have restarted at 1. */
   readonly run: string;
-  /** Reading of the events' clock, in ns, taken at the wall-clock time `ms` (ms since 1970). */
+  /**
+   * Reading of the monotonic clock that events use, in ns, taken at the wall-clock time `ms` (ms
+   * since 1970).
+   */
   readonly tNs: number;
   readonly ms: number;
 }
@@ -84,8 +87,8 @@ export interface PartitionView {
   readonly start: number;
   readonly highWatermark: number;
   /**
-   * End offset of each replica whose broker responds, by broker id. Followers' ends are computed
-   * from their lag.
+   * Log end offset of each replica whose broker responds, by broker id. The followers' offsets are
+   * computed from their lag.
    */
   readonly ends: Readonly<Record<string, number>>;
   readonly minInsync: number;
@@ -108,7 +111,7 @@ export interface StoryBase {
   readonly source: "events" | "protocol";
   /** Reason why faults cannot be injected into this cluster; null if they can. */
   readonly noFaults: string | null;
-  /** Whether the brokers run within one program and so have no processes to kill. */
+  /** Whether the brokers run in a single process, and so cannot be killed as separate processes. */
   readonly inProcess: boolean;
   /**
    * State of the second cluster, which is for destructive experiments. "here" means that this is
@@ -121,6 +124,6 @@ export interface StoryBase {
   readonly verbs: readonly string[];
   /** Whether records are fsynced before they are acknowledged. */
   readonly fsync: boolean;
-  /** Number of the newest event when this data was read. */
+  /** Sequence number of the newest event when this data was read. */
   readonly seq: number;
 }

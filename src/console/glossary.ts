@@ -6,20 +6,20 @@ export interface Piece {
 }
 
 export interface Term {
-  /** Id of the term in the page's address, the same as that of its heading in the guide. */
+  /** Anchor of the term in the page's URL. The term's heading in the guide has the same anchor. */
   readonly id: string;
   readonly name: string;
   readonly paragraphs: readonly (readonly Piece[])[];
 }
 
 export interface Glossary {
-  /** Text drawing that shows how the terms fit together. */
+  /** Text diagram that shows how the terms fit together. */
   readonly picture: string;
   readonly sections: readonly { readonly title: string; readonly terms: readonly Term[] }[];
 }
 
 /**
- * Reads the glossary from the guide (`docs/guide/concepts.md`), so that its text exists only once.
+ * Reads the glossary from the guide (`docs/guide/concepts.md`), so that the text is not duplicated.
  * Links to other documents become plain text, because the console does not serve these documents.
  */
 export function readGlossary(markdown: string): Glossary {

@@ -35,7 +35,7 @@ export function indentedJson(text: string): string | null {
   return parts.join("");
 }
 
-/** Turns the numbers in JSON that JavaScript cannot represent into strings. */
+/** Converts JSON numbers that JavaScript cannot represent to strings. */
 export function quoteLongNumbers(text: string): string {
   const parts: string[] = [];
   for (const token of tokensOf(text)) {
@@ -55,7 +55,7 @@ export function membersOf(text: string): Map<string, string> {
   let depth = 0;
   let name: string | null = null;
   let member = "";
-  /** Start of the characters that still have to be added to `member`; −1 if there are none. */
+  /** Index of the first character that has not been added to `member` yet; −1 if there is none. */
   let from = -1;
   for (let at = 0, next = 0; at < text.length; at = next) {
     const char = text[at];

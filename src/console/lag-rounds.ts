@@ -1,20 +1,21 @@
-// Chooses the groups whose lag is requested next. The page uses this choice, and the server
-// enforces the same limit.
+// Chooses the groups whose lag is requested next. The server enforces the same limit on groups per
+// request as the page.
 
 /** Maximum number of groups per request. */
 export const GROUPS_PER_ROUND_MAX = 40;
 /** Age at which the lag of a visible group is refreshed, in ms. */
 export const LAG_REFRESH_MS = 3_000;
 /**
- * Age at which the lag of a hidden group is refreshed, in ms. This lag only matters for sorting.
+ * Age at which the lag of a hidden group is refreshed, in ms. The lag of hidden groups is needed
+ * only for sorting.
  */
 export const HIDDEN_LAG_REFRESH_MS = 30_000;
 
 /**
- * Returns the groups whose lag to request now, at most `GROUPS_PER_ROUND_MAX`. Visible groups whose
- * lag is missing or out of date come first, followed by such groups in `others`. In both parts, the
- * groups with the oldest lag come first. `requestedAt` contains the time of each group's last
- * request, in ms.
+ * Returns the groups whose lag should be requested now, at most `GROUPS_PER_ROUND_MAX`. Only groups
+ * whose lag is missing or out of date are returned: first the visible groups, then those in
+ * `others`, each with the least recently refreshed group first. `requestedAt` contains the time of
+ * each group's last request, in ms.
  */
 export function nextRound<T extends { readonly group: string }>(
   now: number,

@@ -9,8 +9,8 @@ export interface DiffLine {
 const PAIRS_MAX = 4_000_000;
 
 /**
- * Compares two texts line by line. Returns the common lines and the fewest possible removed and
- * added ones.
+ * Compares two texts line by line. Returns the common lines and the smallest possible number of
+ * removed and added lines.
  */
 export function diffLines(before: string, after: string): DiffLine[] {
   const [a, b] = [before.split("\n"), after.split("\n")];

@@ -7,7 +7,7 @@ function groups(from: number, to: number): { group: string }[] {
   return Array.from({ length: to - from }, (_, index) => ({ group: `g${from + index}` }));
 }
 
-test("the lags of visible groups are requested, and refreshed only when they are out of date", () => {
+test("the lags of visible groups are requested only when they are missing or out of date", () => {
   const visible = groups(0, 3);
   const none: { group: string }[] = [];
   assert.deepEqual(nextRound(10_000, new Map(), visible, none), visible);
@@ -21,7 +21,7 @@ test("the lags of visible groups are requested, and refreshed only when they are
   );
 });
 
-test("each round requests a limited number of lags, and every visible group gets its turn", () => {
+test("rounds of limited size eventually request the lag of every visible group", () => {
   const visible = groups(0, 100);
   const requestedAt = new Map<string, number>();
   let now = 10_000;
@@ -35,7 +35,7 @@ test("each round requests a limited number of lags, and every visible group gets
   assert.deepEqual(nextRound(now, requestedAt, visible, []), []);
 });
 
-test("the lags of hidden groups are requested after those of visible groups, and refreshed less often", () => {
+test("the lags of hidden groups are refreshed with a lower priority than those of visible groups", () => {
   const visible = groups(0, 10);
   const all = groups(0, 200);
   const requestedAt = new Map<string, number>();
@@ -53,7 +53,7 @@ test("the lags of hidden groups are requested after those of visible groups, and
   assert.equal(nextRound(now + HIDDEN_LAG_REFRESH_MS, requestedAt, visible, all).length, GROUPS_PER_ROUND_MAX);
 });
 
-test("unknown values sort last in both directions, and equal rows keep their order", () => {
+test("sorting is stable and puts unknown values last in both directions", () => {
   const rows = [
     { name: "a", lag: 5 },
     { name: "b", lag: null },
@@ -68,7 +68,7 @@ test("unknown values sort last in both directions, and equal rows keep their ord
   assert.equal(names(true), "cadb");
 });
 
-test("clicks on a column header sort, then reverse, then reset the order; numbers start with the largest", () => {
+test("clicks on a column header cycle through sorted, reversed and original order", () => {
   assert.equal(nextSort(undefined, "lag", true), "-lag");
   assert.equal(nextSort("-lag", "lag", true), "lag");
   assert.equal(nextSort("lag", "lag", true), undefined);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { momentField, momentText } from "./moment.js";
 
-test("timestamps are shown in the user's time zone, and numbers outside the range of dates are shown unchanged", () => {
+test("timestamps within the range of dates are shown in the user's time zone", () => {
   const noon = new Date(2026, 11, 17, 12, 30, 5, 7);
   assert.equal(momentText(noon.getTime()), "2026-12-17 12:30:05.007");
   assert.equal(momentField(noon.getTime()), "2026-12-17T12:30");

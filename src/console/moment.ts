@@ -1,4 +1,4 @@
-// Formats the timestamps of records for people, in the time zone of the user's machine.
+// Formats record timestamps for display, in the user's time zone.
 
 const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -29,7 +29,7 @@ function localIso(ms: number): string | null {
   return Number.isNaN(local.getTime()) ? null : local.toISOString().replace("Z", "");
 }
 
-/** Formats ms since 1970 in UTC, for use by programs. */
+/** Formats ms since 1970 as an ISO timestamp in UTC. */
 export function momentIso(ms: number): string {
   const moment = new Date(ms);
   return Number.isNaN(moment.getTime()) ? String(ms) : moment.toISOString();

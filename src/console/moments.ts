@@ -12,12 +12,12 @@ export interface Setup {
   readonly acks: -1 | 1;
 }
 
-/** An event at which the leader can be killed. */
+/** An event on the message's path, at which the leader can be killed. */
 export interface Mark {
   /** Time since the message was sent, in µs. */
   readonly us: number;
   /**
-   * Number of the event among the brokers' events in the same microsecond, starting at 1; 0 means
+   * Position of the event among the brokers' events in the same microsecond, starting at 1; 0 means
    * after all of them.
    */
   readonly nth: number;
@@ -25,9 +25,9 @@ export interface Mark {
    * Kind of the event, as in `holdfast events`. `sent` and `answered` are events of the producer.
    */
   readonly kind: string;
-  /** Broker at which the event happened; -1 for the producer. */
+  /** Id of the broker on which the event occurred; −1 for the producer. */
   readonly broker: number;
-  /** Other broker that took part in the event; -1 if there is none. */
+  /** Id of the other broker involved in the event; −1 if there is none. */
   readonly peer: number;
   /**
    * Brokers that have the message at the time of the event, in the order in which they received it.
@@ -59,8 +59,8 @@ export interface Death {
 }
 
 /**
- * Runs that send one message. Each has its own cluster and is deterministic for its seed. `way` has
- * no fault, and `death` kills the leader at `mark`.
+ * Simulates runs that each send one message. Each run has its own cluster and is deterministic for
+ * its seed. `way` runs without a fault, and `death` kills the leader at `mark`.
  */
 export interface MomentRuns {
   way(seed: number): Promise<Way>;

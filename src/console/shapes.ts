@@ -77,7 +77,7 @@ export interface BrokerReport {
   readonly replicas: number;
   /** Number of the broker's replicas that are not in the ISR. */
   readonly behind: number;
-  /** Reason why the following data is missing; null if it is complete. */
+  /** Reason why the following fields are incomplete; null if they are complete. */
   readonly problem: string | null;
   readonly software: Software | null;
   readonly features: BrokerVersions["features"] | null;
@@ -91,7 +91,7 @@ export interface BrokerReport {
   }[];
 }
 
-/** A change of a broker's process since the console started. */
+/** A state change of a broker's process since the console started. */
 export interface ProcessChange {
   /** Time of the change on the server's clock, in ms since 1970. */
   readonly at: number;
@@ -119,7 +119,7 @@ export interface Shown {
   readonly text: string | null;
   readonly hex: string | null;
   readonly cut: boolean;
-  /** Value decoded with its schema; null if no registry's serializer wrote it. */
+  /** Value decoded with its schema; null if it was not written by a schema registry serializer. */
   readonly decoded: Decoded | null;
 }
 
@@ -184,10 +184,13 @@ export interface ProduceRequest {
   readonly valueFormat?: InputFormat | "base64";
 }
 
-/** Format of a key or value that a person entered: any text, valid JSON, or data of a schema. */
+/**
+ * Format of a key or value that the user entered: plain text, JSON, or data that conforms to a
+ * schema.
+ */
 export type InputFormat = "text" | "json" | SchemaChoice;
 
-/** A schema in the registry with which an entered key or value is encoded. */
+/** A schema in the registry that is used to encode a key or value that the user entered. */
 export interface SchemaChoice {
   readonly subject: string;
   readonly version: number | "latest";
@@ -309,7 +312,7 @@ export interface CompatibilityCheck {
  */
 export interface Connector {
   readonly name: string;
-  /** "source" or "sink". */
+  /** Type of the connector: "source" or "sink". */
   readonly type: string;
   readonly state: string;
   readonly worker: string;
@@ -340,7 +343,7 @@ export interface ConfigProblem {
   readonly message: string;
 }
 
-/** An access control entry. Its values have the same names as in Apache Kafka's tools. */
+/** An access control entry. Its values are spelled as in Apache Kafka's tools. */
 export interface Acl {
   readonly resourceType: string;
   readonly resourceName: string;

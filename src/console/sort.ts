@@ -1,4 +1,4 @@
-// Sorts the rows of a table. The order is a string, because pages store it in their address.
+// Sorts the rows of a table. The order is a string, because pages store it in their URL.
 
 /**
  * Name of the sorted column, with a leading `-` for descending order; undefined for the original

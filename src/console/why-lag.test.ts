@@ -39,7 +39,7 @@ function committedAt(second: number, perSecond: number, every = 4): number {
   return Math.floor(second / every) * every * perSecond;
 }
 
-test("the explanation of a lag names the cause and the numbers that show it", () => {
+test("the explanation of a lag names the cause and the numbers that support it", () => {
   const cases: [string, string][] = [
     [
       explanationAfter(40, (s) => ({ end: 1000 + 120 * s, committed: committedAt(s, 80) })),
@@ -115,7 +115,7 @@ test("the explanation names the worst partition and the number of other lagging 
   assert.match(text, /^Partition 1 of orders is stuck: .* 2 more partitions lag\.$/);
 });
 
-test("read rates are measured over the last minute, and an offset reset starts a new measurement", () => {
+test("read rates are measured over the last minute or since the last offset reset", () => {
   let history: History = new Map();
   for (let second = 0; second <= 200; second += 2)
     history = addReadings(history, second * 1000, [reading({ end: 1000, committed: second })]);

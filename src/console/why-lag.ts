@@ -27,8 +27,8 @@ export type History = ReadonlyMap<string, PartitionHistory>;
 
 const HISTORY_MS = 60_000;
 /**
- * Minimum time for measuring a rate. Consumers commit every 5 s by default, so they would seem
- * stuck in a shorter time.
+ * Minimum time for measuring a rate. Consumers commit every 5 s by default, so they would appear
+ * stuck over a shorter period.
  */
 const MIN_MEASURING_MS = 8_000;
 /** Time without a commit after which a consumer counts as stuck. */
@@ -41,7 +41,7 @@ export function partitionName({ topic, partition }: Pick<Reading, "topic" | "par
 }
 
 /**
- * Adds the readings of time `at`, in ms. If the committed or end offset of a partition has
+ * Adds the readings taken at time `at`, in ms. If the committed or end offset of a partition has
  * decreased, earlier samples of that partition are dropped, because the offset was reset or the
  * topic was recreated.
  */
@@ -258,8 +258,8 @@ const UNITS = [
 ] as const;
 
 /**
- * Formats a time span in the largest unit that gives a value of at least two, so that rounding
- * loses little.
+ * Formats a time span in the largest unit that gives a value of at least two, to keep the rounding
+ * error small.
  */
 export function spanText(ms: number): string {
   if (ms < 1000) return "less than a second";

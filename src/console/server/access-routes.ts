@@ -49,7 +49,10 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
     if (typeof name !== "string" || name === "") throw new FieldFailure("name", "Enter a name.");
     if (typeof password !== "string" || password === "") throw new FieldFailure("password", "Enter a password.");
     if (mechanism !== "SCRAM-SHA-512" && mechanism !== "SCRAM-SHA-256")
-      throw new FieldFailure("mechanism", "It must be SCRAM-SHA-512 or SCRAM-SHA-256.");
+      throw new FieldFailure(
+        "mechanism",
+        `The mechanism must be SCRAM-SHA-512 or SCRAM-SHA-256, not ${JSON.stringify(mechanism)}.`,
+      );
     await target.ask(async (admin) => setPassword(await admin.anyWithController(), name, password, mechanism));
     audit(feed, `set the password of user ${name}`);
     return context.json({ name });
@@ -66,7 +69,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   app.post("/api/quotas", async (context) => {
     const { clients, limits, name, value } = await context.req.json<Record<string, unknown>>();
     const of = quotaClients(clients);
-    // A request has either one limit, with its name and value, or a list of them.
+    // A request contains either a single limit (a name and a value) or a list of limits.
     const changes = Array.isArray(limits)
       ? limits.map((each) => quotaChange(each, String(each?.name)))
       : [quotaChange({ name, value }, "value")];
@@ -80,7 +83,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   });
 }
 
-/** Validates a limit. An error about its value names the given field. */
+/** Validates a quota limit. If its value is invalid, the error is attributed to `field`. */
 function quotaChange(given: Partial<Record<keyof QuotaChange, unknown>> | null, field: string): QuotaChange {
   const { name, value } = given ?? {};
   if (typeof name !== "string" || name === "") throw new FieldFailure("name", "Choose a limit.");
@@ -110,7 +113,7 @@ function aclFrom(given: Partial<Record<keyof Acl, unknown>>): Acl {
     acl[name] = value;
   }
   if (!/^[^:]+:.+$/.test(acl.principal ?? ""))
-    throw new FieldFailure("principal", "Use TYPE:NAME, such as User:billing.");
+    throw new FieldFailure("principal", "Invalid principal. Use TYPE:NAME, such as User:billing.");
   return acl as unknown as Acl;
 }
 

@@ -48,8 +48,8 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
 }
 
 /**
- * Returns the brokers whose processes are not running. The value is "paused" or the reason why the
- * process exited.
+ * Returns the brokers whose processes are not running. The value for each broker is "paused" or the
+ * reason why the process exited.
  */
 function stoppedBrokers(target: Target): Map<number, string> {
   const stopped = new Map<number, string>();

@@ -20,11 +20,14 @@ export interface StreamedBroker {
 
 /** Converts times that brokers read from different clocks to one timeline. */
 export interface ClockShifts {
-  /** Returns the number of ns to add to times of `clock`, or undefined if it is not known yet. */
+  /**
+   * Returns the number of ns to add to times read from `clock`, or undefined if it is not known
+   * yet.
+   */
   shiftOf(clock: string): number | undefined;
   /**
-   * Records a reading of a clock. Only the first reading of each clock counts, so that intervals
-   * between its events stay correct.
+   * Records a clock reading. Only the first reading of each clock is used, so that the intervals
+   * between events on that clock stay correct.
    */
   learn(reading: ClockReading): void;
 }

@@ -17,7 +17,7 @@ const TYPES: Record<string, string> = {
   ".woff2": "font/woff2",
 };
 
-/** Page at `/tab/` if only the console was built. */
+/** Page that is served at `/tab/` if the simulated brokers have not been built. */
 const NO_SIMULATED_BROKERS = `<!doctype html>
 <html lang="en">
   <head>

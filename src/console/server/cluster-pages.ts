@@ -25,9 +25,9 @@ export interface ClusterOptions {
   readonly schemaRegistry?: URL | RegistryAccess | undefined;
   /** Address of Kafka Connect. It may include credentials. */
   readonly connect?: URL | undefined;
-  /** HTTP addresses at which the brokers publish events, if the cluster runs elsewhere. */
+  /** HTTP addresses at which the brokers publish events, if the cluster is remote. */
   readonly http?: readonly HttpAddress[];
-  /** Connections to the brokers of a cluster that runs elsewhere, if they require a login. */
+  /** Runtime that connects to the brokers of a remote cluster, if they require a login. */
   readonly runtime?: ClientRuntime | undefined;
 }
 
@@ -39,8 +39,8 @@ export class ClusterPages {
   private readonly scratch: Scratch;
 
   /**
-   * `clusters` lists the names of the console's clusters, if there are several. `before` adds
-   * routes that take precedence over the others.
+   * Creates the pages and routes. `clusters` lists the names of the console's clusters, if there
+   * are several. `before` adds routes that take precedence over the standard routes.
    */
   constructor(
     target: Target,

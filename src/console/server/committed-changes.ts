@@ -10,7 +10,7 @@ const DUPLICATE_WINDOW_NS = 30e9;
 
 /**
  * Removes duplicate reports of metadata changes. Every broker reports each committed change, and
- * only the first report passes.
+ * only the first report is kept.
  */
 export class CommittedChanges {
   private readonly reported = new Map<string, { readonly broker: number; readonly at: number }>();

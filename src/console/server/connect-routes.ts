@@ -4,7 +4,7 @@ import type { ConnectClient } from "./connect/connect-client.js";
 import { expectTyped } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
-/** The actions that a page can request, with the verbs for the event feed. */
+/** The actions that a page can request, each with the verb that describes it in the event feed. */
 const ACTIONS = { pause: "paused", resume: "resumed", stop: "stopped", restart: "restarted" } as const;
 const ACTION_NAMES = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { THIS_PROCESS } from "../../admin/this-process.js";
 import { EventOrder } from "./event-order.js";
 
-test("events from several brokers are passed on in the order in which they happened", async () => {
+test("events from several brokers are emitted in the order in which they happened", async () => {
   const emitted: string[] = [];
   await new Promise<void>((resolve) => {
     const order = new EventOrder<{ tNs: number; what: string }>(THIS_PROCESS, ({ what }) => {

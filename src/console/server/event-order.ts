@@ -23,7 +23,7 @@ export class EventOrder<T extends { readonly tNs: number }> {
     this.timer ??= this.runtime.later(SETTLE_MS, () => this.flush());
   }
 
-  /** Passes on all waiting events. */
+  /** Emits all buffered events. */
   flush(): void {
     this.timer?.cancel();
     this.timer = null;

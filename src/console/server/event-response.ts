@@ -4,7 +4,7 @@ import type { ConsoleFeed } from "./feed.js";
 
 /**
  * Maximum number of chunks queued for one browser tab. A tab that falls further behind is
- * disconnected. It then reconnects and gets the stored events.
+ * disconnected. The tab then reconnects and receives the stored events.
  */
 const QUEUED_CHUNKS_MAX = 20_000;
 const PING_MS = 10_000;

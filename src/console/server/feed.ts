@@ -18,11 +18,13 @@ type Timed = Omit<ConsoleEvent, "seq">;
 const STORED_EVENTS_MAX = 8192;
 /** Maximum time between a request and a config change that is attributed to it, in ns. */
 const CAUSE_WINDOW_NS = 10e9;
-/** Maximum number of stored rebalances, and of stored clients that requested config changes. */
+/**
+ * Maximum number of stored rebalances, and also of stored clients that requested a config change.
+ */
 const STORED_CAUSES_MAX = 2000;
 /**
  * Time for which the console keeps receiving the brokers' events after the last watcher has left,
- * in ms. Brokers do no work for events that nobody receives.
+ * in ms. Disconnecting saves the brokers the work of publishing events.
  */
 const IDLE_CLOSE_MS = 30_000;
 
@@ -69,8 +71,9 @@ export class ConsoleFeed {
   private unsubscribe: (() => void) | null = null;
 
   /**
-   * With `followsAll`, the feed receives the events of all topics from the start. This is for
-   * simulated brokers, whose events are never late and whose run must not depend on watchers.
+   * Creates the feed. With `followsAll`, the feed receives the events of all topics from the start.
+   * This option is for simulated brokers, whose events are never late and whose run must not depend
+   * on watchers.
    */
   constructor(target: Target, followsAll = false) {
     this.target = target;
@@ -143,7 +146,7 @@ export class ConsoleFeed {
    * sorted into the order in which they happened.
    */
   add(event: ReportedEvent): void {
-    // Drop record events of topics that nobody watches. Most events are record events, because
+    // Drop record events of topics that no page is watching. Most events are record events, because
     // brokers report every batch.
     if (!this.followsAll && RECORD_KINDS.has(event.kind) && !this.topics.has(event.topic ?? "")) return;
     // A producer may commit a hundred transactions per second, so keep only aborts.
@@ -282,7 +285,7 @@ export class ConsoleFeed {
     for (const stream of this.streams) stream.close();
     this.streams.length = 0;
     this.topics.clear();
-    // Rebalances are no longer observed, so the stored rebalances may become outdated.
+    // Rebalances are no longer observed, so clear the stored ones before they become outdated.
     this.rebalances.clear();
   }
 

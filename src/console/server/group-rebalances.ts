@@ -21,8 +21,8 @@ const REPORT_AGE_MAX_MS = 30_000;
 
 /**
  * Finds the last rebalance of groups for pages that poll. Prefers the brokers' events, because only
- * they tell a member that left from one whose session expired. Otherwise searches the coordinator's
- * log, and repeats that search only if the group has changed or the result is old.
+ * events distinguish a member that left from one whose session expired. Otherwise searches the
+ * coordinator's log, and repeats that search only if the group has changed or the result is old.
  */
 export class GroupRebalances {
   private readonly target: Target;
@@ -45,7 +45,7 @@ export class GroupRebalances {
     const ports = await target.recordPorts();
     const report = await target.ask((admin) => findRebalance(admin, group, ports));
     searched.delete(group);
-    // A failed search is cheap, and the next one may succeed.
+    // Do not cache a failed search, because it is cheap to repeat and may succeed next time.
     if (report.problem === null) searched.set(group, { summary, atMs, report });
     dropOldest(searched, STORED_REPORTS_MAX);
     return report;

@@ -20,7 +20,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.get("/api/groups/:group", async (context) => {
     const group = context.req.param("group");
-    // Start to observe rebalances first, because one may begin while the group is described.
+    // Start observing rebalances first, because one may begin while the group is being described.
     if (feed.source === "events") feed.rebalanceOf(group);
     const found = await target.ask((admin) => describeGroup(admin, group, target.recordPorts()));
     return context.json({ ...found, rebalance: await rebalances.lastOf(found) });

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { resetFrom, resetText } from "./groups.js";
 import { FieldFailure } from "./request-fields.js";
 
-test("the error for an invalid reset names the field, and a reset is a dry run unless stated otherwise", () => {
+test("a reset request is validated field by field, with a dry run as the default", () => {
   assert.deepEqual(resetFrom({ to: "shift", value: -3, dryRun: false }), { to: "shift", value: -3, dryRun: false });
   assert.deepEqual(resetFrom({ to: "latest" }), { to: "latest", value: 0, dryRun: true });
   const only = { topic: "orders", partition: 2 };

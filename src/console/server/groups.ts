@@ -68,7 +68,10 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
 
 export interface Reset {
   readonly to: "earliest" | "latest" | "offset" | "shift" | "time";
-  /** Meaning depends on `to`: an offset, a number of offsets, or ms since 1970. */
+  /**
+   * Argument of the reset. Depending on `to`, it is an offset, a number of offsets, or ms since
+   * 1970.
+   */
   readonly value: number;
   readonly dryRun: boolean;
   /** The only partition to reset. If omitted, all partitions with a committed offset are reset. */
@@ -80,7 +83,7 @@ export interface ResetPlan {
   readonly done: boolean;
 }
 
-/** Validates a reset from a page. Throws a `Failure` that names the invalid field. */
+/** Validates a page's request to reset offsets. Throws a `Failure` that names the invalid field. */
 export function resetFrom(body: { to?: unknown; value?: unknown; dryRun?: unknown; only?: unknown }): Reset {
   const { only } = body;
   return { ...targetFrom(body), ...(only === undefined || only === null ? {} : { only: partitionFrom(only) }) };
@@ -100,9 +103,12 @@ function targetFrom(body: { to?: unknown; value?: unknown; dryRun?: unknown }): 
   if (!takesValue) return { to, value: 0, dryRun: body.dryRun !== false };
   const { value } = body;
   if (typeof value !== "number" || !Number.isSafeInteger(value)) {
-    throw new FieldFailure("value", to === "time" ? "Enter a date and a time." : "It must be a whole number.");
+    throw new FieldFailure(
+      "value",
+      to === "time" ? "Enter a date and a time." : `The value must be a whole number, not ${JSON.stringify(value)}.`,
+    );
   }
-  if (value < 0 && to !== "shift") throw new FieldFailure("value", "It must not be negative.");
+  if (value < 0 && to !== "shift") throw new FieldFailure("value", `The value must not be negative, but is ${value}.`);
   return { to, value, dryRun: body.dryRun !== false };
 }
 
@@ -116,8 +122,8 @@ export function resetText(group: string, { plan }: ResetPlan): string {
 }
 
 /**
- * Resets the group's committed offsets and returns the changes. With `dryRun`, only returns them.
- * The group must have no members.
+ * Resets the group's committed offsets and returns the changes. With `dryRun`, returns the changes
+ * without applying them. The group must have no members.
  */
 export async function resetGroup(admin: Admin, group: string, reset: Reset): Promise<ResetPlan> {
   const committed = await committedOffsets(admin, group);

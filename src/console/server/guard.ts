@@ -20,7 +20,8 @@ const POLICY = [
 ].join("; ");
 
 /**
- * Returns the content security policy of a page with an inline style. It allows exactly this style.
+ * Returns the content security policy of a page with an inline style. The policy allows only that
+ * style.
  */
 export function pagePolicy(html: string): string {
   const [, style] = /<style>(.*?)<\/style>/s.exec(html) ?? [];
@@ -77,7 +78,7 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
       return context.text("A token is required: open the address that the console printed at startup.\n", 401);
     }
     if (context.req.method === "POST" && !(context.req.header("content-type") ?? "").startsWith("application/json"))
-      return context.text("The request must be JSON.\n", 415);
+      return context.text("The request's Content-Type must be application/json.\n", 415);
     context.header("Content-Security-Policy", THREAD_FILE.test(context.req.path) ? THREAD_POLICY : POLICY);
     context.header("X-Content-Type-Options", "nosniff");
     context.header("Referrer-Policy", "no-referrer");

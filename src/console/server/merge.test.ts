@@ -108,7 +108,7 @@ for (const [direction, merge] of [
   });
 }
 
-test("all partitions are requested in one round, and not again while they have unmerged records", async () => {
+test("all partitions are requested together, and only when they have no unmerged records", async () => {
   const logs = Array.from({ length: 100 }, (_, partition) => log(partition, partition, 1000 + partition));
   const lengths = logs.map(() => 2);
   const { sizes, read } = rounds(logs, lengths, 10);

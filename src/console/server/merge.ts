@@ -26,8 +26,8 @@ export interface PartitionRequest {
 export interface Part<T> {
   readonly records: readonly T[];
   /**
-   * Offset at which to continue, after gaps and control records. Equal to the requested `offset` if
-   * nothing was returned.
+   * Offset at which to continue reading, past any gaps and control records. Equal to the requested
+   * `offset` if nothing was returned.
    */
   readonly next: number;
 }
@@ -40,7 +40,10 @@ export type ReadRound<T> = (wanted: readonly PartitionRequest[]) => Promise<Read
 
 export interface Limits<T> {
   readonly records: number;
-  /** Size limit of the result. The record that reaches the limit is the last one in the result. */
+  /**
+   * Size limit of the result, in bytes. The record that reaches the limit is the last one in the
+   * result.
+   */
   readonly bytes: number;
   bytesOf(record: T): number;
 }
@@ -56,7 +59,9 @@ export interface Merged<T> {
 
 /** Maximum number of consecutive rounds without any progress. */
 const EMPTY_ROUNDS_MAX = 3;
-/** Factor by which the first request of a partition exceeds its equal share of the records. */
+/**
+ * Factor by which the first request for a partition exceeds an equal share of the wanted records.
+ */
 const FIRST_SHARE_FACTOR = 2;
 const FIRST_RECORDS_MIN = 4;
 
@@ -68,8 +73,8 @@ interface Lane<T> {
   /** Records that were read but not merged yet, in offset order. */
   waiting: T[];
   /**
-   * When merging forward, the offset below which everything was read. When merging backward, the
-   * offset from which everything was read.
+   * Boundary of the offsets read so far. All offsets below it have been read when merging forward,
+   * and all offsets from it onwards when merging backward.
    */
   edge: number;
   /**

@@ -127,7 +127,7 @@ test("finding the newest records of 10,000 partitions takes only a few requests 
   );
 });
 
-test("a live tail has an offset in every partition and receives the new records of all partitions", async () => {
+test("a live tail receives the new records of all partitions", async () => {
   const times = Array.from({ length: 500 }, (_, partition) => [partition + 1]);
   const first = cluster(times);
   const start = await mergedSlice(first.admin, { topic: "t", from: "newest", limit: 10, follow: true }, showing);
@@ -166,7 +166,7 @@ test("a live tail has an offset in every partition and receives the new records 
   );
 });
 
-test("an unreadable partition is reported with the reason, and the other partitions are shown", async () => {
+test("an unreadable partition is reported with the reason, without hiding the readable partitions", async () => {
   const times = [[10], [20], [30], [40]];
   const silent = await mergedSlice(
     cluster(times, { leader: 1 }).admin,
@@ -191,7 +191,7 @@ test("an unreadable partition is reported with the reason, and the other partiti
   assert.deepEqual(moved.unread, [2]);
 });
 
-test("a search from a given time covers the partitions with records since then, and fails if there are none", async () => {
+test("a search from a given time covers only the partitions with records since that time", async () => {
   const { admin } = cluster([[10, 20], [30, 40, 50], [5]]);
   const found = await searchRange(admin, { topic: "t", from: "time", time: 20, limit: 1 });
   assert.deepEqual(found.ranges, [

@@ -62,8 +62,8 @@ export async function mergedSlice(admin: Admin, request: MergedRequest, showing:
   const plan = await planMerge(admin, request);
   const isBackward = from === "newest" || from === "before";
   const nonEmpty = plan.all.filter((each) => each.from < each.to);
-  // Merge all partitions if there are few, including empty ones, because the result needs an offset
-  // for each partition.
+  // If there are few partitions, merge them all, even the empty ones, because the result needs an
+  // offset for each partition.
   const merged =
     plan.all.length <= MERGED_PARTITIONS_MAX ? plan.all : await choosePartitions(admin, topic, nonEmpty, request);
   const reader = new RoundReader(admin, topic, merged, showing, plan.unread);
@@ -151,7 +151,7 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
 }
 
 /**
- * Chooses at most `MERGED_PARTITIONS_MAX` partitions. These are the partitions whose records come
+ * Chooses at most `MERGED_PARTITIONS_MAX` partitions. Prefers the partitions whose records come
  * first in the result or, if the request contains offsets, the partitions with the most offsets
  * left to read.
  */
@@ -213,7 +213,7 @@ class RoundReader {
     const places = wanted.map(({ partition, offset }) => ({ partition, offset, bytes: partitionMaxBytes }));
     try {
       const link = await this.admin.broker(leader);
-      // Do not wait for new records, because all requested ones already exist.
+      // Do not wait for new records, because all requested records already exist.
       const limits = { bytes: ROUND_BYTES, waitMs: 0, timeoutMs: FETCH_TIMEOUT_MS };
       const requested = new Map(wanted.map((each) => [each.partition, each]));
       for (const { partition, errorCode, records: bytes } of await fetchFrom(link, this.topic, places, limits)) {

@@ -18,7 +18,10 @@ import { FieldFailure, wholeNumber } from "./request-fields.js";
 import type { Target } from "./target.js";
 
 const SLICE_BYTES = 32 * 1024 * 1024;
-/** Limits for requests with `whole=1`, which filters and searches use to get more of each field. */
+/**
+ * Limits for requests with `whole=1`. Filters and searches use such requests to load longer keys
+ * and values.
+ */
 const WHOLE_SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE_SHOWN_BYTES = 1024 * 1024;
 const SLICE_RECORDS_MAX = 500;
@@ -125,7 +128,7 @@ function mergedRequestFrom(body: Partial<MergedRequest>): MergedRequest {
 }
 
 /**
- * Limits the number of records that a page requests. Requests for whole fields may get more,
+ * Limits the number of records that a page requests. Requests for whole fields have a higher limit,
  * because they come from searches.
  */
 function recordLimit(requested: unknown, whole: boolean): number {

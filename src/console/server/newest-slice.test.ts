@@ -44,9 +44,9 @@ test("reading ends if a partition returns no more records", async () => {
   assert.deepEqual(await newestSlice({ start: 0, end: 9 }, 5, async () => emptySlice), emptySlice);
 });
 
-test("if most offsets have no record, earlier offsets are read too, and no record is returned twice", async () => {
-  // Records are at every other offset, because a transaction marker follows each of them, and from
-  // 4 to 99 there are only markers. A fetch ends at the next multiple of ten.
+test("if most offsets have no record, earlier offsets are read too, without duplicating records", async () => {
+  // Records are at every other offset, because each is followed by a transaction marker. Offsets 4
+  // to 99 contain only markers. A fetch ends at the next multiple of ten.
   const held = [3, 100, 102, 104, 106, 108];
   const read = async (offset: number): Promise<Slice> => {
     const next = Math.min(110, offset - (offset % 10) + 10);

@@ -11,7 +11,7 @@ type Read = (offset: number) => Promise<Slice>;
 /**
  * Returns up to `limit` of a partition's newest records, without a gap. Reads further back if some
  * offsets have no record, for example because of transaction markers or compaction. If the records
- * are too large, omits the oldest ones.
+ * are too large, omits the oldest records.
  */
 export async function newestSlice(
   { start, end }: { readonly start: number; readonly end: number },
@@ -40,8 +40,8 @@ interface Section {
   readonly bytes: number;
   readonly last: Slice;
   /**
-   * Whether the section starts later than requested because its records are too large, or ends too
-   * early because nothing more was returned.
+   * Whether the section is incomplete: it starts later than requested because its records are too
+   * large, or ends early because the broker returned no more records.
    */
   readonly isCut: boolean;
 }

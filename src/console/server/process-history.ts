@@ -5,7 +5,7 @@ import type { Target } from "./target.js";
 
 const CHANGES_PER_BROKER_MAX = 50;
 
-/** Records the starts, pauses and ends of each broker's process since the console started. */
+/** Records when each broker's process started, was paused or exited, since the console started. */
 export class ProcessHistory {
   private readonly runtime: ClientRuntime;
   private readonly changes = new Map<number, ProcessChange[]>();
@@ -18,7 +18,7 @@ export class ProcessHistory {
     }
   }
 
-  /** Returns the changes of a broker's process, newest first. */
+  /** Returns the state changes of a broker's process, newest first. */
   of(broker: number): readonly ProcessChange[] {
     return [...(this.changes.get(broker) ?? [])].reverse();
   }

@@ -4,7 +4,7 @@ import { encodeProduceRequest } from "./produced-records.js";
 
 const text = (bytes: Uint8Array | null | undefined) => (bytes ? new TextDecoder().decode(bytes) : bytes);
 
-test("a page's record is sent with its key, headers, timestamp and compression, as often as requested", async () => {
+test("a page's record is sent with its key, headers, timestamp and compression, as many times as requested", async () => {
   const request = {
     ...{ topic: "orders", partition: 2, key: "alice", value: "hello", timestamp: 7, times: 3 },
     compression: "lz4" as const,

@@ -31,12 +31,23 @@ export async function encodeProduceRequest(
   if (value !== null && typeof value !== "string")
     throw new FieldFailure("value", "The value must be a string or null.");
   if (value === null && key === null) throw new FieldFailure("value", "A record without a value needs a key.");
-  if (partition !== null && !isWhole(partition)) throw new FieldFailure("partition", "It must be a partition number.");
+  if (partition !== null && !isWhole(partition))
+    throw new FieldFailure(
+      "partition",
+      `The partition must be a non-negative whole number, not ${JSON.stringify(partition)}.`,
+    );
   if (timestamp !== null && !isWhole(timestamp)) throw new FieldFailure("timestamp", "Enter a date and a time.");
   if (!isWhole(times) || times < 1 || times > SEND_RECORDS_MAX)
-    throw new FieldFailure("times", `It must be a whole number from 1 to ${SEND_RECORDS_MAX}.`);
+    throw new FieldFailure(
+      "times",
+      `The number of records must be a whole number from 1 to ${SEND_RECORDS_MAX}, not ${JSON.stringify(times)}.`,
+    );
   const codec = CODEC_NAMES.indexOf(compression);
-  if (codec < 0) throw new FieldFailure("compression", `It must be one of ${CODEC_NAMES.join(", ")}.`);
+  if (codec < 0)
+    throw new FieldFailure(
+      "compression",
+      `Unknown compression: ${JSON.stringify(compression)}. Use one of ${CODEC_NAMES.join(", ")}.`,
+    );
   const encoder = new TextEncoder();
   const record: RecordInput = {
     key: key === null ? null : await encodeField("key", String(key), keyFormat, registry),
@@ -69,7 +80,8 @@ async function encodeField(
     if (registry === null) throw new Failure(NO_REGISTRY);
     return await registry.encode(format, text);
   } catch (error) {
-    if (error instanceof SyntaxError) throw new FieldFailure(field, `This is not valid JSON: ${error.message}.`);
+    if (error instanceof SyntaxError)
+      throw new FieldFailure(field, `The ${field} is not valid JSON: ${error.message}.`);
     if (error instanceof EncodingError) throw new FieldFailure(field, error.message);
     throw error;
   }
@@ -79,7 +91,7 @@ function decodeBase64(field: string, text: string): Uint8Array {
   try {
     return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
   } catch {
-    throw new FieldFailure(field, "This is not valid base64.");
+    throw new FieldFailure(field, `The ${field} is not valid base64.`);
   }
 }
 

@@ -46,7 +46,7 @@ test("a record in a new partition is reported even if the leader's log end offse
   const silent = { ...VIEW, ends: { 2: 7, 3: 7 } };
   const back = { ...VIEW, highWatermark: 8, ends: { 1: 8, 2: 7, 3: 7 } };
   assert.deepEqual(describeChanges(silent, back), ["appended 1 7", "high-watermark 1 8"]);
-  // If the end of an existing log was unknown before, it is not clear which records are new.
+  // If the previous end offset of an existing log is unknown, the new records cannot be identified.
   const unknown = { ...VIEW, start: -1, highWatermark: -1, ends: {} };
   assert.deepEqual(
     describeChanges(unknown, VIEW).filter((each) => each.startsWith("appended")),
@@ -54,12 +54,12 @@ test("a record in a new partition is reported even if the leader's log end offse
   );
 });
 
-test("a failed leader's replacement produces events for the new leader and the smaller ISR", () => {
+test("a failover produces events for the new leader and the smaller ISR", () => {
   const after = { ...VIEW, leader: 2, epoch: 5, isr: [2, 3], ends: { 2: 7, 3: 7 } };
   assert.deepEqual(describeChanges(VIEW, after), ["leader 2 2,3", "isr 2 2,3"]);
 });
 
-test("a returning replica's truncation is reported, and so is its catch-up once it is in the ISR", () => {
+test("a returning replica's truncation and catch-up are reported", () => {
   const gone = withKnownEnds(VIEW, {
     ...VIEW,
     leader: 2,

@@ -24,8 +24,8 @@ const FROM_PROTOCOL = { via: "protocol" };
 
 /**
  * Returns events for the changes between two states of a partition. `count` returns the number of
- * the next metadata change. It replaces the partition epoch, which the protocol does not report to
- * clients.
+ * the next metadata change. This number is a substitute for the partition epoch, which the protocol
+ * does not report to clients.
  */
 export function partitionChanges(before: PartitionView, after: PartitionView, count: () => number): ReportedEvent[] {
   const changes: ReportedEvent[] = [];
@@ -84,8 +84,8 @@ function estimatePreviousEnd(before: PartitionView, after: PartitionView): numbe
 }
 
 /**
- * Keeps the last known end offsets of replicas that do not respond. They show how many records a
- * replica lost or gained when it returns.
+ * Keeps the last known end offsets of replicas that do not respond. These offsets show how many
+ * records a replica lost or gained when it returns.
  */
 export function withKnownEnds(before: PartitionView | undefined, after: PartitionView): PartitionView {
   return before === undefined ? after : { ...after, ends: { ...before.ends, ...after.ends } };

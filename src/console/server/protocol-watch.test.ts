@@ -22,7 +22,7 @@ const VIEW: PartitionView = {
   minInsync: 1,
 };
 
-/** A substitute for the brokers, which responds to every request with the current state. */
+/** A fake cluster that responds to every request with the current state. */
 class FakeTarget {
   readonly runtime = THIS_PROCESS;
   view = VIEW;

@@ -22,8 +22,8 @@ const POLL_MS = 250;
 const ROUNDS_PER_FULL_READ = 4;
 
 /**
- * Polls brokers that publish no events, and reports the changes as events. Their detail contains
- * `via: "protocol"`, because they have the time of a response, not that of the change.
+ * Polls brokers that publish no events, and reports the changes as events. The events are marked
+ * with `via: "protocol"`, because their time is that of the response, not of the change.
  */
 export class ProtocolWatch {
   private readonly target: Target;

@@ -29,7 +29,10 @@ export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster
     if (!Array.isArray(brokers) || !brokers.every((id) => Number.isSafeInteger(id) && id >= 0))
       throw new FieldFailure("brokers", "`brokers` must be a list of broker ids.");
     if (typeof replicationFactor !== "number" || !Number.isSafeInteger(replicationFactor) || replicationFactor < 1)
-      throw new FieldFailure("replicationFactor", "It must be a whole number of at least 1.");
+      throw new FieldFailure(
+        "replicationFactor",
+        `The replication factor must be a whole number of at least 1, not ${JSON.stringify(replicationFactor)}.`,
+      );
     const moves = await target.ask(async (admin) => {
       const [{ partitions }] = await describeTopics(admin, [name]);
       const found = spreadReplicas(partitions, brokers, replicationFactor).flatMap(

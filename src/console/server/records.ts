@@ -12,8 +12,8 @@ import type { SchemaKey, SchemaRegistry } from "./registry/schema-registry.js";
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
 export const SHOWN_BYTES = 16 * 1024;
 /**
- * Maximum number of guessed GUIDs that are looked up for one fetch. In another format that begins
- * with the byte 1, every record would otherwise cause a request.
+ * Maximum number of guessed GUIDs that are looked up for one fetch. Without this limit, data in
+ * another format that begins with the byte 1 would cause one request per record.
  */
 const GUESSES_MAX = 16;
 

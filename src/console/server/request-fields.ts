@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { Failure } from "../../admin/failure.js";
 
-/** An error in a field that a person filled in. The page shows the message next to that field. */
+/** An error in a field that the user filled in. The page shows the message next to that field. */
 export class FieldFailure extends Failure {
   readonly field: string;
 
@@ -22,7 +22,7 @@ export function wholeNumber(context: Context, name: string, fallback: number): n
 }
 
 /**
- * Throws a `Failure` unless the person typed the item's name, which is required before an
+ * Throws a `Failure` unless the user typed the item's name, which is required before an
  * irreversible change.
  */
 export function expectTyped(

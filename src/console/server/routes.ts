@@ -11,12 +11,15 @@ import { addTopicRoutes } from "./topic-routes.js";
 import { addTransactionRoutes } from "./transaction-routes.js";
 import { addWhyRoute } from "./why-route.js";
 
-/** A function that adds routes from another folder for the same cluster. */
+/** A function that adds further routes for the same cluster, such as those of the lessons. */
 export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
 
-/** A POST route that does not change the cluster, but whose reads appear in the event feed. */
+/**
+ * Path of a POST route that does not change the cluster, but whose reads appear in the event feed.
+ */
 const READ_EACH_PATH = "/api/read-each";
-const READ_ONLY_ADVICE = "To make changes, start it without --read-only, and without read.only in its clusters file.";
+const READ_ONLY_ADVICE =
+  "To make changes, start the console without --read-only, and without read.only in its clusters file.";
 
 /**
  * Adds the console's API. All responses are JSON. An error has the form `{error, advice, field}`,
@@ -30,7 +33,7 @@ export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes
       return context.json({ error: error.message, advice: error.advice, field }, 409);
     }
     if (error instanceof SyntaxError) return context.json({ error: "The request is not valid JSON.", advice: "" }, 400);
-    return context.json({ error: `Internal error of the console: ${messageOf(error)}`, advice: "" }, 500);
+    return context.json({ error: `Internal error in the console: ${messageOf(error)}`, advice: "" }, 500);
   });
   app.post("*", async (context, next) => {
     const { path } = context.req;

@@ -20,7 +20,7 @@ export interface ConsoleOptions extends ClusterOptions {
 /** One of several clusters of a console. */
 export interface NamedCluster extends ClusterOptions {
   /**
-   * Name of the cluster in the header and in addresses. It may contain letters, digits, "-" and
+   * Name of the cluster in the page header and in URLs. It may contain letters, digits, "-" and
    * "_".
    */
   readonly name: string;
@@ -30,8 +30,8 @@ export interface NamedCluster extends ClusterOptions {
 }
 
 /**
- * Serves the console of a cluster that this program runs, either as processes or within itself. The
- * console can inject faults into its brokers.
+ * Serves the console of a cluster that this program runs, either as child processes or in-process.
+ * The console can inject faults into its brokers.
  */
 export function serveConsole(
   cluster: RunningCluster,
@@ -48,7 +48,7 @@ export function serveConsoleOf(bootstrapServers: string, options: ConsoleOptions
   return serveConsoleOfAll([{ ...options, name: "", bootstrapServers }], options.host, options.port);
 }
 
-/** Serves one console for several clusters. The console opens with the first one. */
+/** Serves one console for several clusters. The console opens with the first cluster. */
 export function serveConsoleOfAll(
   clusters: readonly NamedCluster[],
   host: string,

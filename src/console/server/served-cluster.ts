@@ -9,7 +9,7 @@ import type { Target } from "./target.js";
 /** Faults that only Holdfast can inject, because its own brokers simulate them. */
 const HOLDFAST_FAULTS: ReadonlySet<string> = new Set(["partition", "slow-disk"]);
 
-// These routes also run within a page, which has no process.
+// `process` may be undefined, because these routes also run in the browser.
 const usesNpx = globalThis.process?.env.npm_command !== undefined;
 
 /** The cluster that a set of routes serves, with the services that belong to it. */
@@ -25,7 +25,7 @@ export interface ServedCluster {
   readonly clusters?: readonly string[];
 }
 
-/** Adds an event for a change that a person made through the console. */
+/** Adds an event for a change that the user made through the console. */
 export function audit(feed: ConsoleFeed, action: string): void {
   feed.add({ broker: -1, kind: "action", cause: action });
 }
@@ -33,7 +33,7 @@ export function audit(feed: ConsoleFeed, action: string): void {
 /** Returns the reason why faults cannot be injected into the cluster, or null if they can. */
 export function noFaultsReason(target: Target): string | null {
   if (target.local === null)
-    return "Only the program that started the brokers can inject faults. Use its console, for example that of `holdfast up`.";
+    return "Only the program that started the brokers can inject faults. Use its console, for example the one that `holdfast up` starts.";
   return target.readOnly ? "This console is read-only." : null;
 }
 

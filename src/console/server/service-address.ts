@@ -1,6 +1,6 @@
 /** The address of an HTTP service, separated from its credentials. */
 export interface ServiceAddress {
-  /** Address without credentials, query and final slash. */
+  /** Address without credentials, query and trailing slash. */
   readonly shownUrl: string;
   /** Value of the Authorization header; null if the address has no credentials. */
   readonly authorization: string | null;

@@ -24,17 +24,17 @@ const OPERATION_RETRY_LIMIT_MS = 15_000;
 export class Target {
   readonly bootstrapServers: string;
   /**
-   * The cluster if this program runs it; null if it runs elsewhere and can be reached only through
-   * the Kafka protocol.
+   * The cluster, if this program runs it; null for a remote cluster, which is reachable only
+   * through the Kafka protocol.
    */
   readonly local: RunningCluster | null;
   readonly readOnly: boolean;
   /**
-   * HTTP addresses of brokers that run elsewhere. Empty if the addresses are unknown or the brokers
-   * publish no events.
+   * HTTP addresses of remote brokers. Empty if the addresses are unknown or the brokers publish no
+   * events.
    */
   readonly http: readonly HttpAddress[];
-  /** Connections to the brokers, and the clock that they use. */
+  /** Runtime that provides the connections to the brokers and the clock. */
   readonly runtime: ClientRuntime;
   /** Value of --command-config for the commands that pages show; null if they need none. */
   readonly commandConfig: string | null;
@@ -111,13 +111,13 @@ export class Target {
 
   /**
    * Returns the shared connections. They are replaced whenever a broker starts, stops or is paused,
-   * because requests would otherwise wait for the paused broker.
+   * because requests would otherwise wait for a paused broker.
    */
   private async connection(): Promise<Admin> {
     const reachable = this.reachable();
     if (this.shared !== null && this.sharedAddresses === reachable) return this.shared;
     const previous = this.shared;
-    // Close the former connections later, so that pending requests can complete.
+    // Close the old connections later, so that pending requests can complete.
     if (previous !== null)
       this.runtime.later(REQUEST_TIMEOUT_MS, () => void previous.then((admin) => admin.close()), false);
     const opening = Admin.connect(reachable, undefined, PAGE_RETRY_LIMIT_MS, this.runtime);

@@ -106,9 +106,9 @@ declare module "@tanstack/react-router" {
 }
 
 interface PagesProps {
-  /** History that holds the addresses of the pages. */
+  /** Navigation history of the router. */
   readonly history: RouterHistory;
-  /** Path prefix of all addresses. */
+  /** Path prefix of all URLs. */
   readonly basepath?: string;
   readonly tools?: Tools;
 }

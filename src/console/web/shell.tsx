@@ -41,7 +41,9 @@ export function Shell() {
     document.querySelector(".nav-link.active")?.scrollIntoView({ inline: "center", block: "nearest" });
   }, [name]);
   const isFirst = pathname === "/";
-  /** Whether the page has a single subject, so its header needs only a link to the console. */
+  /**
+   * Whether the page is the first page or a lesson, whose header needs only a link to the console.
+   */
   const isStage = isFirst || isLearning;
   const tools = useContext(ToolsContext);
   return (
@@ -77,7 +79,7 @@ export function Shell() {
           )}
         </nav>
         {isStage ? (
-          // The page itself shows here which brokers are running.
+          // The page fills this element with the list of running brokers.
           <span className="top-end running" id="running" />
         ) : (
           <div className="top-end">

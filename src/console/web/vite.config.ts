@@ -57,7 +57,10 @@ function shellStyle(): string {
     .trim();
 }
 
-/** Writes the critical styles into the page, and moves the links to the other styles to its end. */
+/**
+ * Writes the critical styles into the page, and moves the links to the remaining style sheets to
+ * the end of the page.
+ */
 function withStyle(html: string, css: string): string {
   const links: string[] = [];
   return html
@@ -76,8 +79,8 @@ const NO_SCRIPT = "<noscript> They need JavaScript, which is switched off here.<
 const TAB_PAGE = "tab.html";
 
 /**
- * Changes the console's page so that its brokers run in a worker and its routes are in the address
- * after the `#`.
+ * Changes the console's page so that its brokers run in a worker and its routes are in the URL
+ * fragment.
  */
 function withOwnBrokers(html: string): string {
   return html
@@ -124,7 +127,10 @@ function sitePage(): Plugin {
   };
 }
 
-/** Adds the page with its own brokers to the console. Both share their scripts and styles. */
+/**
+ * Adds the page with simulated brokers to the console's build. The two share their scripts and
+ * styles.
+ */
 function tabPage(): Plugin {
   const source = fileURLToPath(new URL("index.html", import.meta.url));
   const { version } = JSON.parse(
@@ -153,7 +159,7 @@ function tabPage(): Plugin {
 
 function pageIn(bundle: Parameters<Extract<Plugin["generateBundle"], (...args: never) => unknown>>[1], name: string) {
   const page = bundle[name];
-  if (page?.type !== "asset") throw new Error(`The build wrote no ${name}.`);
+  if (page?.type !== "asset") throw new Error(`The build did not produce ${name}.`);
   return page;
 }
 
@@ -189,7 +195,7 @@ export default defineConfig(({ mode }) => ({
       input: (mode === "site" ? ["index.html"] : ["index.html", TAB_PAGE]).map((page) =>
         fileURLToPath(new URL(page, import.meta.url)),
       ),
-      // Put the code that both pages load first into one file instead of fifteen small ones.
+      // Put the startup code of both pages into one file instead of fifteen small ones.
       output:
         mode === "site" ? {} : { codeSplitting: { groups: [{ name: "app", tags: ["$initial"], minShareCount: 2 }] } },
       // The bundler warns about slow steps, which would confuse users who start a fresh clone on a

@@ -1,6 +1,6 @@
 import type { ConsoleEvent, StoryBase } from "../../console/event.js";
 
-/** A broker, named by its role at the start of the chapter. `all` means every broker. */
+/** A broker, identified by its role at the start of the chapter. `all` means every broker. */
 export type Role = "leader" | "copy" | "third" | "all";
 
 /**
@@ -67,7 +67,7 @@ export interface Expected {
   readonly topic?: string;
   readonly offset?: number;
   readonly cause?: string;
-  /** Broker to which the event belongs. */
+  /** Broker on which the event occurs. */
   readonly broker?: Exclude<Role, "all">;
   /** State of the process, program, group or transaction that the event is about. */
   readonly state?: string;
@@ -102,7 +102,7 @@ export interface Move {
   readonly say: string;
   /** Whether the move loses data. */
   readonly danger?: boolean;
-  /** Whether the move does not solve the problem. The chapter then starts over. */
+  /** Whether the move fails to solve the problem, in which case the chapter starts over. */
   readonly isTrap?: boolean;
 }
 
@@ -242,7 +242,10 @@ export function movesTo({ steps }: Chapter, id: string | null = null): readonly 
   return way;
 }
 
-/** The demonstration of a wrong answer, in another chapter where this answer is right. */
+/**
+ * The demonstration of a wrong answer. It plays another chapter, in which the answer would be
+ * right.
+ */
 export interface WhatIf {
   readonly answer: Answer;
   /** The chapter in which the learner gave the answer. */
@@ -290,7 +293,10 @@ export class ChapterRun {
     return this.move === null && this.completedMoves.at(-1)?.isTrap === true;
   }
 
-  /** Whether the learner has copied the message to another topic, whose events the page lacks. */
+  /**
+   * Whether the learner has copied the message to another topic, whose events the page does not
+   * receive.
+   */
   get isMoved(): boolean {
     return this.completedMoves.some((move) => move.do.some((action) => action.do === "make"));
   }

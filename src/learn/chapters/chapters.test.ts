@@ -21,7 +21,7 @@ test("each step of a chapter has at most 40 words, and each sentence at most 16"
   }
 });
 
-test("in every chapter, links lead to existing chapters, questions have one right answer, and moves expect events", () => {
+test("every chapter has valid links, questions and moves", () => {
   for (const { id, steps, next } of EVERY_CHAPTER) {
     for (const each of next) assert.notEqual(chapterOf(each), null, `${id} leads to ${each}`);
     for (const see of steps.flatMap(({ answers = [] }) => answers.flatMap((answer) => answer.see ?? []))) {
@@ -41,7 +41,7 @@ function event(kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): Console
   return { seq: 1, tNs: 0, broker: 1, ...more, kind };
 }
 
-test("a move is complete when its events have arrived in order; a forbidden event is reported", () => {
+test("a move is complete when its expected events have arrived in order", () => {
   const late = chapterOf("late");
   assert.ok(late);
   const run = new ChapterRun(late, CAST);

@@ -178,7 +178,8 @@ export const early: Chapter = {
         {
           button: "Send",
           do: [send("Rent paid", { acks: 1 })],
-          // The acknowledgement does not wait for the followers, but the text is about them.
+          // Wait for the followers, because the text describes them but the acknowledgement does
+          // not wait for them.
           expect: [{ kind: "high-watermark", offset: 1 }],
           say: "All three replicas have it.",
         },
@@ -344,8 +345,9 @@ export const refused: Chapter = {
       moves: [
         {
           button: "Kill broker {copy}, then send",
-          // While the broker is still in the ISR, the leader would store the message. And until the
-          // producer gives up, a retry could succeed during the next move.
+          // Wait until the broker has left the ISR, because the leader would otherwise store the
+          // message. Also wait until the producer gives up, because a retry could otherwise succeed
+          // during the next move.
           do: [kill("copy"), awaitEvents(1), send("First try")],
           expect: [{ kind: "isr", isr: ["leader", "third"] }, { kind: "refused" }, { kind: "answer" }],
           never: [{ kind: "acknowledged" }],
@@ -364,7 +366,7 @@ export const refused: Chapter = {
       ],
     },
   ],
-  end: "An error is honest: you know that the message was not accepted.",
+  end: "An error is useful: you know that the message was not accepted.",
   next: ["early", "quorum"],
 };
 
@@ -564,6 +566,6 @@ export const twice: Chapter = {
       ],
     },
   ],
-  end: "No response does not mean that it was not stored. An idempotent producer can safely retry.",
+  end: "A message may be stored even if no response comes. An idempotent producer can safely retry.",
   next: ["slow", "late"],
 };

@@ -72,8 +72,8 @@ export interface ChapterHost {
 }
 
 /**
- * Some actions first wait for all events that the move expects before the first event of this kind.
- * For example, a restarted broker must be registered before it can be elected.
+ * Event kinds by action. Such an action first waits for all expected events that precede the first
+ * event of its kind. For example, a restarted broker must be registered before it can be elected.
  */
 const WAITS_FOR: Partial<Record<ChapterAction["do"], ConsoleEventKind>> = { read: "read", elect: "leader" };
 

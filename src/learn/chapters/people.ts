@@ -42,7 +42,7 @@ export const mistake: Chapter = {
   next: ["all", "alone"],
 };
 
-/** Sends three orders, of which the second is invalid. */
+/** A move that sends three orders, the second of which is invalid. */
 const orders: Move = {
   button: "Send three orders",
   do: [send("soup"), send("?!#"), send("cake")],

@@ -87,7 +87,7 @@ export const last: Chapter = {
   copies: 3,
   // Each new message closes the previous segment, because Kafka compacts only closed segments.
   configs: { "cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0" },
-  scene: "This topic has prices, with the product as key. The brokers compact it from time to time.",
+  scene: "This topic stores prices, keyed by product. The brokers compact it from time to time.",
   steps: [
     {
       moves: [

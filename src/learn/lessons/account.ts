@@ -61,7 +61,9 @@ export class Account {
     this.replicas = view?.replicas.length ?? 0;
   }
 
-  /** Drops the collected data about programs, but keeps the state of the topic. */
+  /**
+   * Discards the data collected about producers and consumers, but keeps the state of the topic.
+   */
   clearPrograms(): void {
     for (const list of [this.acknowledgements, this.elections, this.failedValues, this.readRanges]) list.length = 0;
     this.storedWithoutAcks = 0;
@@ -69,7 +71,7 @@ export class Account {
 
   apply(event: ConsoleEvent): void {
     const { kind, broker, offset = -1, detail = {}, tNs } = event;
-    // An event without a topic concerns the whole cluster, so it counts.
+    // An event without a topic concerns the whole cluster, so it is not skipped.
     if ((event.topic ?? this.topic) !== this.topic || (event.partition ?? 0) !== 0) return;
     switch (kind) {
       case "produce-received":

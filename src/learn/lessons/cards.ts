@@ -1,6 +1,6 @@
 import { FIRST_SCENE } from "./first-scene.js";
 
-/** A flash card with a question. The learner thinks of the answer before turning the card. */
+/** A flash card with a question. The learner thinks of the answer before flipping the card. */
 export interface Card {
   readonly id: string;
   readonly question: string;
@@ -75,7 +75,7 @@ export const CARDS: readonly Card[] = [
   },
   {
     id: "mistake",
-    question: "What does replication not protect against?",
+    question: "What can't replication protect you from?",
     answer: "Mistakes: they are replicated too.",
     scene: "mistake",
   },

@@ -32,9 +32,8 @@ export function findSyntaxError(code: string, errorOf: (code: string) => string 
 }
 
 /**
- * Guesses the line of an endless loop. `after` is the last line that is known to have run. The loop
- * is probably the first one at or after this line. If there is none, it is the last one before this
- * line.
+ * Guesses the line of an endless loop. `after` is the last line that is known to have run. Chooses
+ * the first loop at or after that line or, if there is none, the last loop before it.
  */
 export function guessLoopLine(code: string, after: number): number {
   const lines = code.split("\n");

@@ -12,7 +12,7 @@ function guess(step: number, answer: number): Guessed {
   return createGuess({ chapter: "group", step, ask: "When does Ben take over?" }, ANSWERS[answer], ANSWERS);
 }
 
-test("a wrong guess is listed with the right answer, and a right guess is not listed", () => {
+test("only wrong guesses are listed, each with the right answer", () => {
   assert.equal(guess(3, 1).right, "");
   assert.equal(
     guessesText([guess(3, 0)]),
@@ -20,14 +20,14 @@ test("a wrong guess is listed with the right answer, and a right guess is not li
   );
 });
 
-test("a new guess replaces the earlier one for the same question, and only the last 200 are kept", () => {
+test("only the latest guess for each of the last 200 questions is kept", () => {
   assert.deepEqual(withGuess([guess(1, 0), guess(3, 0)], guess(1, 1)), [guess(3, 0), guess(1, 1)]);
   let all: readonly Guessed[] = [];
   for (let step = 0; step < 300; step++) all = withGuess(all, guess(step, 0));
   assert.deepEqual([all.length, all.at(-1)?.step], [200, 299]);
 });
 
-test("stored guesses are read unchanged, and invalid stored data is rejected", () => {
+test("stored guesses are restored only if they are valid", () => {
   const all = [guess(1, 0), guess(3, 1)];
   assert.deepEqual(readGuesses(JSON.stringify(all)), all);
   for (const text of ["", "{}", "[1]", '[{"chapter":"group"}]', '[{"step":1}]', "null", "[null]"])

@@ -17,7 +17,7 @@ export interface Guessed {
   readonly why: string;
 }
 
-/** Maximum number of stored answers. There are fewer questions than that. */
+/** Maximum number of stored answers. The chapters have fewer questions than this. */
 const GUESSES_MAX = 200;
 
 export function createGuess(
@@ -29,7 +29,7 @@ export function createGuess(
   return { ...place, said, reply, right: best?.say ?? "", why: best?.reply ?? "" };
 }
 
-/** Returns the answers with the new one at the end. */
+/** Returns the answers with `guess` appended. */
 export function withGuess(all: readonly Guessed[], guess: Guessed): readonly Guessed[] {
   const others = all.filter(({ chapter, step }) => chapter !== guess.chapter || step !== guess.step);
   return [...others, guess].slice(-GUESSES_MAX);

@@ -6,7 +6,7 @@ export interface Question<Id extends string = string> {
   readonly answers: readonly { readonly id: Id; readonly say: string }[];
 }
 
-/** A part of the time from a message's arrival at the leader to its acknowledgement. */
+/** A phase between a message's arrival at the leader and its acknowledgement. */
 export type PathPart = "write" | "copy" | "yes";
 
 export const STOPS_QUESTION: Question<PathPart> = {
@@ -18,7 +18,7 @@ export const STOPS_QUESTION: Question<PathPart> = {
   ],
 };
 
-/** For each wrong guess, the case in which it would be right. */
+/** Reply to each wrong guess, which says when that guess would be right. */
 export const WRONG_GUESS_REPLIES: Readonly<Record<PathPart, string>> = {
   write: "With one replica on a slow disk, you would be right.",
   copy: "With replicas on another continent, you would be right.",
@@ -60,7 +60,7 @@ function partOf(key: string): Stop["part"] {
 }
 
 /**
- * Returns the duration of each part in ms, or null if the message has not been acknowledged yet.
+ * Returns the duration of each phase in ms, or null if the message has not been acknowledged yet.
  */
 export function partDurations(stops: readonly Stop[]): Readonly<Record<PathPart, number>> | null {
   const at = (key: string): number | undefined => stops.find((stop) => stop.key === key)?.ms;

@@ -12,7 +12,7 @@ export interface Cell {
 export interface BrokerLog {
   /** Messages by offset. Messages from before the first event are missing. */
   readonly cells: Cell[];
-  /** High watermark as this broker knows it. Consumers get the messages below it. */
+  /** High watermark as known to this broker. Consumers can read only the messages below it. */
   highWatermark: number;
 }
 

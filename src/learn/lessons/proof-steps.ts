@@ -25,8 +25,8 @@ const CONSOLE_CLIENT = /^holdfast-breakdown-/;
 
 /**
  * Returns the steps of the proof. `countsConsoleClients` says whether messages from the console's
- * own producer count. They must count on a page with simulated brokers, because it has no other
- * producer.
+ * own producer are accepted as proof. A page with simulated brokers needs this, because it has no
+ * other producer.
  */
 export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] {
   return [
@@ -71,7 +71,7 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
       },
     },
     {
-      heading: "Kill the leader while it writes.",
+      heading: "Kill the leader while your program writes.",
       text: "The leader is the broker that receives your lines. Your program may wait for a moment.",
       commands: (leader) => [
         `npx holdfast topic describe ${PROOF_TOPIC}`,
@@ -94,7 +94,7 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
     },
     {
       heading: "Count.",
-      text: "Read everything. Your consumer commits how far it has read.",
+      text: "Read everything. Your consumer commits the offset that it has reached.",
       commands: () => [`npx holdfast consume ${PROOF_TOPIC} --group me --from-beginning | wc -l`],
       code: consumerCode(PROOF_TOPIC),
       check(account) {

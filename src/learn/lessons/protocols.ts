@@ -16,17 +16,19 @@ export type ConsumerReport = {
   readonly group: string;
   readonly name: string;
   readonly state: "assigned" | "killed" | "failed";
-  /** Partitions that the coordinator's last response left the consumer, separated by commas. */
+  /**
+   * Partitions that the consumer owns after the coordinator's last response, separated by commas.
+   */
   readonly partitions: string;
 };
 
-/** One group, as its consumers and its coordinator have reported it. */
+/** The state of one consumer group, as reported by its consumers and its coordinator. */
 export interface Side {
   readonly protocol: GroupProtocol;
   group: string;
-  /** Partitions of each living consumer, by name. */
+  /** Partitions of each live consumer, by name. */
   readonly owned: Map<string, readonly number[]>;
-  /** Time at which the victim was killed, in ns; null while it lives. */
+  /** Time at which the consumer was killed, in ns; null until then. */
   killedNs: number | null;
   /** Time from the kill until the survivors owned all partitions, in ns; null until then. */
   takeoverNs: number | null;
@@ -65,7 +67,7 @@ function applyGroupEvent(side: Side, event: ConsoleEvent): void {
 }
 
 function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
-  // The result stays as it is, even if the consumers end afterwards.
+  // Keep the final result, even if the consumers stop afterwards.
   if (side.takeoverNs !== null) return;
   if (state === "failed") {
     side.problem = `${name} failed: ${event.cause}`;
@@ -95,7 +97,7 @@ function addLine({ killedNs, takeoverNs, lines }: Side, { seq, tNs }: ConsoleEve
   if (killedNs !== null && takeoverNs === null) lines.push({ seq, afterNs: tNs - killedNs, text });
 }
 
-/** Returns the living consumer that owns each partition, or null if there is none. */
+/** Returns the live consumer that owns each partition, or null if there is none. */
 export function ownersOf({ owned }: Side): (string | null)[] {
   return Array.from(
     { length: PARTITION_COUNT },
@@ -105,7 +107,7 @@ export function ownersOf({ owned }: Side): (string | null)[] {
 
 export type Phase = "before" | "joining" | "shared" | "waiting" | "over";
 
-/** Returns how far the lesson has come in both groups. */
+/** Returns the phase that the lesson has reached in both groups. */
 export function phaseOf(sides: readonly Side[]): Phase {
   if (sides.every(({ group }) => group === "") || sides.some(({ problem }) => problem !== null)) return "before";
   if (sides.every(({ takeoverNs }) => takeoverNs !== null)) return "over";
@@ -151,7 +153,7 @@ export const PROTOCOLS_QUESTION = {
   ],
 } as const;
 
-/** Returns the answer to `PROTOCOLS_QUESTION` that the groups have given. */
+/** Returns the answer to `PROTOCOLS_QUESTION` that follows from the groups' behaviour. */
 export function observedAnswer(sides: readonly Side[]): string {
   const keeping = sides.filter(({ givenUp }) => givenUp === 0);
   return keeping.length === sides.length ? "both" : (keeping[0]?.protocol ?? "neither");

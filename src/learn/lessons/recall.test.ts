@@ -22,7 +22,7 @@ function shownCards(deck: Deck, turns: number, unknown: readonly number[]): numb
   return found;
 }
 
-test("a card that the learner did not know returns after two other cards, and a known card does not return on the same day", () => {
+test("only a card that the learner did not know is repeated on the same day, after two other cards", () => {
   assert.deepEqual(shownCards(NEW_DECK, 9, [0]), [0, 1, 2, 0, 3, 4]);
   assert.deepEqual(shownCards(NEW_DECK, 9, [3]), [0, 1, 2, 3, 4, 3]);
   assert.deepEqual(shownCards(NEW_DECK, 9, []), [0, 1, 2, 3, 4]);
@@ -48,14 +48,14 @@ test("a known card returns after 1, 3, 7 and 21 days, and then every 21 days", (
   assert.equal(daysUntilNext(deck, one, day), 1, "after a wrong answer, the intervals start over");
 });
 
-test("without cards there is no next card, and a wrong clock does not block a card forever", () => {
+test("choosing the next card handles an empty deck and a wrong clock", () => {
   assert.equal(nextCard(NEW_DECK, [], TODAY), null);
   assert.equal(daysUntilNext(NEW_DECK, [], TODAY), null);
   const later = withAnswer(NEW_DECK, fiveCards[0].id, true, TODAY + 5000);
   assert.equal(nextCard(later, fiveCards.slice(0, 1), TODAY), fiveCards[0]);
 });
 
-test("a day begins at the learner's midnight", () => {
+test("a day begins at midnight in the learner's time zone", () => {
   const midnight = Date.UTC(2026, 0, 2);
   assert.equal(dayAt(midnight, 0) - dayAt(midnight - 1, 0), 1);
   // At midnight in Berlin, it is 11 p.m. in UTC.
@@ -63,7 +63,7 @@ test("a day begins at the learner's midnight", () => {
   assert.equal(dayAt(midnight - 3_600_001, -60), dayAt(midnight, 0) - 1);
 });
 
-test("a stored deck can be read again, and a damaged deck is rejected", () => {
+test("a stored deck is restored only if it is intact", () => {
   const deck = withAnswer(withAnswer(NEW_DECK, "why", true, TODAY), "first", false, TODAY);
   assert.deepEqual(readDeck(JSON.stringify(deck)), deck);
   for (const text of [

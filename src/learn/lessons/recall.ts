@@ -14,7 +14,7 @@ interface Answered {
   readonly known: number;
   /** First day on which the card is due. */
   readonly day: number;
-  /** Turn from which the card may be shown again. */
+  /** First turn in which the card may be shown again. */
   readonly turn: number;
 }
 
@@ -37,8 +37,7 @@ export function withAnswer({ turn, answered }: Deck, id: string, isKnown: boolea
 
 /**
  * Returns the next card. Cards that are due come first, followed by new cards. If no card is due or
- * new, a card that the learner did not know returns early, because no other cards are left to show
- * before it.
+ * new, a card that the learner did not know is shown again early, because no other cards are left.
  */
 export function nextCard(deck: Deck, cards: readonly Card[], today: number): Card | null {
   const due = cards.filter(({ id }) => dayOf(deck, id, today) <= today);

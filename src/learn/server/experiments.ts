@@ -12,15 +12,15 @@ const RETRY_MS = 20;
 
 /**
  * Recreates the topic of the experiment, so that its log is empty. The topic has two replicas, and
- * one of them is enough to acknowledge a message. When only one of them has restarted, a third
- * broker is needed for a majority of the controllers.
+ * one replica is enough to acknowledge a message. When only one replica's broker has restarted, a
+ * third broker is needed for a majority of the controllers.
  */
 export async function prepareStaleReplica(target: Target): Promise<{ topic: string; replicas: readonly number[] }> {
   requireTemporaryCluster(target);
   const up = runningBrokers(target);
   if (up.length < 3)
     throw new Failure(
-      "This needs three running brokers: two with a replica, and a third for a majority of the controllers.",
+      "This experiment needs three running brokers: two with a replica, and a third for a majority of the controllers.",
       "Start all.",
     );
   const replicas = up.slice(0, 2);
@@ -60,9 +60,12 @@ async function recreateTopic(
   });
 }
 
-/** Names of topics for chapters. They are recreated for each run and deleted afterwards. */
+/**
+ * Pattern of the topic names for chapters. These topics are recreated for each run and deleted
+ * afterwards.
+ */
 const CHAPTER_TOPIC = /^lesson-[a-z]+$/;
-/** Names of topics that belong to the page, so their data may be lost. */
+/** Pattern of the topic names that belong to the page. The data of these topics may be lost. */
 const OWN_TOPIC = /^breakdown(-|$)/;
 
 /** Names of topics for lessons that have their own page. */
@@ -129,7 +132,7 @@ export async function requireSafeWipe(target: Target, broker: number | null): Pr
   const others = new Set(runningBrokers(target).filter((id) => id !== broker));
   if (others.size * 2 <= target.localIds.length)
     throw new Failure(
-      `Broker ${broker}'s disk can only be wiped while a majority of brokers runs without it.`,
+      `Broker ${broker}'s disk can only be wiped while a majority of brokers keeps running without it.`,
       "Start the other brokers first.",
     );
   const topics = await target.ask((admin) => describeTopics(admin, null));

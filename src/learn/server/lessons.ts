@@ -16,14 +16,14 @@ interface Lesson {
   readonly topics: Set<string>;
   /** Brokers that the lesson has killed or paused, and whose state has not changed since. */
   readonly brokers: Set<RunningBroker>;
-  /** The lesson's faults of the network and of disks, each with a function that ends it. */
+  /** The lesson's network and disk faults, each with a function that ends the fault. */
   readonly faults: { readonly brokers: readonly number[]; end(): Promise<void> }[];
   isOver: boolean;
 }
 
 /**
- * Records the topics and faults of each lesson, so that the end of a lesson undoes these and nothing
- * else. Each page chooses a random id for its lesson. Calls must not overlap.
+ * Records the topics and faults of each lesson, so that the end of a lesson undoes only its own
+ * changes. Each page chooses a random id for its lesson. Calls must not overlap.
  */
 export class Lessons {
   private readonly target: Target;
@@ -36,8 +36,8 @@ export class Lessons {
   }
 
   /**
-   * Gives a lesson the topics that the learner will create in it. A topic that already exists is
-   * the user's own, unless another open lesson has it.
+   * Reserves the topics that the learner will create in a lesson. A topic that already exists
+   * belongs to the user and is not reserved, unless another open lesson has reserved it.
    */
   async begin(id: string, topics: readonly string[]): Promise<void> {
     const lesson = this.open(id);
@@ -46,7 +46,10 @@ export class Lessons {
       if (this.isInUse(topic) || !existing.some(({ name }) => name === topic)) lesson.topics.add(topic);
   }
 
-  /** Gives a lesson a topic that it is about to recreate. Other lessons no longer have the topic. */
+  /**
+   * Assigns a topic to a lesson that is about to recreate it, and removes the topic from all other
+   * lessons.
+   */
   takeTopic(id: string, topic: string): void {
     const lesson = this.open(id);
     for (const { topics } of this.byId.values()) topics.delete(topic);
@@ -67,7 +70,7 @@ export class Lessons {
       for (const fault of faults) lesson.faults.push({ brokers: ids, end: await cluster.faults.add(fault) });
       return executeCommand(cluster, { ...request, verb: "processes" });
     }
-    // A broker that the user has already stopped stays the user's to start.
+    // The lesson must not restart a broker that the user had already stopped.
     const intact = targets.filter((each) => each.state === "running" || lesson.brokers.has(each));
     const processes = await executeCommand(cluster, request);
     for (const each of intact) if (each.state !== "running") keepUntilChanged(lesson, each);
@@ -75,8 +78,8 @@ export class Lessons {
   }
 
   /**
-   * Ends a lesson's faults, and deletes its topics unless another open lesson has them. Calls
-   * `beforeDeleting` first if there are any. Returns the names of the deleted topics.
+   * Ends a lesson's faults, and deletes its topics unless another open lesson uses them. Calls
+   * `beforeDeleting` first if any topic will be deleted. Returns the names of the deleted topics.
    */
   async end(id: string, beforeDeleting: () => void): Promise<string[]> {
     const lesson = this.get(id);
@@ -103,7 +106,10 @@ export class Lessons {
     return [...this.byId.values()].some(({ topics, isOver }) => !isOver && topics.has(topic));
   }
 
-  /** Returns a lesson. Throws a `Failure` if it has ended, because nobody would clean up again. */
+  /**
+   * Returns an open lesson. Throws a `Failure` if the lesson has ended, because later changes would
+   * never be cleaned up.
+   */
   private open(id: string): Lesson {
     const lesson = this.get(id);
     if (lesson.isOver) throw new Failure("This lesson has ended.", "Reload the page to start it again.");
@@ -119,7 +125,10 @@ export class Lessons {
   }
 }
 
-/** Adds a broker to a lesson until its state changes. Any later fault has another cause. */
+/**
+ * Attributes a broker's fault to a lesson until the broker's state changes, because any later fault
+ * has another cause.
+ */
 function keepUntilChanged({ brokers }: Lesson, broker: RunningBroker): void {
   const { state, stateListeners } = broker;
   const onState = (): void => {
@@ -131,7 +140,7 @@ function keepUntilChanged({ brokers }: Lesson, broker: RunningBroker): void {
   stateListeners.add(onState);
 }
 
-/** Deletes those of the topics that exist, and returns their names. */
+/** Deletes the given topics if they exist, and returns the names of the deleted topics. */
 export function deleteExistingTopics(target: Target, topics: readonly string[]): Promise<string[]> {
   return target.as(
     "holdfast-lesson",

@@ -5,8 +5,8 @@ import type { Target } from "../../console/server/target.js";
 import { announceRun, clientOf } from "./story-actions.js";
 
 /**
- * Transactional id of the program. It is always the same, so a restarted program aborts the
- * transaction that it left open.
+ * Transactional id of the program. It never changes, so a restarted program aborts the transaction
+ * that it left open.
  */
 const TRANSACTIONAL_ID = "breakdown-bank";
 
@@ -14,7 +14,7 @@ export interface PaymentRequest {
   readonly topic: string;
   /** Values of the messages in the transaction, in order. */
   readonly values: readonly string[];
-  /** Producer run id of each message. */
+  /** Id of the producer run for each message. */
   readonly runs: readonly string[];
   /**
    * Whether the program commits the transaction. Otherwise it crashes after sending the messages,

@@ -20,8 +20,8 @@ import {
 } from "../lessons/protocols.js";
 
 /**
- * Session timeout of the classic members, in ms. It is Kafka's default for both protocols, and the
- * shortest one that brokers allow for the consumer protocol by default.
+ * Session timeout of the classic members, in ms. This is Kafka's default for both protocols, and
+ * the shortest timeout that brokers allow for the consumer protocol by default.
  */
 const SESSION_TIMEOUT_MS = 45_000;
 /** Time after which the consumers stop on their own, in ms, because the page may be closed. */
@@ -53,7 +53,9 @@ interface Consumer extends Pick<ConsumerReport, "protocol" | "group" | "name"> {
   crash: (() => void) | null;
 }
 
-/** Runs the lesson's consumers, and publishes the partitions that their coordinators give them. */
+/**
+ * Runs the lesson's consumers, and publishes the partitions that their coordinators assign to them.
+ */
 class ProtocolGroups {
   private readonly target: Target;
   private readonly feed: ConsoleFeed;
@@ -69,7 +71,8 @@ class ProtocolGroups {
   async start(): Promise<void> {
     await this.target.as("holdfast-lesson", createLessonTopic);
     this.end();
-    // The groups get new names, because the earlier ones keep their members for a session timeout.
+    // Use new group names, because the previous groups keep their members until their sessions
+    // expire.
     this.starts++;
     for (const protocol of PROTOCOLS) {
       for (const name of CONSUMERS)
@@ -138,7 +141,10 @@ class ProtocolGroups {
     await (member instanceof GroupReader ? member.read(() => true) : member.run(onPartitions));
   }
 
-  /** Publishes the state of a living consumer. A killed one may still have pending requests. */
+  /**
+   * Publishes the state of a live consumer. Ignores a killed consumer, which may still have pending
+   * requests.
+   */
   private publish(consumer: Consumer, state: ConsumerReport["state"], cause: string, partitions = ""): void {
     if (!this.living.has(consumer)) return;
     const { protocol, group, name } = consumer;

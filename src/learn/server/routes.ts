@@ -46,10 +46,7 @@ interface CourseSubject extends ServedCluster {
   readonly scratch: Scratch | null;
 }
 
-/**
- * Returns a function that adds the routes for the first page and the lessons to those of the
- * console.
- */
+/** Returns a function that adds the routes of the first page and the lessons to the console. */
 export function courseRoutes(scratch: Scratch | null): MoreRoutes {
   return (app, subject) => {
     const team = new GroupMembers(subject.target, subject.feed);
@@ -136,7 +133,10 @@ function addStoryRoutes(app: Hono, subject: CourseSubject, team: GroupMembers): 
 }
 
 interface LessonField {
-  /** Id of the lesson whose end undoes the request; omitted if the user acts outside a lesson. */
+  /**
+   * Id of the lesson that undoes the request when it ends; omitted if the user acts outside a
+   * lesson.
+   */
   readonly lesson?: unknown;
 }
 
@@ -251,7 +251,8 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, tea
   });
   app.post("/api/scratch", async (context) => {
     const { on } = await context.req.json<{ on: boolean }>();
-    if (scratch === null) throw new Failure("This is the scratch cluster.");
+    if (scratch === null)
+      throw new Failure("The scratch cluster can only be started or stopped from the main cluster.");
     if (on) await scratch.start();
     else await scratch.close();
     audit(feed, on ? "started a scratch cluster" : "deleted the scratch cluster");

@@ -18,8 +18,8 @@ interface Running {
 }
 
 /**
- * A second cluster for experiments that destroy data, if the main cluster keeps its data. It is
- * started on request, has its own directory and ports, and is deleted afterwards.
+ * A second cluster for experiments that destroy data, used if the main cluster keeps its data. It
+ * is started on request, has its own directory and ports, and is deleted afterwards.
  */
 export class Scratch {
   state: ScratchState = "none";

@@ -14,8 +14,8 @@ import { buildBatch } from "../../core/protocol/records/builder.js";
 
 const DELIVERY_TIMEOUT_MS = 15_000;
 /**
- * Time limit for retries after an error that rarely resolves by itself, in ms: too few in-sync
- * replicas, no leader, or no response from the brokers.
+ * Time limit for retries, in ms, after an error that rarely resolves by itself (too few in-sync
+ * replicas, no leader, or no response from the brokers).
  */
 const STANDSTILL_LIMIT_MS = 4_000;
 /**
@@ -188,7 +188,7 @@ const TOO_FEW_REPLICAS_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ]);
 
-/** Values for a producer that is not idempotent. */
+/** Producer id and epoch of a producer that is not idempotent. */
 const NO_PRODUCER_ID = { producerId: -1, producerEpoch: -1 };
 
 /** Thrown if the record no longer exists. */

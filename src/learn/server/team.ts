@@ -12,7 +12,10 @@ export interface GroupStepRequest {
   readonly step: GroupStep;
 }
 
-/** Session timeout of the members, in ms. It is the shortest one that brokers allow by default. */
+/**
+ * Session timeout of the members, in ms. This is the shortest timeout that brokers allow by
+ * default.
+ */
 const SESSION_TIMEOUT_MS = 6_000;
 /** Time after which members stop on their own, in ms, because the page may have been closed. */
 const LIFETIME_MS = 600_000;
@@ -26,8 +29,8 @@ interface Member {
 }
 
 /**
- * The programs that read a chapter's topic as members of one consumer group. Their names determine
- * which member is assigned a partition first.
+ * The programs that read a chapter's topic as members of one consumer group. The members' names
+ * determine which member is assigned a partition first.
  */
 export class GroupMembers {
   private readonly target: Target;

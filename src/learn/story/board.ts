@@ -11,8 +11,8 @@ import {
 } from "./parts.js";
 
 /**
- * The parts of the page that show what has happened: seven stations, a table with five rows, and a
- * tracker of the state after each row.
+ * The parts of the page that show what has happened: the seven stations on the message's path, a
+ * table with five rows, and a tracker that shows the state after each row.
  */
 export class Board {
   readonly stations: Station[] = darkStations();
@@ -20,8 +20,8 @@ export class Board {
   readonly tracker: TrackerStep[] = darkTracker();
 
   /**
-   * Resets the stations from number `station` on, and the rows and tracker steps from number `step`
-   * on.
+   * Resets the stations from number `station` onwards, and the rows and tracker steps from number
+   * `step` onwards.
    */
   darken(station: number, step: number): void {
     this.stations.splice(station, 7, ...darkStations().slice(station));

@@ -22,7 +22,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
   if (run.progressLabel !== "")
     return completeTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
   if (whatIf !== null) return demonstrationTexts(run, whatIf, play, say);
-  // A message that was copied to another topic is not lost with its first topic.
+  // A message that was copied to another topic is not lost when its original topic is lost.
   const loss = run.isMoved ? null : lossOf(play);
   if (run.isTrapped) {
     const next: PageAction = { do: "retry", label: "Take it back" };
@@ -49,7 +49,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
   if (move !== null) {
     return completeTexts({
       heading: `${say(move.button)} …`,
-      why: "It ends when the brokers report the result.",
+      why: "This step ends when the brokers report the result.",
       next: { do: "skip", label: "Skip to the end" },
     });
   }
@@ -107,7 +107,7 @@ function buttonFor(move: Move, index: number, say: (text: string) => string): Pa
     do: "move",
     index,
     label: say(move.button),
-    // A trap has no red button, because the colour would reveal it.
+    // The button of a trap is never red, because the colour would give the trap away.
     isDanger: move.isTrap !== true && (move.danger === true || move.do.some((action) => action.do === "kill")),
   };
 }

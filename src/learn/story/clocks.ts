@@ -46,7 +46,8 @@ export class Clocks {
   }
 
   /**
-   * Returns the time from `a` to `b`. If their clocks differ, only bounds of this time are known.
+   * Returns the time from `a` to `b`. If their clocks differ, only a lower and an upper bound are
+   * known.
    */
   between(a: BrokerTime, b: BrokerTime): Bounds {
     if (this.shareClock(a, b)) return { low: b.tNs - a.tNs, high: b.tNs - a.tNs };

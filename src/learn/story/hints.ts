@@ -28,7 +28,7 @@ export function hintOf(act: PageAction): string {
 }
 
 /**
- * Explanations of elements that are not buttons. Each one appears when the learner clicks its
+ * Explanations of elements that are not buttons. An explanation appears when the learner clicks the
  * element.
  */
 export const THINGS = {

@@ -156,7 +156,7 @@ test("without clock measurements, a follower's times are bounded by related even
   assert.ok(keys.indexOf("sent-2") < keys.indexOf("copied-2") && keys.indexOf("copied-2") < keys.indexOf("told-2"));
 });
 
-test("a fast clock measurement narrows the bounds, and an impossible one is ignored", () => {
+test("a fast clock measurement narrows the bounds unless it contradicts the events", () => {
   const shifts = { 1: 9e12, 2: 3e12, 3: 9e12 };
   const fastDelays: [number, number] = [0.02 * MS, 0.03 * MS];
   const journey = new Journey();

@@ -32,8 +32,8 @@ export class Journey {
   private readonly found = new Map<string, JourneyMark>();
 
   /**
-   * Events that arrived before the event in which the leader reports the record's offset. This
-   * happens because each broker has its own event stream.
+   * Events that arrived before the event in which the leader reports the record's offset. Events
+   * can arrive out of order because each broker has its own event stream.
    */
   private early: ConsoleEvent[] = [];
 
@@ -123,7 +123,7 @@ export class Journey {
       marks,
       (mark) => {
         const byCause = caused.get(mark.key) as Bounds;
-        // If the measured time contradicts the order of cause and effect, ignore it.
+        // If the measured time contradicts the order of cause and effect, ignore the measurement.
         return exact.get(mark.key) ?? intersection(byCause, this.clocks.between(begin, mark)) ?? byCause;
       },
       exact,
@@ -138,7 +138,7 @@ export class Journey {
 }
 
 /**
- * The events that must precede each event, whatever the clocks show. The follower's id is appended
+ * The events that must precede each event, regardless of the clocks. The follower's id is appended
  * to keys that end with "-".
  */
 const CAUSES: Readonly<Record<string, readonly string[]>> = {
@@ -220,7 +220,7 @@ export interface Verdict {
   readonly text: string;
 }
 
-/** Describes which failures the record can survive with its current replicas. */
+/** Describes which failures the record can survive, given its current replicas. */
 export function verdict(holders: readonly number[], isCommitted: boolean, fsync: boolean): Verdict {
   if (holders.length === 0) return { light: "red", text: "No replica is known to have it." };
   if (!isCommitted) return { light: "amber", text: "Not committed yet: it could be lost if the leader changes." };

@@ -10,8 +10,8 @@ import type { Story } from "./story.js";
 export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "free";
 
 /**
- * An offset in a broker's log, with the message that the broker has there. If it has none, the cell
- * shows the newest message that got this offset.
+ * An offset in a broker's log, with the message stored there. If the broker has no message at this
+ * offset, the cell shows the newest message that was assigned the offset.
  */
 export interface LogCell {
   readonly message: SentMessage;
@@ -25,7 +25,7 @@ export interface LogView {
   readonly cells: readonly LogCell[];
   /** Short text about the broker's role and whether it is in sync. */
   readonly role: string;
-  /** Whether the broker is in the ISR, so that the high watermark waits for it. */
+  /** Whether the broker is in the ISR, in which case the high watermark waits for it. */
   readonly isInSync: boolean;
 }
 
@@ -43,14 +43,14 @@ export function watermarkIn(story: Story, messages: readonly SentMessage[]): Wat
   return { offset: hw, after: messages.filter(({ offset }) => offset !== null && offset < hw).length };
 }
 
-/** Returns the offset that the next message will get. */
+/** Returns the offset that the next message will be assigned. */
 export function nextOffsetOf({ hw, lanes, leader }: Story): number {
   return Math.max(0, hw, lanes.get(leader)?.end ?? 0);
 }
 
 /**
- * Returns the newest message at each offset. Of the messages without an offset, only the last one
- * is included, because the others were rejected.
+ * Returns the newest message at each offset. Of the messages without an offset, only the last is
+ * included, because the earlier messages were rejected.
  */
 export function newestOf(play: Play): readonly SentMessage[] {
   return play.messages.filter((message) =>

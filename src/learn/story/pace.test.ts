@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { sceneEndAfter, slowdownOf } from "./pace.js";
 
-test("scenes that take milliseconds are slowed down to a few seconds, and scenes of a second or more are shown live", () => {
+test("only scenes shorter than a second are slowed down, to a few seconds", () => {
   assert.deepEqual([0.4, 3.5, 53, 900, 1000, 20_000].map(slowdownOf), [10_000, 1000, 100, 5, 1, 1]);
   for (let ms = 0.3; ms < 1000; ms *= 1.3) {
     const shownMs = ms * slowdownOf(ms);

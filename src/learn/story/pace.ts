@@ -22,9 +22,9 @@ export interface ShownPartition {
 }
 
 /**
- * Returns a function that recognizes the end of the scene that starts with `event`. A message's
- * scene ends when the message is acknowledged or rejected, and the scene of a leader's death ends
- * when another broker leads. Returns null if the event starts no such scene.
+ * Returns a predicate for the event that ends the scene started by `event`, or null if `event`
+ * starts no scene. A message's scene ends when the message is acknowledged or rejected. The scene
+ * of a leader's failure ends when another broker becomes leader.
  */
 export function sceneEndAfter(event: ConsoleEvent, shown: ShownPartition): ((later: ConsoleEvent) => boolean) | null {
   const isOwn = (each: ConsoleEvent): boolean => each.topic === shown.topic && each.partition === shown.partition;

@@ -11,7 +11,7 @@ export type Light = "dark" | "lit" | "amber" | "red";
 export interface Station {
   readonly title: string;
   light: Light;
-  /** Number of the event that last changed the light; 0 if there was none. */
+  /** Sequence number of the event that last changed the light; 0 if there was none. */
   seq: number;
   note: string;
 }
@@ -43,7 +43,7 @@ export interface Lane {
   faultLabel: string;
   /** Log end offset; −1 if unknown. */
   end: number;
-  /** High watermark as this replica knows it; −1 if unknown. */
+  /** High watermark as known to this replica; −1 if unknown. */
   hw: number;
   /** First offset of the latest append, which the page highlights. */
   appendedFrom: number;

@@ -155,7 +155,7 @@ test("if a death is reported after the election, the time without a leader is ze
   assert.deepEqual([page.story.outage?.leaderNs, page.story.outageText], [page.story.outage?.fromNs, "0.00 ms"]);
 });
 
-test("the story continues if a follower dies, and does not call a message lost while brokers are only down", () => {
+test("the story does not report a message as lost while brokers are merely down", () => {
   const page = new Page();
   page.request(0, 3, "hello", 0);
   page.copy(1, 3, 1, 0);
@@ -172,7 +172,7 @@ test("the story continues if a follower dies, and does not call a message lost w
   assert.match(pageTextsOf(page.play, page.story, page.base).why, /not lost/);
 });
 
-test("while a broker is missing, the page suggests its return instead of killing the leader", () => {
+test("while a broker is missing, the page suggests restoring it instead of killing the leader", () => {
   const processes = THREE_BROKERS.processes.map((each) => (each.broker === 1 ? { ...each, state: "killed" } : each));
   const view = THREE_BROKERS.view && { ...THREE_BROKERS.view, isr: [3, 2] };
   const page = new Page({ ...THREE_BROKERS, processes, view });
@@ -204,7 +204,7 @@ test("while a broker is missing, the page suggests its return instead of killing
   assert.equal(page.suggestion, "break: Resume broker 2");
 });
 
-test("in a cluster of two brokers, where nobody can take over, killing the leader is only an alternative", () => {
+test("in a cluster of two brokers, which cannot fail over, killing the leader is offered but not suggested", () => {
   const page = new Page(BASE);
   page.request(0, 1, "hello", 0);
   page.copy(1, 1, 2, 0);
@@ -217,7 +217,7 @@ test("in a cluster of two brokers, where nobody can take over, killing the leade
   assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, [kill]);
 });
 
-test("the return of a broker is over when it is in sync, even if another broker is still down", () => {
+test("a broker's recovery is complete when it is in sync, even if another broker is still down", () => {
   const page = new Page();
   page.request(0, 3, "hello", 0);
   page.copy(1, 3, 1, 0);

@@ -19,11 +19,11 @@ export interface SentMessage {
    */
   ackDelayNs: number | null;
   /**
-   * Whether the acknowledgement waited for other replicas. It did if the producer used acks=all and
-   * the ISR had more than one member.
+   * Whether the acknowledgement waited for other replicas, which is the case if the producer used
+   * acks=all and the ISR had more than one member.
    */
   isReplicatedFirst: boolean;
-  /** In-sync replicas at the acknowledgement. */
+  /** In-sync replicas at the time of the acknowledgement. */
   isrAtAck: readonly number[];
   /** Reason why the message was rejected; "" if it was not. */
   rejection: string;
@@ -52,8 +52,8 @@ export interface Death {
   /** Number of messages that had been sent when the broker died. */
   readonly messagesBefore: number;
   /**
-   * Time without a leader, in ns. It is 0 if another broker led before the death was reported, and
-   * null if there is no new leader yet or the dead broker did not lead.
+   * Time without a leader, in ns. It is 0 if another broker became leader before the death was
+   * reported, and null if there is no new leader yet or the dead broker was not the leader.
    */
   leaderlessNs: number | null;
   isRead: boolean;
@@ -86,7 +86,7 @@ export interface Period {
 
 /**
  * Everything that has happened to the learner's messages since the page was opened. `Story` covers
- * only the last message. Pass each event to the story first.
+ * only the last message. Apply each event to the `Story` before applying it here.
  */
 export class Play {
   messages: SentMessage[] = [];
@@ -96,7 +96,7 @@ export class Play {
   readonly copying = new Set<number>();
   /** Last message that a chapter's program has processed; null if there is none. */
   program: { readonly name: string; readonly message: SentMessage; readonly isDone: boolean } | null = null;
-  /** Producer run whose message is in a broker's log, by broker and offset. */
+  /** Producer run of each message in the brokers' logs, by broker and offset. */
   private readonly runsByOffset = new Map<string, string>();
   /** Messages that a broker's log contains or once contained, by broker and producer run. */
   private readonly appendedRuns = new Set<string>();
@@ -120,7 +120,7 @@ export class Play {
     return this.messages.findLast((each) => each.reading !== null) ?? null;
   }
 
-  /** Returns whether another message has taken the offset of this message. */
+  /** Returns whether another message has been written at this message's offset. */
   isReplaced(message: SentMessage): boolean {
     return message.offset !== null && this.messages.findLast(({ offset }) => offset === message.offset) !== message;
   }
@@ -217,7 +217,7 @@ export class Play {
         break;
       case "program": {
         const message = this.messages.findLast(({ offset }) => offset === event.offset);
-        // Skip programs that write, because the page shows them as producers.
+        // Skip programs that write messages, because the page shows them as producers.
         if (message !== undefined && detail.writes !== true)
           this.program = { name: String(detail.name ?? "Kitchen"), message, isDone: detail.state === "done" };
         break;
@@ -304,8 +304,8 @@ export class Play {
 
   private onRead(event: ConsoleEvent): void {
     const { detail = {}, broker, cause = "", offset } = event;
-    // If several messages got the same offset, the last one was read, because the others were
-    // truncated.
+    // If several messages got the same offset, the consumer read the last of them, because the
+    // earlier messages were truncated.
     const message = this.messages.findLast((each) => each.offset === offset);
     if (message === undefined) return;
     const problem = detail.failed === true ? cause || "no broker responded" : "";
@@ -335,7 +335,7 @@ export class Play {
     if (leader === this.leader) return;
     if (this.leader >= 0) this.previous = { leader: this.leader, untilNs: tNs };
     this.leader = leader;
-    // Responses of the previous leader that are still on their way will never be appended.
+    // Fetch responses from the previous leader that are still in flight will never be appended.
     this.copying.clear();
     if (leader >= 0) this.onSuccessor(tNs, leader);
   }

@@ -11,8 +11,8 @@ import {
 import type { Story } from "./story.js";
 
 /**
- * Describes the state of a story on its board: which steps are complete, with what result, and the
- * evidence for it.
+ * Updates a story's board with the steps that are complete, their results, and the evidence for
+ * them.
  */
 export class Progress {
   private readonly story: Story;
@@ -60,8 +60,9 @@ export class Progress {
   }
 
   /**
-   * Shows whether the record survived the failure, as soon as this is known. A change of leader or
-   * ISR shows which brokers remain, and their log end offsets show whether they have the record.
+   * Shows whether the record survived the failure, as soon as the outcome is known. A change of
+   * leader or ISR shows which brokers remain, and their log end offsets show whether they have the
+   * record.
    */
   private showSurvival(event: ConsoleEvent): void {
     const { story } = this;
@@ -95,7 +96,7 @@ export class Progress {
     this.updateTracker(4);
   }
 
-  /** Fills a row of the table. Its text about the brokers describes their current state. */
+  /** Fills a row of the table. The row's text about the brokers describes their current state. */
   fillRow(
     index: number,
     light: Light,

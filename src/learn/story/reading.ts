@@ -6,8 +6,8 @@ const DELIVERED_DESPITE_FAILURE = "Delivered although a broker is down";
 const CRC_LABEL = "CRC of the value";
 
 /**
- * Tracks whether the record was read, and shows the result in the fourth row and the last two
- * stations.
+ * Tracks whether the record was read, and shows the result in the table's fourth row and in the
+ * last two stations.
  */
 export class ReadTracker {
   /**

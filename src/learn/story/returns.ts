@@ -4,10 +4,7 @@ import { type Evidence, formatMs } from "./parts.js";
 /** The return of a failed broker, from the start of its process until it has caught up. */
 interface Return {
   readonly startedNs: number;
-  /**
-   * The event with which the return began, worded as the end of a sentence, such as "it was
-   * unfenced".
-   */
+  /** Description of the event that began the return, as a clause such as "it was unfenced". */
   readonly began: string;
   /** Log end offset when the broker failed; −1 if unknown. */
   readonly endBefore: number;
@@ -18,7 +15,7 @@ interface Return {
   from: number | null;
   bytes: number;
   records: number;
-  /** Time at which the broker had caught up with its leader; null until then. */
+  /** Time at which the broker caught up with its leader; null until then. */
   caughtUpNs: number | null;
   end: number;
 }
@@ -42,7 +39,7 @@ export class ReturnTracker {
   }
 
   /**
-   * Called when a broker is fenced. A restarted broker stays fenced until it is registered, which
+   * Called when a broker is fenced. A restarted broker is fenced until it has registered, but this
    * does not count as another failure.
    */
   onFenced(broker: number, end: number): void {
@@ -92,7 +89,8 @@ export class ReturnTracker {
   }
 
   /**
-   * Called when the broker is in the ISR again. The broker's own event about this may be missing.
+   * Called when the broker has rejoined the ISR. The broker's own event about catching up may be
+   * missing.
    */
   onInSync(broker: number, tNs: number): void {
     const known = this.returns.get(broker);

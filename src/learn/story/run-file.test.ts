@@ -3,8 +3,7 @@ import { test } from "node:test";
 import { parseRun, type SavedRun } from "./run-file.js";
 import { BASE, StoryDriver } from "./story.test.support.js";
 
-// These tests check the input from files, which may be truncated, edited, or something else
-// entirely.
+// These tests check input files that may be truncated, edited, or not saved runs at all.
 
 function savedRun(): SavedRun {
   const driver = new StoryDriver();

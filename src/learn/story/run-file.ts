@@ -97,8 +97,7 @@ const areEvents = listOf(
 );
 
 /**
- * Parses the contents of a saved run's file. Throws an Error that explains the problem if they are
- * invalid.
+ * Parses the file of a saved run. Throws an Error that explains the problem if the file is invalid.
  */
 export function parseRun(file: string): SavedRun {
   let parsed: unknown;

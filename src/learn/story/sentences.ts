@@ -53,7 +53,7 @@ export function sentenceOf(event: ConsoleEvent, story: Story, isOwn: boolean): s
     case "elr":
       return detail.elr === ""
         ? null
-        : `Not in sync, but with every committed record: ${detail.elr}${causeSuffix(cause)}.`;
+        : `Out of sync, but holding every committed record: ${detail.elr}${causeSuffix(cause)}.`;
     case "read":
       return detail.failed === true
         ? `The consumer got nothing: ${cause}.`
@@ -67,7 +67,7 @@ export function sentenceOf(event: ConsoleEvent, story: Story, isOwn: boolean): s
     case "caught-up":
       return `Broker ${broker} has caught up, to offset ${offset}.`;
     case "compacted":
-      return `Broker ${broker} compacted its log up to offset ${offset}. The last record of each key is left.`;
+      return `Broker ${broker} compacted its log up to offset ${offset}. The last record of each key remains.`;
     case "answer":
       if (cause === undefined) return null;
       return `The producer ${detail.again === true ? "was rejected, and retries" : "gave up"}: ${withFullStop(cause)}`;

@@ -49,7 +49,7 @@ test("an ISR change that a leader only proposed has no effect", () => {
   assert.deepEqual(driver.story.isr, [1, 2]);
 });
 
-test("a record with a single replica is shown in amber, and its loss in an unclean election in red", () => {
+test("a record with a single replica is shown in amber until an unclean election loses it, and then in red", () => {
   const driver = new StoryDriver();
   driver.process(2, "killed");
   driver.partition("isr", 1, 0, [1]);
@@ -65,7 +65,7 @@ test("a record with a single replica is shown in amber, and its loss in an uncle
   assert.equal(driver.story.messageState, "Lost");
   assert.match(driver.story.rows[2].result, /^Lost: broker 2 was elected uncleanly/);
   assert.equal(driver.story.hw, 0);
-  // The new leader writes another record at the offset of the lost one.
+  // The new leader writes another record at the offset of the lost record.
   driver.emit(2, "appended", { offset: 0, detail: { records: 1 } });
   driver.process(1, "running");
   driver.emit(1, "truncated", { offset: 0 });
@@ -87,7 +87,7 @@ test("without an event feed, an election counts as unclean if the new leader's l
   assert.match(short.story.loss ?? "", /^broker 2 was elected uncleanly; its log ends at 0/);
 });
 
-test("a failure after full recovery resets the parts that show what follows a failure", () => {
+test("a failure after full recovery resets the results shown for the previous failure", () => {
   const driver = new StoryDriver();
   driver.run();
   driver.replicate();
@@ -110,7 +110,7 @@ test("a failure after full recovery resets the parts that show what follows a fa
   assert.match(driver.story.messageState, /^Unavailable/);
 });
 
-test("a record is lost if every disk with a copy is wiped, but not if only one of two disks is wiped", () => {
+test("a record is lost only if the disks of all its replicas are wiped", () => {
   const driver = new StoryDriver();
   driver.run();
   driver.replicate();
@@ -147,7 +147,7 @@ test("a returning broker is shown with its truncation, and with the bytes and th
   assert.equal(evidence["Broker 1 caught up"], "150 bytes, 3 records to 4, 4000 ms after its process started");
 });
 
-test("a fenced broker that missed nothing is shown with 0 fetched bytes, and its return is timed from its unfencing", () => {
+test("a fenced broker that missed nothing is shown as catching up 0 bytes, timed from its unfencing", () => {
   const driver = new StoryDriver({ ...BASE, processes: [], source: "protocol" });
   driver.run();
   driver.replicate();
@@ -199,7 +199,7 @@ test("a wiped replica has the record again after fetching it", () => {
   );
 });
 
-test("the journey contains the validation between the request and the append", () => {
+test("a record's path shows its validation between the request and the append", () => {
   const driver = new StoryDriver();
   const detail = { run: "r", client: "me", acks: -1, bytes: 5, crc: 7, value: "hello" };
   driver.emit(-1, "run", { detail });
@@ -212,7 +212,7 @@ test("the journey contains the validation between the request and the append", (
   );
 });
 
-test("with too few in-sync replicas, step 2 is amber until the producer gives up and then red; a config event updates min.insync.replicas", () => {
+test("with too few in-sync replicas, step 2 is amber until the producer gives up and then turns red", () => {
   const driver = new StoryDriver();
   driver.emit(1, "config", { partition: undefined, cause: "min.insync.replicas was set to 2", detail: { type: 2 } });
   assert.equal(driver.story.minInsync, 2);
@@ -232,7 +232,7 @@ test("with too few in-sync replicas, step 2 is amber until the producer gives up
   assert.equal(driver.story.rows[1].message, "Not acknowledged");
 });
 
-test("a broker without a replica gets no lane, even if it reports events about the partition", () => {
+test("a broker without a replica is not shown as a replica, even if it reports events about the partition", () => {
   const driver = new StoryDriver();
   driver.run();
   driver.replicate();

@@ -70,7 +70,7 @@ export class Story {
   } | null = null;
   /** Brokers whose disks were wiped and that have not fetched the cluster's metadata since. */
   private readonly wiped = new Set<number>();
-  /** Why the ISR and the leader changed last; "" if unknown. */
+  /** Causes of the last ISR change and the last leader change; "" if unknown. */
   isrCause = "";
   leaderCause = "";
   /** Replicas that are known to lack the record, even if their log end offset is beyond it. */
@@ -123,7 +123,7 @@ export class Story {
   }
 
   /**
-   * Returns whether a majority of the controllers remains if only this many brokers are up. Every
+   * Returns whether a majority of the controllers remains if only `count` brokers are up. Every
    * broker is also a controller.
    */
   isMajority(count: number): boolean {
@@ -308,8 +308,8 @@ export class Story {
     const offset = event.offset ?? -1;
     const records = Number(event.detail?.records ?? 1);
     if (lane !== null) this.extendLog(lane, offset, offset + records, event.seq);
-    // A broker appends the records of a request directly after reading it, so the first append
-    // after the producer's request is the producer's.
+    // A broker appends the records of a request immediately after reading the request, so the next
+    // append belongs to this producer.
     if (this.run === null || this.run.offset !== null || !this.received.has(event.broker)) return;
     this.run.offset = offset;
     // A former leader may have an older record at the same offset, until it truncates its log.
@@ -358,8 +358,8 @@ export class Story {
   }
 
   /**
-   * Records how the record was lost: a broker without it was elected leader, or the last disk with
-   * it was wiped.
+   * Records how the record was lost: a broker that lacked the record was elected leader, or the
+   * last disk that had the record was wiped.
    */
   private recordLoss(how: string, event: ConsoleEvent): void {
     if (this.run === null || this.run.offset === null || this.loss !== null) return;
@@ -434,7 +434,7 @@ export class Story {
 
   private onProcess(event: ConsoleEvent): void {
     const state = String(event.detail?.state ?? "unknown");
-    // A running broker fetches the metadata from the others, unless all of them have lost it.
+    // A running broker fetches the metadata from the other brokers, unless all disks were wiped.
     if (state === "running" && !this.isClusterWiped) this.wiped.delete(event.broker);
     const lane = this.lanes.get(event.broker) ?? this.brokersWithoutReplica.get(event.broker);
     if (lane === undefined) return;
@@ -530,8 +530,8 @@ export class Story {
       epochBefore: known?.epochBefore ?? stateBefore.epoch,
       leaderBefore: known?.leaderBefore ?? stateBefore.leader,
     };
-    // Without an event feed, a failure shows only when the broker is fenced, so the time of its
-    // death is unknown.
+    // Without an event feed, a failure is detected only when the broker is fenced, so the time of
+    // its death is unknown.
     const isTimed = event.kind !== "fenced" || this.base.source === "events";
     if (broker === this.fault.leaderBefore && isTimed) {
       const leaderNs = earlierState === null ? null : Math.max(event.tNs, earlierState.tNs);
@@ -541,7 +541,7 @@ export class Story {
     this.progress.describeFault(event);
   }
 
-  /** Time without a leader, or the reason why it is unknown or zero. */
+  /** Text that gives the time without a leader, or the reason why that time is unknown or zero. */
   get outageText(): string {
     if (this.outage === null)
       return this.fault?.broker === this.fault?.leaderBefore

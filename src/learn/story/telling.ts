@@ -14,9 +14,9 @@ export type PageAction =
    */
   | { readonly do: "retry" | "see" | "back"; readonly label: string }
   | { readonly do: "chapter"; readonly id: string; readonly label: string }
-  /** Makes one of the moves from which the learner can choose. */
+  /** Plays one of the moves that the learner can choose. */
   | { readonly do: "move"; readonly index: number; readonly label: string; readonly isDanger: boolean }
-  /** `heal` ends the faults of a broker whose process exists. */
+  /** `heal` ends the faults of a broker whose process is still alive. */
   | { readonly do: "kill" | "start" | "heal"; readonly broker: number; readonly label: string };
 
 /** A duration or number that the page shows in large type. */
@@ -174,8 +174,8 @@ function rejectedTexts(now: SceneFacts): SceneTexts {
 }
 
 /**
- * Returns the texts when the message is stored and the leader can be killed. If a broker is missing
- * or no other broker could take over, the page does not suggest killing the leader.
+ * Returns the texts for when the message is stored and the leader can be killed. If a broker is
+ * missing or no other broker could take over, the page does not suggest killing the leader.
  */
 function breakTexts(now: SceneFacts): SceneTexts {
   const { play, story, leader, last, canBreak, canTakeOver } = now;
@@ -209,7 +209,9 @@ function breakTexts(now: SceneFacts): SceneTexts {
   };
 }
 
-/** Says which brokers stored the message, and which of them did so before the acknowledgement. */
+/**
+ * Describes which brokers stored the message, and which of them did so before the acknowledgement.
+ */
 function storedText(story: Story, last: SentMessage, holders: readonly Lane[]): string {
   const leader = story.run !== null && story.run.leader >= 0 ? story.run.leader : story.leader;
   const followers = holders.filter(({ id }) => id !== leader);
@@ -227,8 +229,8 @@ function storedText(story: Story, last: SentMessage, holders: readonly Lane[]): 
 }
 
 /**
- * Returns the texts if a broker must return before the leader is killed, because otherwise too few
- * brokers would remain.
+ * Returns the texts for when a broker must return before the leader is killed, because otherwise
+ * too few brokers would remain.
  */
 function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane[]): SceneTexts {
   const { story, base, last } = now;
@@ -256,7 +258,7 @@ function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane
   };
 }
 
-/** Says why brokers that are down should start before another one fails. */
+/** Explains why the brokers that are down should be started before another broker fails. */
 function reasonToStart(story: Story, up: number): string {
   if (!story.isMajority(up)) return "No majority remains, so there can be no new leader.";
   return story.isMajority(up - 1)
@@ -282,7 +284,7 @@ function capitalize(text: string): string {
 
 /**
  * Returns a small button for killing the leader of a cluster in which no other broker can take
- * over, even if all are up.
+ * over, even if all brokers are up.
  */
 function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
   return canBreak && leader !== null
@@ -291,8 +293,8 @@ function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
 }
 
 /**
- * Returns the texts while there is no leader, because the election is in progress or no replica can
- * be elected.
+ * Returns the texts for when there is no leader, because the election is in progress or no replica
+ * can be elected.
  */
 function leaderlessTexts(now: SceneFacts, death: Death): SceneTexts {
   const { story, base } = now;
@@ -376,8 +378,8 @@ function keptTexts(now: SceneFacts, death: Death): SceneTexts {
 }
 
 /**
- * Returns the texts after the message has been read, if the page cannot suggest killing the leader.
- * The story ends there.
+ * Returns the final texts for when the message has been read and the page cannot suggest killing
+ * the leader.
  */
 function readEndTexts(now: SceneFacts, { broker, isEqual }: ReadResult): SceneTexts {
   return {
@@ -467,7 +469,7 @@ function violationTexts({ promise, found }: NonNullable<Story["violation"]>): Sc
   return {
     scene: "violated",
     heading: promise === "" ? "An invariant was violated here." : `An invariant was violated here: ${promise}.`,
-    why: `What was found: ${found}.`,
+    why: `Details: ${found}.`,
     next: null,
     alternatives: [],
     highlight: null,
@@ -506,19 +508,19 @@ export function numberWord(count: number): string {
   return WORDS[count] ?? String(count);
 }
 
-/** The answer to one of the three questions below the picture of the cluster. */
+/** The answer to one of the three questions below the diagram of the cluster. */
 export interface Answer {
   readonly question: string;
   /** Ids of the brokers at the beginning of the answer. */
   readonly brokers: readonly number[];
-  /** Word between the names of the brokers in `brokers`. */
+  /** Conjunction between the names of the brokers in `brokers`. */
   readonly joined: "and" | "or";
   readonly says: string;
 }
 
 /**
- * Answers the three questions, using the same state as the picture of the brokers. `nextAcks` is the
- * acks setting of the first message, before it is sent.
+ * Answers the three questions, using the same state as the diagram of the brokers. `nextAcks` is
+ * the acks setting of the first message, before it is sent.
  */
 export function answersOf(story: Story, nextAcks = -1): readonly Answer[] {
   const lanes = story.replicaBrokers;

@@ -27,7 +27,7 @@ test("replaying a run's actions restores the chapter's progress", () => {
       { at: 30, ...kill },
       { at: 40, ...read },
     ],
-    // This event arrives before the move that waits for one of its kind.
+    // This event arrives before the move that waits for an event of the same kind.
     [
       event(5, { kind: "acknowledged", offset: 0 }),
       event(20, { kind: "acknowledged", offset: 0 }),

@@ -24,8 +24,8 @@ export class ClientWorld {
   private thrown: unknown = null;
 
   /**
-   * `turn` must resolve in a later turn of the real event loop. `onEvent` is called after each
-   * event of the simulation.
+   * Creates the cluster and the client. `turn` must resolve in a later iteration of the real event
+   * loop. `onEvent` is called after each event of the simulation.
    */
   constructor(seed: number, turn: () => Promise<void>, onEvent: () => void = () => undefined) {
     this.turn = turn;
@@ -75,8 +75,8 @@ export class ClientWorld {
 }
 
 /**
- * Returns the clock, timers and network of the client's process. Its clock shows the virtual time
- * exactly.
+ * Returns the clock, timers and network of the client's process. The clock shows the exact virtual
+ * time.
  */
 function runtimeOf(cluster: SimulatedCluster, client: SimProcess, seed: number): ClientRuntime {
   const { simulation } = cluster;

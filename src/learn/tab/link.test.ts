@@ -58,7 +58,7 @@ test("a random run can be restored from its link", () => {
   }
 });
 
-test("a damaged link is rejected with a clear error, or is still a valid link within the limits", () => {
+test("a damaged link is either rejected with a clear error or parsed as a valid link within the limits", () => {
   for (let seed = 1; seed <= 600; seed++) {
     const random = new SeededRandom(seed);
     const letters = [...writeLink(randomLink(random))];
@@ -86,7 +86,7 @@ test("an invalid link is rejected with the reason", () => {
     ["hello", /does not begin with a release/],
     ["", /does not begin with a release/],
     [text.replace("/-/", "/nowhere/"), /unknown chapter "nowhere"/],
-    ["x".repeat(20_000), /too long: 20000 characters, of 16000 allowed/],
+    ["x".repeat(20_000), /too long: 20000 characters, but the limit is 16000/],
     ["0.1.0/1/-/0K1/zzzzzzz/00000000", /invalid number .*the maximum is 3600000000/],
     [`0.1.0/1/-/${HALF_AN_HOUR}K1/${HALF_AN_HOUR}/00000000`, /more than 60 minutes/],
     [`0.1.0/1/-/${Array.from({ length: 501 }, () => "0K1").join(".")}/0/00000000`, /more than 500 actions/],

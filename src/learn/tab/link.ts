@@ -14,10 +14,7 @@ import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } fr
  * base64url. The letters represent known commands, so a link never contains paths.
  */
 export interface Link {
-  /**
-   * Release whose brokers played the run. With the same seed, another release may behave
-   * differently.
-   */
+  /** Release that recorded the run. With the same seed, another release may behave differently. */
   readonly release: string;
   readonly seed: number;
   /** Id of the chapter that is being played; null for the first page's own story. */
@@ -30,8 +27,8 @@ export interface Link {
 }
 
 /**
- * Maximum length of a link. Browsers and messengers accept longer links, but no run made by hand
- * comes close to this length.
+ * Maximum length of a link. Browsers and messengers accept longer links, but no manually created
+ * run comes close to this length.
  */
 const LENGTH_MAX = 16_000;
 const SEED_MAX = 2 ** 32 - 1;
@@ -61,13 +58,15 @@ export function writeLink(link: Link): string {
     "/",
   );
   if (text.length > LENGTH_MAX)
-    throw new LinkFailure(`This run is too long for a link: ${text.length} characters, of ${LENGTH_MAX} allowed.`);
+    throw new LinkFailure(
+      `This run is too long for a link: ${text.length} characters, but the limit is ${LENGTH_MAX}.`,
+    );
   return text;
 }
 
 /**
- * Returns the release in a link. It reads nothing else, because other releases may use a different
- * format for the rest.
+ * Returns the release in a link. The rest of the link is not parsed, because other releases may use
+ * a different format.
  */
 export function releaseOf(text: string): string {
   const [release] = text.split("/", 1);
@@ -77,7 +76,7 @@ export function releaseOf(text: string): string {
 
 export function readLink(text: string): Link {
   if (text.length > LENGTH_MAX)
-    throw new LinkFailure(`This link is too long: ${text.length} characters, of ${LENGTH_MAX} allowed.`);
+    throw new LinkFailure(`This link is too long: ${text.length} characters, but the limit is ${LENGTH_MAX}.`);
   const release = releaseOf(text);
   const parts = text.split("/");
   if (parts.length !== 6) throw damagedLink(parts.length < 6 ? "its end is missing" : "it has extra data at its end");
@@ -154,9 +153,12 @@ interface CommandFormat {
 
 const MIN_INSYNC = "min.insync.replicas";
 const RESET = /^\/api\/groups\/([^/]+)\/reset$/;
-/** Paths of commands without fields. They share a letter, because all letters are in use. */
+/**
+ * Paths of commands without fields. These commands share one letter in a link, because no other
+ * letters are free.
+ */
 const BODILESS_PATHS = ["/api/experiment/stale", "/api/protocols/start", "/api/protocols/kill"];
-/** Possible values of `saves` in a `cook` action, which a link contains as numbers. */
+/** Possible values of `saves` in a `cook` action, which a link encodes by their index. */
 const COMMIT_TIMES: readonly unknown[] = ["after", "before", "never"];
 
 const encodeNumber = (value: unknown): string => (typeof value === "number" ? value.toString(36) : "");
@@ -350,8 +352,8 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
 };
 
 /**
- * Returns the topic and partition of a command. Returns null if it has none, or if its own fields
- * contain them.
+ * Returns the topic and partition of a command. Returns null if the command has no topic, or
+ * encodes the topic in its own fields.
  */
 function topicOf({ path, body }: Command): Subject | null {
   const { topic, partition = 0, only } = body as Fields;

@@ -19,7 +19,7 @@ const EXPECTED_SIGNS: readonly (readonly [string, Setup])[] = [
 ];
 
 for (const seed of [1, 2, 3]) {
-  test(`an acknowledged message is lost only if the leader acknowledges it alone, with seed ${seed}`, async () => {
+  test(`an acknowledged message is lost only if the leader acknowledges it without waiting for followers, with seed ${seed}`, async () => {
     const { marks } = await runs.way(seed);
     for (const [expected, setup] of EXPECTED_SIGNS) {
       let signs = "";

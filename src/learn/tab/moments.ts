@@ -41,7 +41,7 @@ const PATH_EVENTS: ReadonlySet<string> = new Set([
 
 /**
  * Returns functions that each send one message in a separate simulated cluster. `turn` must resolve
- * in a later turn of the real event loop.
+ * in a later iteration of the real event loop.
  */
 export function momentRuns(turn: () => Promise<void>): MomentRuns {
   return {
@@ -85,7 +85,7 @@ class Run {
   private elected = -1;
   /** Virtual time of the last broker event. */
   private lastUs: Moment = -1;
-  /** Number of the last broker event among the broker events in the same microsecond. */
+  /** Position of the last broker event among the broker events in the same microsecond. */
   private nth = 0;
 
   constructor(seed: number, turn: () => Promise<void>, onMark: (mark: Mark) => void = () => undefined) {
@@ -185,7 +185,7 @@ class Run {
     this.nth = us === this.lastUs ? this.nth + 1 : 1;
     this.lastUs = us;
     this.addMark(kind, broker, peer, this.nth);
-    // Kill the leader in the middle of this event, so that it cannot send anything more.
+    // Kill the leader during this event, so that the leader cannot send anything more.
     if (this.killAt !== null && us - SENT_US === this.killAt.us && this.nth === this.killAt.nth) this.kill();
   }
 

@@ -8,8 +8,8 @@ import type { Mark, Setup } from "../../console/moments.js";
 export type Moment = number;
 
 /**
- * Virtual time from which all brokers are active. No action is executed before it, and no run can
- * be opened at an earlier time.
+ * Virtual time by which all brokers are ready. Actions cannot be executed, and runs cannot be
+ * opened, before this time.
  */
 export const SERVING_US: Moment = 1_000_000;
 
@@ -88,7 +88,7 @@ export type ToWorker =
    * for `ask`.
    */
   | { readonly type: "way"; readonly id: number; readonly seed: number }
-  /** Requests the result of killing the leader at one of these events. */
+  /** Requests the result of killing the leader at one of the events on the message's path. */
   | {
       readonly type: "death";
       readonly id: number;

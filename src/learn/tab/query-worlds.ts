@@ -3,9 +3,9 @@ import { TabWorld } from "./tab-world.js";
 /** Virtual time for which the spare world runs before `isLate` is checked again, in µs. */
 const SLICE_US = 1_000_000;
 /**
- * Maximum virtual time by which a queried world may be ahead of the displayed one, in µs. Each
- * query takes some virtual time, so after too many queries the world would return data from the
- * future.
+ * Maximum virtual time by which a queried world may be ahead of the displayed world, in µs. Each
+ * query takes some virtual time, so after too many queries the queried world would return data from
+ * the future.
  */
 const AHEAD_MAX_US = 100_000;
 
@@ -30,7 +30,7 @@ export class QueryWorlds {
     this.spare = null;
   }
 
-  /** Returns a world for queries that is at the same virtual time as the displayed one. */
+  /** Returns a world for queries that is at the same virtual time as the displayed world. */
   async at(shown: TabWorld): Promise<TabWorld> {
     const runKey = `${shown.us} ${shown.hash}`;
     if (this.queried?.runKey === runKey && this.queried.world.us <= shown.us + AHEAD_MAX_US) return this.queried.world;
@@ -43,7 +43,7 @@ export class QueryWorlds {
   }
 
   /**
-   * Plays the spare world towards the virtual time of the displayed one, until `isLate` returns
+   * Plays the spare world towards the virtual time of the displayed world, until `isLate` returns
    * true.
    */
   async prepare(shown: TabWorld, isLate: () => boolean): Promise<void> {

@@ -11,7 +11,7 @@ const SCRIPT: Script = [
   { at: 64_000_000, path: "/api/topics/orders/config", body: { key: "retention.ms", value: "1" } },
 ];
 
-test("actions and their moments are described in plain words", () => {
+test("actions and their times are described in plain words", () => {
   assert.deepEqual(SCRIPT.map(actionText), [
     "created topic breakdown",
     'sent "Hello"',

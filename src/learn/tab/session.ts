@@ -13,7 +13,7 @@ export interface SessionContext {
   post(message: FromWorker): void;
   /** Returns the real time in ms. */
   now(): number;
-  /** Resolves in a later turn of the real event loop. */
+  /** Resolves in a later iteration of the real event loop. */
   turn(): Promise<void>;
   sleep(ms: number): Promise<void>;
 }
@@ -25,7 +25,7 @@ const SLICE_US = 500_000;
 /** Time between two readings of the real clock while virtual time passes, in ms. */
 const FRAME_MS = 16;
 /**
- * Maximum real time that one frame can make up for, in ms. Without a limit, a page would have to
+ * Maximum real time that one frame can catch up on, in ms. Without a limit, a page would have to
  * catch up on all the time that it spent in the background.
  */
 const FRAME_MAX_MS = 250;

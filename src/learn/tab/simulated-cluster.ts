@@ -17,13 +17,13 @@ import type { SimProcess } from "../../sim/kernel/process.js";
 import type { SimNode } from "../../sim/sim-node.js";
 
 const BROKER_COUNT = 3;
-/** Delays of a quiet network within one room, and of a laptop's disks. */
+/** Delays of an idle local network and of a laptop's disks. */
 const NETWORK = { latencyMinUs: 80, latencySpreadUs: 120, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
 const DISK = { readUs: 40, writeUs: 40, syncUs: 500 };
 
 /**
- * Broker configs. They are the same as with `holdfast up`, except that the internal topics have
- * fewer partitions, because each one costs the browser some work.
+ * Broker configs. They match those of `holdfast up`, except that the internal topics have fewer
+ * partitions, because each partition adds load on the browser.
  */
 const PROPERTIES = {
   "offsets.topic.num.partitions": "3",
@@ -68,8 +68,8 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
   }
 
   /**
-   * Does nothing, because the simulation supports faults. Only request faults are not supported,
-   * and `applyFaults` rejects them.
+   * Does nothing, because the simulation always supports faults. The exception is request faults,
+   * which `applyFaults` rejects.
    */
   requireFaults(): void {}
 
@@ -152,7 +152,7 @@ class SimulatedBroker implements RunningBroker {
     this.setState("killed");
   }
 
-  /** Shuts the broker down. If this takes longer than `limitMs`, kills it. */
+  /** Shuts the broker down. Kills the broker if the shutdown takes longer than `limitMs`. */
   async stop(limitMs = STOP_LIMIT_MS): Promise<void> {
     const { cluster, node } = this;
     const { process, program } = node;

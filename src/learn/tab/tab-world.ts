@@ -19,8 +19,8 @@ export interface RouteResponse {
 /**
  * A simulated cluster with the console's routes, in virtual time. Its seed and script determine
  * everything that happens. A query would change the later events, because it sends requests to the
- * brokers, which use up random numbers. Queries therefore go to a separate world that was played
- * from the same script.
+ * brokers, which then consume random numbers. Queries therefore go to a separate world that was
+ * played from the same script.
  */
 export class TabWorld {
   readonly seed: number;
@@ -31,7 +31,7 @@ export class TabWorld {
   private readonly scriptTrace = new TraceHash();
   private planned: readonly Action[];
 
-  /** `turn` must resolve in a later turn of the real event loop. */
+  /** Creates the world. `turn` must resolve in a later iteration of the real event loop. */
   constructor(seed: number, script: Script, turn: () => Promise<void>) {
     this.seed = seed;
     this.planned = script;
@@ -62,7 +62,7 @@ export class TabWorld {
     return this.world.cluster;
   }
 
-  /** All actions, both executed and planned ones. */
+  /** All actions, both executed and planned. */
   get script(): Script {
     return [...this.executedActions, ...this.planned];
   }
@@ -98,8 +98,8 @@ export class TabWorld {
    */
   async do({ path, body }: Command): Promise<{ readonly answer: Promise<RouteResponse> }> {
     this.planned = [];
-    // Two actions must not have the same time, so that some time also passes between them in a
-    // replay.
+    // Advance the time if the previous action had the same time, so that a replay also lets time
+    // pass between the two actions.
     if (this.executedActions.at(-1)?.at === this.us) await this.runTo(this.us + 1);
     return { answer: this.executeAction({ at: this.us, path, body }) };
   }
@@ -110,7 +110,8 @@ export class TabWorld {
   }
 
   /**
-   * Replaces the planned actions with those of `script`, which must begin with the executed ones.
+   * Replaces the planned actions with those of `script`, which must begin with the executed
+   * actions.
    */
   plan(script: Script): void {
     this.planned = script.slice(this.executedActions.length);
@@ -141,8 +142,8 @@ export class TabWorld {
 
   private async request(method: string, path: string, body: unknown): Promise<Response> {
     const text = JSON.stringify(body ?? null);
-    // Use a substitute for a real request. Reading the body of a real request takes real time,
-    // during which the simulation would continue.
+    // Use a fake request, because reading the body of a real request takes real time, during which
+    // the simulation would continue.
     const request = {
       method,
       url: `http://tab${path}`,

@@ -35,7 +35,7 @@ test("queries and commands each get their own response", async () => {
   assert.deepEqual(sent, [
     { type: "ask", id: 1, path: "/api/topics" },
     { type: "do", id: 2, command: { path: "/api/fault", body: { verb: "kill", broker: 1 } } },
-    // A command starts time, unless the user has stopped it.
+    // A command resumes virtual time, unless the user has stopped time.
     { type: "speed", speed: 1 },
   ]);
   assert.equal(backend.run.pendingCommands, 1);
@@ -55,7 +55,7 @@ test("the value of a record is returned as bytes", async () => {
   assert.deepEqual(new Uint8Array(await (await value).arrayBuffer()), new Uint8Array([0, 255]));
 });
 
-test("a run from a link starts when a page watches it, and its events are marked as replayed", () => {
+test("a run from a link is played with its events marked as replayed once a page watches it", () => {
   const { sent, backend, answer } = connectBackend();
   backend.open({ seed: 7, script: [], from: 20_000, to: 5_000_000 });
   const calls: string[] = [];
@@ -113,7 +113,7 @@ test("messages sent before the worker is ready are delivered afterwards", () => 
   ]);
 });
 
-test("a command does not restart time that the user has stopped; after a step, time keeps its previous speed", () => {
+test("commands and steps preserve the speed that the user has chosen", () => {
   const { sent, backend, answer } = connectBackend();
   const time = (speed: number): FromWorker => ({ type: "time", us: 5, ms: 0, speed, until: null });
   backend.setSpeed(0);

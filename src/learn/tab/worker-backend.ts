@@ -9,29 +9,34 @@ export interface WorkerPort {
   onmessage: ((message: { readonly data: FromWorker }) => void) | null;
 }
 
-/** The state of the run, which the page's controls for time and links show. */
+/** The state of the run, as shown by the page's time and link controls. */
 export interface RunState {
   readonly seed: number;
   readonly script: Script;
   readonly us: Moment;
   readonly speed: number;
-  /** Virtual time up to which the run is being played at full speed; null if it is not. */
+  /**
+   * Virtual time up to which the run is being played at full speed; null if it is not being
+   * fast-forwarded.
+   */
   readonly until: Moment | null;
-  /** Hash of the run when time was last stopped; null if it never was. */
+  /** Hash of the run when time was last stopped; null if time has never been stopped. */
   readonly hash: { readonly us: Moment; readonly hash: string } | null;
-  /** Number of commands without a response yet. Responses arrive only while time passes. */
+  /**
+   * Number of commands that await a response. Responses arrive only while virtual time is running.
+   */
   readonly pendingCommands: number;
   /** Whether a run that was opened from a link has been shown to its end. */
   readonly isShown: boolean;
-  /** Number of clusters opened so far. The pages restart when it changes. */
+  /** Number of clusters opened so far. The pages restart when this number changes. */
   readonly opened: number;
   /** Error after which the cluster cannot continue; null if there is none. */
   readonly failure: { readonly error: string; readonly advice: string } | null;
 }
 
 /**
- * A run to open. It is played up to virtual time `from` before the pages see anything, and then
- * shown to them up to `to`.
+ * A run to open. It is fast-forwarded to virtual time `from`, and then shown on the pages up to
+ * `to`.
  */
 export interface RunToOpen {
   readonly seed: number;
@@ -56,7 +61,10 @@ export class WorkerBackend implements Backend {
     way: (seed) => this.runSeparately({ type: "way", seed }),
     death: (seed, setup, mark) => this.runSeparately({ type: "death", seed, setup, mark }),
   };
-  /** Set by the page, because only the page knows its own address. */
+  /**
+   * Function that returns a link to the run. The page sets it, because only the page knows its own
+   * URL.
+   */
   linkToRun: Backend["linkToRun"] = null;
   run: RunState = {
     seed: 0,
@@ -71,7 +79,7 @@ export class WorkerBackend implements Backend {
     failure: null,
   };
   private readonly port: WorkerPort;
-  /** Messages that wait until the worker is ready; null after that. */
+  /** Messages that are queued until the worker is ready; null once it is ready. */
   private unsent: ToWorker[] | null = [];
   private readonly listeners = new Set<() => void>();
   private readonly pendingResponses = new Map<number, (answer: Response) => void>();
@@ -95,7 +103,7 @@ export class WorkerBackend implements Backend {
   private ms = 0;
   /** Real time at which `ms` was received. */
   private receivedAtMs = 0;
-  /** Whether the user has stopped time, so that only the user may start it again. */
+  /** Whether the user has stopped time, in which case only the user may start it again. */
   private isStoppedByUser = false;
   /** Speed to set after the next event; null to keep time stopped. */
   private speedAfterStep: number | null = null;
@@ -183,8 +191,7 @@ export class WorkerBackend implements Backend {
     if (READ_ONLY_POSTS.has(path)) return answer;
     this.commands.add(id);
     this.updateRun({ pendingCommands: this.commands.size });
-    // Time may be stopped because the run was played up to here. Start it, so that the command can
-    // be executed.
+    // Time may have stopped at the end of a replay. Resume it, so that the command can be executed.
     if (this.run.speed === 0 && !this.isStoppedByUser) this.setSpeed(1);
     return answer;
   }

@@ -1,4 +1,4 @@
-// The worker with the simulated cluster. It runs a session, using the functions of the browser.
+// The worker with the simulated cluster. It runs a session, using the browser's APIs.
 
 import { RELEASE } from "../../runtime/release.js";
 import type { FromWorker, ToWorker } from "./protocol.js";
@@ -12,8 +12,8 @@ interface WorkerScope {
 
 const scope = globalThis as unknown as WorkerScope;
 
-// Use a message channel instead of a timer. The minimum delay of timers would add up over the
-// hundreds of turns in a replay.
+// Use a message channel instead of a timer, because the minimum timer delay would add up over the
+// hundreds of event loop iterations in a replay.
 const { port1, port2 } = new MessageChannel() as unknown as {
   readonly port1: { onmessage: () => void };
   readonly port2: { postMessage(message: null): void };

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import { ConnectClient } from "./connect-client.js";
 
-/** Configs with secrets, as they are shown. */
+/** Configs with their secrets hidden, as the console shows them. */
 const SHOWN_SECRETS = {
   "database.password": "••••",
   "value.converter.basic.auth.user.info": "••••",
@@ -67,7 +67,7 @@ test("a running connector with a failed task shows both states and the trace", a
   );
 });
 
-test("secrets are hidden, and stay unchanged when the shown config is saved", async () => {
+test("saving a config with hidden secrets keeps the secrets unchanged", async () => {
   const { config } = await connect.describe("files");
   assert.deepEqual(config, { ...PLAIN, ...SHOWN_SECRETS });
   assert.deepEqual(await connect.configure("files", { ...config, file: "/tmp/b" }), []);
@@ -86,7 +86,7 @@ test("the password in the address may contain a percent sign", async () => {
   assert.equal(received.at(-1)?.authorization, `Basic ${btoa("a:50%zz")}`);
 });
 
-test("an invalid config is reported with its name, and no connector is changed", async () => {
+test("an invalid config is reported by name without changing the connector", async () => {
   const before = received.length;
   assert.deepEqual(await connect.configure("files", { file: "" }), [
     { name: "file", message: "File must not be empty." },

@@ -32,7 +32,7 @@ export class ConnectClient {
   readonly curlLogin: readonly string[];
   private readonly headers: Readonly<Record<string, string>>;
 
-  /** `url` may include a user name and password. */
+  /** Creates a client for `url`, which may include a user name and password. */
   constructor(url: URL) {
     const { shownUrl, authorization } = serviceAddress(url);
     this.shownUrl = shownUrl;
@@ -91,7 +91,7 @@ export class ConnectClient {
     for (const [key, value] of Object.entries(changes)) {
       if (value === null) delete config[key];
       else if (!String(value).includes(HIDDEN)) config[key] = value;
-      // A value that the page returns as it was shown is unchanged, and keeps its secret.
+      // If the page sends back the masked value unchanged, the stored secret is kept.
       else if (value !== shownConfigValue(key, config[key] ?? ""))
         return [{ name: key, message: `To change this value, replace ${HIDDEN} with the secret.` }];
     }

@@ -6,19 +6,19 @@ export const HIDDEN = "••••";
 const SECRET_NAME =
   /pass|pwd|secret|token|credential|jaas|user[._-]?info|authorization|(api|access|account|private)key|(^|[._-])key($|[._-](?!converter|deserializer|serializer))/i;
 
-/** Patterns of secrets within a text. The first group is the text in front of the secret. */
+/** Patterns of secrets within a string. The first group is the text before the secret. */
 const EMBEDDED_SECRETS = [
-  // ?password=secret&…, ;Password={secret};… and "password": "secret"
+  // Matches ?password=secret&…, ;Password={secret};… and "password": "secret".
   /((?:password|passwd|pwd|secret|token|signature|\bsig|(?:api|access|account|private)[_-]?key)(?:=|"\s*:\s*))(?:"(?:[^"\\]|\\.)*"|'[^']*'|\{(?:[^}]|\}\})*\}|[^&;\n]+)/gi,
-  // Authorization: Bearer secret
+  // Matches headers such as "Authorization: Bearer secret".
   /((?:authorization|api-key)"?\s*[:=]\s*"?)[^",\n]+/gi,
-  // postgresql://user:secret@host
+  // Matches URLs such as postgresql://user:secret@host.
   /(:\/\/[^\s:/@]*:)\S+(?=@)/g,
-  // jdbc:oracle:thin:user/secret@host
+  // Matches Oracle URLs such as jdbc:oracle:thin:user/secret@host.
   /(jdbc:oracle:\w+:[^\s/@]+\/)\S+(?=@)/gi,
 ];
 
-/** Returns a config's value as pages may show it. */
+/** Returns a config's value with its secrets hidden, for display. */
 export function shownConfigValue(name: string, value: string): string {
   return SECRET_NAME.test(name) ? HIDDEN : hideEmbeddedSecrets(value);
 }

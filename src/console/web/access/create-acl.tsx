@@ -19,7 +19,7 @@ const OPERATIONS = [
 ];
 
 interface CreateAclProps {
-  /** Resource and operation that the form shows first. */
+  /** Resource and operation that the form initially shows. */
   readonly initial?: Partial<Pick<Acl, "resourceType" | "resourceName" | "operation">>;
   onClose(): void;
 }

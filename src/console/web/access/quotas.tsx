@@ -7,7 +7,7 @@ import { bytesText, count, DialogForm, ErrorNote, errorOf, FieldError } from "..
 import { type Column, Table } from "../ui/table";
 import { refetchInterval } from "./refetch-interval";
 
-/** One limit of a client. */
+/** One quota limit of a client. */
 interface Limit {
   readonly clients: QuotaReport["clients"];
   readonly name: string;
@@ -73,7 +73,7 @@ const LIMITS: Readonly<Record<string, { readonly title: string; readonly unit: s
   connection_creation_rate: { title: "New connections", unit: "connections per second per broker" },
 };
 
-/** The only limit for IP addresses. It does not apply to users or client ids. */
+/** Name of the only quota for IP addresses. It does not apply to users or client ids. */
 const IP_LIMIT = "connection_creation_rate";
 
 const CLIENTS = { user: "User", "client-id": "Client id", ip: "IP address" } as const;
@@ -88,10 +88,12 @@ function valueText({ name, value }: Limit): string {
   return name === "request_percentage" ? `${value}%` : `${count(value)}/s`;
 }
 
-/** Name that means all clients without a quota of their own. */
+/**
+ * Wildcard name for the default quota, which applies to all clients without a quota of their own.
+ */
 const EVERY = "*";
 
-/** Returns the options with which commands name a client. */
+/** Returns the command-line options that identify a client. */
 function optionsOf(clients: readonly QuotaClient[]): string[] {
   return clients.flatMap(({ type, name }) => [`--${type}`, name ?? EVERY]);
 }

@@ -6,7 +6,9 @@ import { useStatus } from "../ui/status";
 import { CreateAcl } from "./create-acl";
 import { refetchInterval } from "./refetch-interval";
 
-/** Operations that a resource's section offers, because most programs need one of them. */
+/**
+ * Operations that the access section of a resource offers to grant. Most programs need one of them.
+ */
 const OPERATIONS = {
   topic: [
     ["read", "Allow reading …"],
@@ -21,8 +23,8 @@ interface ResourceAccessProps {
 }
 
 /**
- * Describes the access rights to a topic or a group, and grants more. Shows nothing if the cluster
- * has no authorizer.
+ * Shows who can access a topic or group, and lets the user grant access. Shows nothing if the
+ * cluster has no authorizer.
  */
 export function ResourceAccess({ type, name }: ResourceAccessProps) {
   const readOnly = useStatus().data?.readOnly ?? false;

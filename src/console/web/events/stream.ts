@@ -12,8 +12,8 @@ const REOPEN_MS = 1000;
 
 export interface KeyedEvent {
   /**
-   * Unique key of the event. It contains the console's run, because a restarted console numbers its
-   * events from 1 again.
+   * Unique key of the event. It contains the id of the console's process, because a restarted
+   * console numbers its events from 1 again.
    */
   readonly key: string;
   readonly event: ConsoleEvent;

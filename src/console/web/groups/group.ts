@@ -25,7 +25,7 @@ export interface Group {
   readonly rebalance: RebalanceReport;
 }
 
-/** A group with the offsets of the last minute. */
+/** A group with its offset history for the last minute. */
 export interface WatchedGroup extends Group {
   readonly history: History;
 }

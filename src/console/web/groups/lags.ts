@@ -17,14 +17,14 @@ export interface Lags {
   onVisible(groups: readonly Wanted[]): void;
 }
 
-/** Delay before the next round if the previous one was not full, in ms. */
+/** Delay before the next request if the previous one had room for more groups, in ms. */
 const IDLE_MS = 250;
 const BETWEEN_ROUNDS_MS = 100;
 
 /**
- * Returns the lags of the visible groups and keeps them up to date, with one limited request at a
- * time. If a request has room for more groups, groups from `others` are added, starting with the
- * one whose lag is oldest.
+ * Returns the lags of the visible groups and keeps them up to date, with one request in flight at a
+ * time. If a request has room for more groups, groups from `others` are added, least recently
+ * refreshed first.
  */
 export function useLags(others: readonly Wanted[]): Lags {
   const [known, setKnown] = useState<ReadonlyMap<string, GroupLag>>(new Map());
@@ -67,7 +67,9 @@ export function useLags(others: readonly Wanted[]): Lags {
   return { known, problem, onVisible };
 }
 
-/** Adds new lags. Returns the same map if none has changed, so that the page is not drawn again. */
+/**
+ * Adds new lags. Returns the same map if no lag has changed, so that the page does not re-render.
+ */
 function withNewLags(old: ReadonlyMap<string, GroupLag>, lags: readonly GroupLag[]): ReadonlyMap<string, GroupLag> {
   const changed = lags.filter((each) => JSON.stringify(each) !== JSON.stringify(old.get(each.group)));
   return changed.length === 0 ? old : new Map([...old, ...changed.map((each) => [each.group, each] as const)]);

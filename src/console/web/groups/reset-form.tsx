@@ -6,7 +6,7 @@ import { Equivalent } from "../ui/equivalent";
 import { ErrorNote, errorOf, FieldError } from "../ui/parts";
 import type { Group } from "./group";
 
-/** Value of the option for all partitions. It cannot be the name of a partition. */
+/** Value of the option for all partitions. No partition can have this name. */
 const ALL = "";
 
 interface Plan {

@@ -107,7 +107,7 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
   );
 }
 
-/** Returns the address of the first record that the group has not read, if there is one. */
+/** Returns a link to the first record that the group has not read, if there is one. */
 function nextUnread(lines: readonly Line[]) {
   const line = lines.find(({ lag }) => lag > 0);
   if (line === undefined) return {};
@@ -118,8 +118,8 @@ const WIDTH = 56;
 const HEIGHT = 16;
 
 /**
- * Draws the lag of a partition in the last minute, from zero to its maximum. The text next to the
- * chart says the same.
+ * Draws the lag of a partition over the last minute, on a scale from zero to the maximum lag. The
+ * text next to the chart gives the same information.
  */
 function LagLine({ history }: { history: PartitionHistory | undefined }) {
   const samples = history?.samples ?? [];

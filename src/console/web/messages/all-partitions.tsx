@@ -74,7 +74,7 @@ export function Problems({ problems }: { problems: readonly string[] }) {
   );
 }
 
-/** Describes how much of the topic was read, for records of several partitions. */
+/** Describes how much of the topic was read, when several partitions are merged. */
 export function mergedSentence(slice: MergedSlice, shown: number): string {
   const { partitions, held, records } = slice;
   if (held === 0 && slice.problems.length === 0)

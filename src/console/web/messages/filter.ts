@@ -8,7 +8,7 @@ export interface Filter {
 }
 
 const FILTER_TIMEOUT_MS = 2000;
-/** Time without a keystroke after which a JavaScript filter is applied, in ms. */
+/** Debounce delay before a JavaScript filter is applied, in ms. */
 const TYPING_MS = 250;
 
 /**
@@ -20,8 +20,8 @@ export class FilterRunner {
   private lastId = 0;
 
   /**
-   * Returns for each record whether it matches. Throws an Error that explains the problem if the
-   * filter is invalid.
+   * Returns whether each record matches the filter. Throws an Error that explains the problem if
+   * the filter is invalid.
    */
   async matches({ mode, text }: Filter, records: readonly Message[]): Promise<readonly boolean[]> {
     if (text.trim() === "") return records.map(() => true);
@@ -70,8 +70,8 @@ export class FilterRunner {
 const NOTHING: readonly Message[] = [];
 
 /**
- * Returns the records that match the last valid filter, or all records if there was none. `error`
- * is the problem with the current filter.
+ * Returns the records that match the last valid filter, or all records if no filter has been valid
+ * yet. `error` is the problem with the current filter.
  */
 export function useFilter(
   filter: Filter,

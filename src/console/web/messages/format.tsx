@@ -16,8 +16,8 @@ interface FormatProps {
 const SCHEMA = "schema:";
 
 /**
- * Returns how a topic's keys and values are encoded unless the user chooses otherwise: with the
- * topic's own schemas if the registry has them, because consumers expect those. Otherwise as text.
+ * Returns the default formats of a topic's keys and values. These are the topic's own schemas if
+ * the registry has them, because consumers expect those schemas, and text otherwise.
  */
 export function useDefaultFormats(topic: string, hasRegistry: boolean) {
   const subjects = useSubjectNames(hasRegistry);
@@ -29,13 +29,13 @@ export function useDefaultFormats(topic: string, hasRegistry: boolean) {
 }
 
 /**
- * Fields that choose how an entered key or value is encoded: as text, as JSON, or with a schema
- * from the registry.
+ * Form fields for choosing how an entered key or value is encoded: as text, as JSON, or with a
+ * schema from the registry.
  */
 export function Format({ part, topic, format, hasRegistry, onChange }: FormatProps) {
   const subjects = useSubjectNames(hasRegistry);
   const names = (subjects.data ?? []).map(({ name }) => name);
-  // By Confluent's default naming, this subject belongs to the topic.
+  // This subject belongs to the topic under Confluent's default naming strategy.
   const own = names.filter((name) => name === `${topic}-${part}`);
   const others = names.filter((name) => !own.includes(name));
   const title = part === "key" ? "Key" : "Value";
@@ -76,13 +76,16 @@ function Schemas({ label, names }: { label: string; names: readonly string[] }) 
 }
 
 interface SchemaFieldsProps {
-  /** "Key" or "Value". */
+  /** Title of the fields: "Key" or "Value". */
   readonly title: string;
   readonly choice: SchemaChoice;
   onChange(format: InputFormat): void;
 }
 
-/** Chooses the version of a subject, and the message if a Protobuf schema has several. */
+/**
+ * Lets the user choose the version of a subject, and the message type if a Protobuf schema has
+ * several.
+ */
 function SchemaFields({ title, choice, onChange }: SchemaFieldsProps) {
   const { versions, error } = useVersions(choice.subject);
   const latest = versions.at(-1)?.version;

@@ -11,7 +11,7 @@ import { command } from "../ui/api";
 import type { ScanSource, ScanStep } from "./scan";
 import { EMPTY_TAIL, TAIL_RECORDS_MAX, type Tail } from "./tail";
 
-/** Value of `partition` in the page's address that means all partitions. */
+/** Value of `partition` in the page's URL that means all partitions. */
 export const ALL = "all";
 
 /** Number of records per request of the live tail. */
@@ -30,7 +30,7 @@ const BEHIND_MAX = 2000;
 type From = Pick<MergedRequest, "from" | "time" | "positions">;
 
 /**
- * Parses the `from` value in the page's address: `newest`, `oldest`, `time:MS`, or `before:` or
+ * Parses the `from` value in the page's URL: `newest`, `oldest`, `time:MS`, or `before:` or
  * `after:` with an offset for each partition (`partition.offset_…`). Anything else means `newest`.
  */
 export function mergedFrom(text: string): From {
@@ -41,7 +41,7 @@ export function mergedFrom(text: string): From {
   return { from: "newest" };
 }
 
-/** Returns the `from` value that makes the page's address lead back to the same records. */
+/** Returns the `from` value with which the page's URL shows the same records again. */
 export function fromText(name: "before" | "after", positions: readonly PartitionOffset[]): string {
   return `${name}:${positions.map(([partition, offset]) => `${partition}.${offset}`).join("_")}`;
 }
@@ -141,7 +141,7 @@ function countSkipped(slice: MergedSlice, positions: ReadonlyMap<number, number>
   return sum;
 }
 
-/** Searches all partitions of a topic, in groups that are small enough to be merged. */
+/** Searches all partitions of a topic, in batches that are small enough to be merged. */
 export function mergedScan(topic: string, from: From): ScanSource {
   return {
     async *steps() {

@@ -26,7 +26,7 @@ interface ProduceProps {
 const BY_KEY = "";
 
 /**
- * A form that sends a record. The value is enough; key, headers, timestamp, partition and
+ * A form that sends a record. Only the value is required; key, headers, timestamp, partition and
  * compression are optional.
  */
 export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps) {

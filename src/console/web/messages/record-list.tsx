@@ -17,8 +17,8 @@ import { TopicField } from "./topic-field";
 const FORMATS = ["text", "json", "hex", "number"] as const;
 type ValueFormat = (typeof FORMATS)[number] | "decoded";
 /**
- * Maximum length of a value that is rendered as a whole. Longer values are rendered line by line
- * while scrolling.
+ * Maximum length of a value that is rendered in full. Longer values are rendered line by line while
+ * scrolling.
  */
 const SHORT_CHARS = 20_000;
 
@@ -29,11 +29,13 @@ interface RecordListProps {
   readonly readOnly: boolean;
   /** Address of the schema registry; null if none is configured. */
   readonly registry: string | null;
-  /** Whether the records are from several partitions, so that each line shows its partition. */
+  /**
+   * Whether the records are from several partitions, in which case each line shows its partition.
+   */
   readonly isMerged: boolean;
 }
 
-/** A list of records. It renders only the visible records, however many there are. */
+/** A list of records. It renders only the visible records, regardless of the length of the list. */
 export function RecordList({ records, topic, topics, readOnly, registry, isMerged }: RecordListProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set());
@@ -314,7 +316,7 @@ function ResendDialog(props: { record: Message; topic: string; topics: readonly 
           />
         </label>
       </div>
-      <EquivalentLine title="On the command line, which also keeps the timestamp" line={`${consume} | ${produce}`} />
+      <EquivalentLine title="Equivalent command, which also keeps the timestamp" line={`${consume} | ${produce}`} />
       <p role="status">{work.data === undefined ? "" : `Acknowledged at offset ${count(work.data.offset)}.`}</p>
     </DialogForm>
   );
@@ -333,7 +335,7 @@ export function tableOf(records: readonly Message[]): string {
   return ["partition\toffset\ttime\tkey\tvalue", ...lines, ""].join("\n");
 }
 
-/** Returns the format in which a value is shown first. */
+/** Returns the format in which a value is initially shown. */
 function initialFormat(value: Shown | null): ValueFormat {
   if (value === null) return "text";
   if (typeof value.decoded?.json === "string") return "decoded";
@@ -388,8 +390,7 @@ function hexOf(bytes: Uint8Array): string {
 }
 
 /**
- * Shows bytes as the numbers that serializers may have written: big-endian, with 1, 2, 4 or 8
- * bytes.
+ * Formats bytes as the big-endian numbers of 1, 2, 4 or 8 bytes that a serializer may have written.
  */
 function numbersOf(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -17,10 +17,10 @@ const SHOWN_CHARS = 16 * 1024;
 export interface Scan {
   readonly done: number;
   readonly total: number;
-  /** Description of the searched offsets, which becomes part of a sentence. */
+  /** Description of the searched offsets, for use within a sentence. */
   readonly where: string;
   readonly found: readonly Message[];
-  /** Number of records of which only the first part was searched. */
+  /** Number of records that were too long to be searched completely. */
   readonly cut: number;
   readonly isRunning: boolean;
   /** Descriptions of the partitions that could not be searched. */
@@ -112,7 +112,7 @@ function compareByTime(a: Message, b: Message): number {
   return a.timestamp - b.timestamp || a.partition - b.partition || a.offset - b.offset;
 }
 
-/** Returns the number of records of which only the first part was searched. */
+/** Returns the number of records that were too long to be searched completely. */
 export function countCut(records: readonly Message[]): number {
   return records.filter(({ key, value }) => isCut(key) || isCut(value)).length;
 }
@@ -122,8 +122,8 @@ function isCut(shown: Shown | null): boolean {
 }
 
 /**
- * Shortens a record's fields as in lists, because a thousand results of up to a megabyte each would
- * need too much memory.
+ * Truncates a record's fields to the length shown in lists, because a thousand results of up to a
+ * megabyte each would need too much memory.
  */
 function shortenRecord(record: Message): Message {
   return { ...record, key: shortenField(record.key), value: shortenField(record.value) };

@@ -147,7 +147,7 @@ function DeleteAcl({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClo
     },
   });
   const { principal, permission, operation, resourceType, resourceName } = acl;
-  // Without --deny, the command would also delete an entry that denies what this one allows.
+  // Without --deny, the command would also delete an entry that denies the same operation.
   const denial = JSON.stringify({ ...acl, permission: "deny" });
   const isAmbiguous = permission === "allow" && all.some((each) => JSON.stringify(each) === denial);
   return (

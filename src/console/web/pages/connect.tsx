@@ -193,7 +193,10 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
   );
 }
 
-/** Returns the config in a field, or null while the text is invalid. Saving reports the reason. */
+/**
+ * Parses the config in a text field. Returns null if the text is invalid; the error is reported
+ * when the user saves.
+ */
 function draftOf(text: string): Config | null {
   try {
     return parseConfig(text);
@@ -207,7 +210,7 @@ function restPath(name: string): string {
   return `/connectors/${encodeURIComponent(name)}`;
 }
 
-/** Lists the requests behind the buttons that act immediately. */
+/** Lists the REST requests that are equivalent to the connector's action buttons. */
 function Commands({ connector: { name, tasks } }: { connector: Connector }) {
   const requests = [
     ["Pause", "PUT", "pause"],
@@ -265,7 +268,8 @@ function ConfigField({ value, onChange }: { value: string; onChange(value: strin
 
 function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onClose(): void }) {
   const client = useQueryClient();
-  // The page refreshes the connector, but only the user's own edits may be saved.
+  // Keep the config from when the dialog opened, because the page refreshes the connector and only
+  // the user's own edits should be saved.
   const [before] = useState(connector.config);
   const [text, setText] = useState(configText(before));
   const draft = draftOf(text);

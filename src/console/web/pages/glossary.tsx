@@ -6,7 +6,7 @@ import { Scroller } from "../ui/parts";
 
 const { picture, sections } = readGlossary(guide);
 
-/** Explains Kafka's terms. With `?term=` in its address, the page scrolls to that term. */
+/** Explains Kafka's terms. With `?term=` in its URL, the page scrolls to that term. */
 export function Page() {
   const { term: wanted } = useSearch({ from: "/glossary" });
   useEffect(() => {

@@ -41,7 +41,7 @@ export function Page() {
     queryKey: ["messages", topic, partition, from, isFiltered],
     queryFn: () => ask<Slice>(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isFiltered)),
     enabled: isReading && !isAll,
-    // Keep showing the records while the same records are loaded with longer fields for a filter.
+    // Keep showing the records while they are reloaded with longer fields for a filter.
     placeholderData: (old, query) =>
       query?.queryKey.slice(1, 4).join() === [topic, partition, from].join() ? old : undefined,
   });
@@ -65,7 +65,7 @@ export function Page() {
   const records = tail ? live.records : read;
   const filtered = useFilter(filter, records);
   const shown = scan === null || tail ? filtered.shown : scan.found;
-  /** Changes the page's address. An undefined value restores the default. */
+  /** Changes the page's URL. An undefined value restores the default. */
   const set = (change: Record<string, string | undefined>) => {
     scanning.clear();
     void navigate({ search: (old) => ({ ...old, ...change }) });
@@ -221,8 +221,8 @@ const NONE: readonly Message[] = [];
 const NO_TOPICS: readonly Topic[] = [];
 
 /**
- * Returns the partition that is shown first: all partitions if there are several. Returns "" while
- * their number is unknown.
+ * Returns the partition that is initially shown, which is "all" if the topic has several. Returns
+ * "" while the number of partitions is unknown.
  */
 function defaultPartition(topic: Topic | undefined, from: string, isPending: boolean): string {
   if (/^\d+$/.test(from)) return "0";
@@ -276,7 +276,10 @@ interface PartitionFieldProps {
   onChange(partition: string): void;
 }
 
-/** Chooses one or all partitions. If there are too many for a list, the user types a number. */
+/**
+ * Lets the user choose one partition or all of them. If there are too many for a list, the user
+ * types a number.
+ */
 function PartitionField({ value, partitions, onChange }: PartitionFieldProps) {
   const numbers = useMemo(() => (partitions ?? [{ partition: 0 }]).map((each) => String(each.partition)), [partitions]);
   const names = useMemo(() => [ALL, ...numbers], [numbers]);
@@ -335,7 +338,7 @@ function CutWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: 
   );
 }
 
-/** Keeps the filter in the page's address, so that a link finds the same records. */
+/** Keeps the filter in the page's URL, so that a link finds the same records. */
 function useFilterInAddress({ mode, text }: Filter): void {
   const navigate = useNavigate({ from: "/messages" });
   const search = useSearch({ from: "/messages" });

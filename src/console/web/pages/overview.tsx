@@ -107,8 +107,8 @@ export function Page() {
 }
 
 /**
- * Lists by topic the partitions that lost acknowledged records, have no leader or are
- * under-replicated.
+ * Lists the partitions that lost acknowledged records, have no leader or are under-replicated,
+ * grouped by topic.
  */
 function PartitionProblems({ found }: { found: ClusterStatus }) {
   const kinds = [

@@ -160,10 +160,7 @@ const COLUMNS: readonly Column<Place>[] = [
   },
 ];
 
-/**
- * A dialog that aborts a transaction that no coordinator will end. The user must type the topic's
- * name first.
- */
+/** A dialog that aborts a hanging transaction. The user must type the topic's name first. */
 function AbortDialog({ place, onClose }: { place: Place; onClose(): void }) {
   const { topic, partition, startOffset } = place;
   const client = useQueryClient();

@@ -9,7 +9,7 @@ import { ErrorNote } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { LISTED_MAX } from "../ui/typed-choice";
 
-/** The question, as it appears in the page's address. */
+/** The question, as it appears in the page's URL. */
 type Question = Readonly<Record<"group" | "topic" | "partition" | "offset", string>>;
 type Finding = Explanation["evidence"][number];
 
@@ -66,7 +66,7 @@ export function Page() {
 }
 
 function QuestionForm({ asked, onSubmit }: { asked: Question; onSubmit(question: Question): void }) {
-  /** Edits of the user. They are dropped when the address changes. */
+  /** The user's edits, which are discarded when the URL changes. */
   const [edited, setEdited] = useState({ base: "", question: asked });
   const base = JSON.stringify(asked);
   const question = edited.base === base ? edited.question : asked;
@@ -102,7 +102,10 @@ interface FieldProps {
   onChange(value: string): void;
 }
 
-/** A field that suggests `names`, but accepts any name, because a wrong name may be the reason. */
+/**
+ * A field that suggests `names`, but accepts any name, because a wrong name may be why the record
+ * was not received.
+ */
 function NameField({ label, value, names, onChange }: FieldProps & { readonly names: readonly string[] }) {
   const id = useId();
   const suggested = names.filter((name) => name.includes(value)).slice(0, LISTED_MAX);

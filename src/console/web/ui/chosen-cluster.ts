@@ -1,8 +1,8 @@
 import { CLUSTERS_PATH } from "../../shapes";
 
 /**
- * Name of the cluster in the page's address; null if the address names none, which means the first
- * cluster.
+ * Name of the cluster in the page's URL; null if the URL names no cluster, in which case the first
+ * cluster is shown.
  */
 export const CHOSEN_CLUSTER = new RegExp(`^${CLUSTERS_PATH}/([\\w-]+)`).exec(location.pathname)?.[1] ?? null;
 

@@ -7,10 +7,10 @@ import { DialogForm, ErrorNote } from "./parts";
 
 interface ConfigLineProps {
   readonly entry: ConfigEntry;
-  /** Whether the config is set for this resource, so that it can be reset to its default. */
+  /** Whether the config is set for this resource, and can therefore be reset to its default. */
   readonly isOwn: boolean;
   readonly readOnly: boolean;
-  /** The resource as commands name it, such as "topic/orders". */
+  /** Name of the resource on the command line, such as "topic/orders". */
   readonly resource: string;
   /** Route that changes a config of the resource. */
   readonly path: string;
@@ -37,7 +37,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
     onSuccess: async () => {
       setIsResetting(false);
       await onChanged();
-      // The button that opened the dialog disappears.
+      // Move the focus, because the button that opened the dialog disappears.
       changeButton.current?.focus();
     },
   });
@@ -45,7 +45,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
   const wasEditing = useRef(false);
   const field = useRef<HTMLInputElement>(null);
   const changeButton = useRef<HTMLButtonElement>(null);
-  // The focused element disappears when editing starts or ends.
+  // Move the focus, because the focused element disappears when editing starts or ends.
   useEffect(() => {
     if (isEditing) field.current?.focus();
     else if (wasEditing.current) changeButton.current?.focus();

@@ -4,13 +4,12 @@ import { backend } from "./backend";
 import { Copy } from "./parts";
 import { useStatus } from "./status";
 
-/** Number of characters that are shown of a command. The whole command is copied. */
+/** Maximum number of characters of a command that are shown. The whole command is still copied. */
 const SHOWN_CHARS = 400;
 
 /**
- * Returns a function that builds commands for this cluster. Without an option, commands choose the
- * cluster that `holdfast up` runs on their machine. So the command names the cluster, unless this
- * console belongs to such a cluster.
+ * Returns a function that builds commands for this cluster. By default, commands use the local
+ * cluster of `holdfast up`, so `--bootstrap-server` is added for any other cluster.
  */
 export function useHoldfastCommand(): HoldfastCommand {
   const status = useStatus().data;
@@ -21,7 +20,7 @@ export function useHoldfastCommand(): HoldfastCommand {
   return (words) => shellWords([...program, ...words, ...cluster, ...login]);
 }
 
-/** Shows the command line that does the same as a form, so that the user can copy it. */
+/** Shows the command line that is equivalent to a form, so that the user can copy it. */
 export function EquivalentLine({
   line,
   title = "The same on the command line",
@@ -36,7 +35,7 @@ export function EquivalentLine({
   );
 }
 
-/** Shows the command of Holdfast that does the same as a form. */
+/** Shows the `holdfast` command that is equivalent to a form. */
 export function Equivalent({ words }: { words: readonly string[] }) {
   return <EquivalentLine line={useHoldfastCommand()(words)} />;
 }

@@ -12,8 +12,8 @@ const VIEW_PX = VIEW_LINES * LINE_PX;
 const HEIGHT_MAX_PX = 15_000_000;
 
 /**
- * The lines of a long text. Only the visible ones are created, so a text of twenty megabytes opens
- * as fast as a short one.
+ * The lines of a long text. Only the visible lines are created, so a text of twenty megabytes opens
+ * as fast as a short text.
  */
 export interface Lines {
   readonly count: number;
@@ -23,8 +23,8 @@ export interface Lines {
 /** Returns the lines of a text. Lines that are too long are split. */
 export function textLines(text: string): Lines {
   const starts = [0];
-  // Search for the next line break only after passing the last one, because a text may have none
-  // for megabytes.
+  // Search for the next line break only after passing the previous one, because a text may run for
+  // megabytes without a line break.
   let newline = text.indexOf("\n");
   for (let at = 0; ; ) {
     if (newline >= 0 && newline < at) newline = text.indexOf("\n", at);

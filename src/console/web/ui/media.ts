@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from "react";
 
 /**
- * Returns whether the window matches a media query. The component is rendered again when the result
+ * Returns whether the window matches a media query. The component re-renders when the result
  * changes.
  */
 export function useMedia(query: string): boolean {

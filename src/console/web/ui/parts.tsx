@@ -86,8 +86,8 @@ export function Copy({ text, label }: { text: string; label?: string }) {
 }
 
 /**
- * A native modal dialog. It keeps the keyboard focus inside, first on its first field, and closes
- * with Escape. Afterwards the focus returns to where it was.
+ * A native modal dialog. It traps the keyboard focus, starting at its first field, and closes with
+ * Escape. The focus then returns to the previously focused element.
  */
 export function Dialog({ title, onClose, children }: { title: string; onClose(): void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -117,7 +117,7 @@ interface DialogFormProps {
   readonly title: string;
   readonly action: string;
   readonly isDanger?: boolean;
-  /** Whether the form is incomplete, so that its action is disabled. */
+  /** Whether the form is incomplete, in which case its action is disabled. */
   readonly isIncomplete?: boolean;
   /** Fields that show their own errors, so that the form does not repeat them. */
   readonly fields?: readonly string[];

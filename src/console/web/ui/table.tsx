@@ -32,13 +32,13 @@ interface TableProps<T> {
    */
   readonly sort?: Sort;
   onSort?(sort: Sort): void;
-  /** Called after each rendering with the rows that are in the document. */
+  /** Called after each render with the rows that are currently in the DOM. */
   onVisible?(rows: readonly T[]): void;
 }
 
 /**
- * Maximum number of rows of a table that is rendered completely. Longer tables contain only the
- * visible rows, so that they scroll as fast as short ones.
+ * Maximum number of rows for which a table is rendered in full. Longer tables render only the
+ * visible rows, so that they scroll as fast as short tables.
  */
 const FULL_TABLE_ROWS_MAX = 120;
 const ROW_PX = 40;
@@ -146,7 +146,7 @@ function classesOf(...classes: readonly (string | false | undefined)[]): string 
   return classes.filter(Boolean).join(" ") || undefined;
 }
 
-/** Takes the place of the rows that are out of sight. */
+/** Fills the space of the rows that are scrolled out of view. */
 function Spacer({ height, columns }: { height: number; columns: number }) {
   return (
     // biome-ignore lint/a11y/noAriaHiddenOnFocusable: nothing in it can be focused

@@ -1,8 +1,8 @@
 export type Theme = "dark" | "light";
 
 /**
- * Returns the theme that the user has chosen, or else the system's theme. The server writes the
- * chosen theme into the page.
+ * Returns the theme that the user has chosen, falling back to the system's theme. The server writes
+ * the chosen theme into the page.
  */
 export function currentTheme(): Theme {
   const chosen = document.documentElement.dataset.theme;

@@ -41,7 +41,9 @@ const Detail = lazy(() =>
 );
 
 const NO_ERRORS: ActionErrors = { read: null, run: null, fault: null, all: null };
-/** Selector of the fields in which a letter is input rather than a keyboard shortcut. */
+/**
+ * Selector of the fields in which a letter key types text instead of acting as a keyboard shortcut.
+ */
 const TEXT_FIELDS = "input:not([type=radio], [type=checkbox]), textarea, select";
 const FIRST_VALUE = "Dear future me";
 
@@ -83,7 +85,7 @@ export function Breakdown() {
     store.setChapter(null);
     const { place } = store;
     const isShown = place.topic === topic && place.partition === partition && place.isScratch === isScratch;
-    // If the address changed because of a click, the partition may already be open.
+    // If the URL changed because of a click, the partition may already be open.
     if (!isShown) void store.open({ topic, partition, isScratch });
     return undefined;
   }, [store, topic, partition, isScratch, chapter]);
@@ -336,8 +338,8 @@ export function Breakdown() {
 }
 
 /**
- * Manages which panel is open instead of the stage, and the element to which it scrolls. If `isLab`
- * is true, the panel with all controls is open at first.
+ * Tracks which panel is open in place of the stage, and the element to scroll to. If `isLab` is
+ * true, the panel with all controls is initially open.
  */
 function usePanel(isLab: boolean) {
   const [shown, setShown] = useState<{ panel: Panel | null; part: string | null }>(() => {
@@ -365,8 +367,7 @@ function usePanel(isLab: boolean) {
 }
 
 /**
- * Returns whether the page's address refers to something that only the panel with all controls
- * shows.
+ * Returns whether the page's URL refers to something that only the panel with all controls shows.
  */
 function needsLab({ topic, partition, cluster, predict }: Record<string, string | undefined>): boolean {
   return [topic, partition, cluster, predict].some((each) => each !== undefined);

@@ -11,7 +11,7 @@ import { Stepper } from "./stepper";
 interface DetailProps extends LabProps {
   readonly panel: Panel;
   onPanel(panel: Panel | null): void;
-  /** Element to scroll to, from the page's address or a clicked link; null if there is none. */
+  /** Element to scroll to, from the page's URL or a clicked link; null if there is none. */
   readonly part: string | null;
   /** Opens the panel that contains the element, and scrolls to it. */
   onPart(part: string): void;
@@ -104,8 +104,8 @@ function WholeDetail(props: DetailProps) {
 export const Detail = withQueryClient(WholeDetail);
 
 /**
- * Returns the number of the table's row to which a link leads, or null if it leads to something
- * else.
+ * Returns the number of the table row that a link points to, or null if the link points to
+ * something else.
  */
 function rowIn(part: string | null): number | null {
   const [, row] = /^row-(\d)$/.exec(part ?? "") ?? [];

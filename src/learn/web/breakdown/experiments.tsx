@@ -17,8 +17,8 @@ interface Props {
 }
 
 /**
- * An experiment with all brokers at the same time. It kills their processes and, on the scratch
- * cluster, also wipes their disks.
+ * An experiment that kills all brokers at the same time. On the scratch cluster, it can also wipe
+ * their disks.
  */
 export function AllAtOnce({ store, story, base, onFault, onPlace, error }: Props) {
   const [guess, setGuess] = useState<string | null>(null);

@@ -1,5 +1,5 @@
 /**
- * The panels that the first page can show instead of its stage. Three of them explain what has
+ * The panels that the first page can show instead of its stage. The first three explain what has
  * happened, and `lab` contains all controls.
  */
 export type Panel = "steps" | "evidence" | "check" | "lab";

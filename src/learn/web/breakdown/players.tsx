@@ -91,7 +91,7 @@ export function Producer(props: ProducerProps) {
       <Guess
         predictions={props.predictions}
         kind="offset"
-        question="At which offset will it be?"
+        question="Which offset will the message get?"
         act="Now press Run."
         options={offsetsAround(story.hw)}
       />

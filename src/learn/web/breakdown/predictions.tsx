@@ -10,13 +10,13 @@ interface Prediction {
   readonly kind: PredictionKind;
   readonly guess: string;
   /**
-   * Text of the question when the learner answered it. It may be different now, because it names
-   * the leader.
+   * Text of the question when the learner answered it. The current text may differ, because it
+   * names the leader.
    */
   readonly question: string;
   /**
-   * Number of the last event before the prediction. The first later event of the right kind decides
-   * whether the prediction was right.
+   * Sequence number of the last event before the prediction. The first later event of the matching
+   * kind decides whether the prediction was right.
    */
   readonly after: number;
 }
@@ -33,7 +33,7 @@ export interface Predictions {
   of(kind: PredictionKind): Prediction | null;
   /** Returns the result of the prediction, or null if there is no prediction or no result yet. */
   outcome(kind: PredictionKind): PredictionResult | null;
-  /** Predictions that were decided, oldest first. */
+  /** Predictions whose outcome is known, oldest first. */
   readonly results: readonly PredictionResult[];
   predict(kind: PredictionKind, guess: string, question: string): void;
 }
@@ -64,7 +64,7 @@ export function usePredictions(store: StoryStore, story: Story | null, isOn: boo
     },
     results: [...outcomes.values()].sort((a, b) => a.seq - b.seq),
     predict(kind, guess, question) {
-      // A new prediction replaces an undecided one of the same kind.
+      // A new prediction replaces a pending prediction of the same kind.
       const kept = all.filter((each) => each.kind !== kind || outcomes.has(each));
       setMade({ place, all: [...kept, { kind, guess, question, after: story?.seq ?? 0 }] });
     },

@@ -16,7 +16,7 @@ const QUESTIONS: readonly Question[] = [
     text: "What is the broker status at step 3?",
     options: ["One broker down", "All brokers up", "All brokers down", "Some brokers down"],
     right: 0,
-    hint: "See the column Broker status.",
+    hint: "See the “Broker status” column.",
     row: 3,
     why: (story) =>
       story.rows[2].light === "dark"

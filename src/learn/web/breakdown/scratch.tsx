@@ -13,8 +13,8 @@ interface Props {
 }
 
 /**
- * Returns a function that starts or deletes the scratch cluster and then shows the right cluster.
- * `done` is called afterwards.
+ * Returns a function that starts or deletes the scratch cluster and then shows the cluster that is
+ * now in use. `done` is called afterwards.
  */
 function useScratch(onPlace: Props["onPlace"], done: () => void = () => undefined) {
   const { busy, error, act } = useAct();
@@ -51,7 +51,7 @@ export function ScratchButton({ base, onPlace }: Props) {
  */
 export function ScratchNote({ base, onPlace }: Props) {
   const note = useRef<HTMLDivElement>(null);
-  // Move the focus away from the button that was pressed. A button that deletes the new cluster
+  // Move the focus away from the pressed button, because a button that deletes the new cluster
   // takes its place.
   const { busy, error, turn } = useScratch(onPlace, () => note.current?.focus({ preventScroll: true }));
   const isHere = base.scratch === "here";

@@ -26,7 +26,7 @@ interface Props {
 }
 
 /**
- * An experiment in which all replicas are down and the one that restarts first has missed an
+ * An experiment in which all replicas are down and the replica that restarts first has missed an
  * acknowledged record. Each step is complete when its events have arrived.
  */
 export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
@@ -144,7 +144,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
 }
 
 /**
- * Moves the keyboard focus to the next step's button when this button is enabled. The previous
+ * Moves the keyboard focus to the next step's button once that button is enabled. The previous
  * button loses the focus, because pressing a button disables it.
  */
 function useFocusOnNext(whole: RefObject<HTMLDivElement | null>, done: number, busy: boolean): () => void {

@@ -2,7 +2,10 @@ import type { Story } from "../../story/story";
 
 const LIGHTS = { dark: "not yet", lit: "happened", amber: "happened, with weaker guarantees", red: "failed" };
 
-/** Shows the seven stations of a message. Each one is highlighted when its event has occurred. */
+/**
+ * Shows the seven stations on a message's path. A station is highlighted once its event has
+ * occurred.
+ */
 export function Stepper({ story }: { story: Story }) {
   return (
     <section aria-label="Process flow" className="stepper">

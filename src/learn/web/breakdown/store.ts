@@ -17,7 +17,7 @@ export interface Place {
 export type FeedState = "connecting" | "live" | "lost" | "file";
 
 /**
- * Maximum time to wait for the end of a scene, in ms. Without its end, the scene cannot be slowed
+ * Maximum time to wait for the end of a scene, in ms. A scene whose end is unknown cannot be slowed
  * down, so it is shown live.
  */
 const UNTIL_LIVE_MS = 300;
@@ -43,7 +43,8 @@ export class StoryStore {
   events: ConsoleEvent[] = [];
   feed: FeedState = "connecting";
   /**
-   * Number of the last event that is included in the displayed state; null for the current state.
+   * Sequence number of the last event that is included in the displayed state; null for the current
+   * state.
    */
   cursor: number | null = null;
   isPaused = false;
@@ -71,11 +72,11 @@ export class StoryStore {
   private openCount = 0;
   private frame = 0;
   /**
-   * Number of the last event that the chapter has received. Events are applied again when the page
-   * shows an earlier state, but the chapter must get each event only once.
+   * Sequence number of the last event that the chapter has received. Events are applied again when
+   * the page shows an earlier state, but the chapter must get each event only once.
    */
   private lastChapterSeq = 0;
-  /** Number of the last event before the learner started the story over. */
+  /** Sequence number of the last event before the learner started the story over. */
   private startsAfterSeq = 0;
   private readonly listeners = new Set<() => void>();
 
@@ -182,7 +183,7 @@ export class StoryStore {
     this.notifyListeners();
   }
 
-  /** Shows the state after the event with this number; null returns to the current state. */
+  /** Shows the state after event `seq`, or the current state if `seq` is null. */
   scrub(seq: number | null): void {
     this.cursor = seq;
     const { base } = this;
@@ -230,7 +231,7 @@ export class StoryStore {
       onLost: (isFinal) => {
         this.feed = "lost";
         this.notifyListeners();
-        // Open the partition again after a while, because the server may be available again.
+        // Reopen the partition after a delay, because the server may be back by then.
         if (!isFinal || this.closeStream !== leave) return;
         setTimeout(() => {
           if (this.closeStream === leave) void this.open(this.place);
@@ -322,7 +323,7 @@ export class StoryStore {
     return this.scene === null ? null : this.scene.endNs - this.scene.beginNs;
   }
 
-  /** Shows the last scene once more, with the same slow motion. */
+  /** Replays the last scene at the same slow-motion speed. */
   playAgain(): void {
     const { period } = this.play;
     const { base } = this;
@@ -369,8 +370,8 @@ export class StoryStore {
 
   private show(event: ConsoleEvent): void {
     this.lastShown = { ns: event.tNs, ms: backend.now() };
-    // If another user of a read-only page has recreated the topic, start again with its new
-    // contents.
+    // On a read-only page, another user may recreate the topic. In that case, start over with the
+    // new topic.
     if (event.kind === "topic" && event.cause === "created" && event.topic === this.topic && this.base?.readOnly)
       void this.open(this.place);
     this.events.push(event);

@@ -20,7 +20,7 @@ let wasPressed = false;
 
 /**
  * The button that leads to the next step. It gets the keyboard focus if the previous step's button
- * was pressed, so that Enter alone leads through a lesson.
+ * was pressed, so that the learner can go through a lesson with the Enter key alone.
  */
 export function PrimaryButton({ isWaiting = false, isDanger = false, button, onPress, children }: PrimaryButtonProps) {
   const own = useRef<HTMLButtonElement>(null);

@@ -7,7 +7,7 @@ import { WayList } from "../lessons/way-list";
 import { addressElsewhere, wayOf } from "../lessons/ways";
 import "../styles/lessons.css";
 
-/** Shows the lesson that the address names, or the list of all lessons. */
+/** Shows the lesson that the URL names, or the list of all lessons. */
 export function Page() {
   const { way: id } = useSearch({ from: "/learn" });
   const way = id === undefined ? null : wayOf(id);

@@ -16,8 +16,8 @@ export function useStoryStore(): StoryStore {
 
 /**
  * Returns a store that shows the topic of a lesson, and starts brokers that are down. When the
- * learner leaves the lesson, its topic is deleted, unless it existed before. The lesson must not use
- * the topic until the store has its `base`.
+ * learner leaves the lesson, its topic is deleted, unless it existed before. The lesson must not
+ * use the topic until the store's `base` has loaded.
  */
 export function useTopic(topic: string): StoryStore {
   const store = useStoryStore();
@@ -39,7 +39,7 @@ export function useTopic(topic: string): StoryStore {
   return store;
 }
 
-/** Returns an account of what programs have done since event number `after`. */
+/** Returns an `Account` of what producers and consumers have done since event number `after`. */
 export function accountOf({ topic, base, events }: StoryStore, after = 0): Account {
   const account = new Account(topic, base?.view ?? null);
   let isBegun = after === 0;

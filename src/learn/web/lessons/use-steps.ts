@@ -6,11 +6,11 @@ import { accountOf } from "./topic";
 
 interface Steps {
   readonly at: number;
-  /** Summary of the events that count for this step. */
+  /** Summary of the events that are relevant to this step. */
   readonly account: Account;
   /** Result of checking this step. A completed step stays completed. */
   readonly checked: StepResult;
-  /** Whether the learner has completed the last step and continued. */
+  /** Whether the learner has completed the last step and moved on. */
   readonly isOver: boolean;
   next(): void;
 }

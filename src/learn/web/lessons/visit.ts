@@ -6,8 +6,8 @@ import type { StoryStore } from "../breakdown/store";
 /**
  * Begins a lesson, to which the server attributes the faults and chapter topics of this store.
  * Returns a function that ends the lesson: the server then ends these faults and deletes these
- * topics. Closing or reloading the tab also ends it. Does nothing with simulated brokers, because
- * the cleanup would become part of the run that a link replays.
+ * topics. Closing or reloading the tab also ends the lesson. Does nothing with simulated brokers,
+ * because the cleanup would become part of the run that a link replays.
  */
 export function beginLesson(store: StoryStore): () => void {
   if (backend.isInPage) return () => undefined;

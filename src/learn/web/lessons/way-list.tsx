@@ -3,8 +3,8 @@ import type { ReactNode } from "react";
 import { addressElsewhere, WAYS, type Way } from "./ways";
 
 /**
- * Lists the ways to learn, each with the goal that it suits. `except` is the way that the page
- * already shows.
+ * Lists the ways to learn, each with the goal that it suits. `except` is the id of the entry that
+ * the page already shows.
  */
 export function WayList({ except }: { except?: string }) {
   return (

@@ -5,16 +5,16 @@ import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** A way to learn what the first page shows, such as a lesson or a chapter. */
 export interface Way {
-  /** Id of the way in the page's address. */
+  /** Id in the page's URL. */
   readonly id: string;
   readonly name: string;
   readonly minutes: number;
   /** A few words about the activity or its result, shown next to the name. */
   readonly what: string;
-  /** Whether the way needs simulated brokers. */
+  /** Whether this lesson needs simulated brokers. */
   readonly isTabOnly?: true;
   /**
-   * The page of the way, whose code `lazyRouteComponent` loads on demand, or a chapter on the first
+   * Page to open, which `lazyRouteComponent` loads on demand, or chapter to play on the first
    * page's stage.
    */
   readonly opens: ComponentType | { readonly chapter: string };
@@ -89,7 +89,7 @@ export const WAYS: readonly Way[] = [
 ];
 
 /**
- * Returns the address of the page with simulated brokers if this way needs them but this page has
+ * Returns the URL of the page with simulated brokers if the lesson needs them but this page has
  * none. Otherwise returns null.
  */
 export function addressElsewhere({ id, isTabOnly }: Way): string | null {

@@ -16,8 +16,8 @@ import { timeText } from "./clock";
 import { Icon, shapeOf } from "./icons";
 
 /**
- * Maximum number of messages that a log shows on the stage. If they are short, there is room for
- * one more.
+ * Maximum number of messages that a log shows on the stage. One more fits if the messages are
+ * short.
  */
 const MESSAGES_MAX = 2;
 const SHORT_LENGTH = 15;
@@ -37,7 +37,7 @@ interface CastProps {
    * Label of the frame around the demonstration of a wrong answer; "" if there is no demonstration.
    */
   readonly frame: string;
-  /** Whether the last message was copied to another topic, so that it outlives this one. */
+  /** Whether the last message was copied to another topic, and therefore outlives this topic. */
   readonly isMoved: boolean;
   /** Whether animations are off. Numbers then show the order of the events. */
   readonly isStill: boolean;
@@ -213,11 +213,11 @@ interface BrokerProps {
   readonly story: Story;
   readonly telling: PageTexts;
   readonly view: LogView;
-  /** Offset that the next message will get. */
+  /** Offset that the next message will be assigned. */
   readonly next: number;
   readonly watermark: Watermark | null;
   /**
-   * Number that shows when the broker got the last message, compared with the other brokers; 0 if
+   * Position of this broker in the order in which the brokers received the last message; 0 if
    * unknown.
    */
   readonly order: number;
@@ -429,7 +429,7 @@ function row(place: number): React.CSSProperties {
   return { "--row": place } as React.CSSProperties;
 }
 
-/** Returns the ids of the brokers in the order in which they got the last message. */
+/** Returns the ids of the brokers in the order in which they received the last message. */
 function orderOf(play: Play): number[] {
   return (play.period?.marks ?? []).filter(({ kind }) => kind === "has").map(({ broker }) => broker);
 }

@@ -8,15 +8,15 @@ import type { StoryStore } from "../breakdown/store";
 
 /**
  * Recreates the topic of a chapter and shows it. If the main cluster keeps its data, the chapter
- * runs on the scratch cluster. With `isAside`, the chapter runs there whenever a scratch cluster
- * can be started. Returns null if the page is read-only or the topic could not be loaded.
+ * runs on the scratch cluster. With `isAside`, it runs on the scratch cluster whenever one can be
+ * started. Returns null if the page is read-only or the topic could not be loaded.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
   const topic = topicOf(chapter.id);
   const { lesson } = store;
   const here = await ask<StoryBase>(`/api/story?topic=${topic}&partition=0`);
   if (here.readOnly) {
-    // On a read-only page, somebody else plays the chapter, so this page only shows the topic.
+    // On a read-only page, another user plays the chapter, so this page only shows the topic.
     await store.open({ topic, partition: 0, isScratch: false });
     return null;
   }
@@ -38,7 +38,7 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   return run;
 }
 
-/** Makes a move in the current chapter. Returns the first unexpected error, or null. */
+/** Plays a move in the current chapter. Returns the first unexpected error, or null. */
 export async function takeMove(store: StoryStore, move: Move): Promise<unknown> {
   const { chapter: run, lesson } = store;
   if (run === null) return null;
@@ -54,7 +54,7 @@ export async function takeMove(store: StoryStore, move: Move): Promise<unknown> 
   return made;
 }
 
-/** Makes several moves in order. Stops if the learner leaves the chapter. */
+/** Plays several moves in order. Stops if the learner leaves the chapter. */
 async function playMoves(store: StoryStore, run: ChapterRun, moves: readonly Move[]): Promise<void> {
   for (const move of moves) {
     let failure: unknown = null;
@@ -68,7 +68,7 @@ async function playMoves(store: StoryStore, run: ChapterRun, moves: readonly Mov
   }
 }
 
-/** Demonstrates a wrong answer in another chapter, where it is right. */
+/** Demonstrates a wrong answer by playing another chapter, in which the answer would be right. */
 export async function demonstrateAnswer(store: StoryStore, answer: Answer, home: ChapterRun): Promise<void> {
   const [id, move = null] = (answer.see ?? "").split("/");
   const chapter = chapterOf(id);
@@ -90,8 +90,8 @@ export async function demonstrateAnswer(store: StoryStore, answer: Answer, home:
 }
 
 /**
- * Returns from a demonstration to the chapter in which the learner gave the answer. Starts this
- * chapter again and repeats its moves.
+ * Returns from a demonstration to the chapter in which the learner gave the answer. Restarts that
+ * chapter and repeats its moves.
  */
 export async function returnToChapter(
   store: StoryStore,

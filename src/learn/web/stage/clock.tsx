@@ -19,7 +19,7 @@ const RUNNING = {
   return: "since the broker was started",
 } as const;
 
-/** Draws the component again for each frame while the clock is running. */
+/** Re-renders the component on every frame while the clock is running. */
 function useFrames(isRunning: boolean): void {
   const [, setFrame] = useState(0);
   useEffect(() => {
@@ -89,9 +89,12 @@ export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
   );
 }
 
-/** Minimum distance between two labels on the time bar, in percent of its length. */
+/** Minimum distance between two labels on the time bar, as a percentage of the bar's length. */
 const LABEL_GAP_MIN = 9;
-/** Minimum distance from a long label at either end of the bar to the next one, in percent. */
+/**
+ * Minimum distance between a long label at either end of the time bar and the next label, as a
+ * percentage of the bar's length.
+ */
 const END_LABEL_GAP_MIN = 18;
 
 interface Point {

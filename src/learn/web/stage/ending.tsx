@@ -16,7 +16,10 @@ interface EndingProps {
   readonly story: Story;
 }
 
-/** The end of the story: a receipt to keep, eight terms that explain it, and links to lessons. */
+/**
+ * The end of the story: a receipt that the learner can save, eight Kafka terms that explain the
+ * story, and links to lessons.
+ */
 export function Ending({ play, story }: EndingProps) {
   useEffect(() => markSceneSeen(FIRST_SCENE), []);
   return (

@@ -28,8 +28,8 @@ export function Icon({ name }: { name: IconName }) {
 const SHAPES = ["triangle", "square", "circle"] as const;
 
 /**
- * Returns the shape of a broker's symbol. Together with its colour and id, it identifies the
- * broker.
+ * Returns the shape of a broker's symbol. Together with its colour and id, the symbol identifies
+ * the broker.
  */
 export function shapeOf(broker: number): IconName {
   return SHAPES[broker % SHAPES.length];

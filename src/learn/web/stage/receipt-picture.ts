@@ -32,7 +32,7 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
   if (draw === null) throw new Error("This browser cannot draw pictures.");
   draw.font = fonts.own;
   const own = wrapText(draw, value, WIDTH - 2 * MARGIN);
-  // People who see the picture can scan the link instead of typing its long address.
+  // Add a QR code, so that people who see the picture need not type the long link.
   const code = link === null ? null : qrCode(link);
   const codeHeight = code === null ? 0 : ROW + QR_SIZE + ROW;
   const height = 2 * MARGIN + ROW * (lines.length + 2) + own.length * 32 + 60 + TOOTH + codeHeight;

@@ -30,8 +30,8 @@ interface StageProps {
 }
 
 /**
- * The main part of the first page. It says what is happening and why, offers the next action, and
- * draws the cluster below.
+ * The main part of the first page. It explains what is happening and why, offers the next action,
+ * and draws the cluster below.
  */
 export function Stage(props: StageProps) {
   const { store, story, base, message, onMessage, busy, problem, onAct } = props;
@@ -61,8 +61,8 @@ export function Stage(props: StageProps) {
     } else onAct(act);
   };
   useEffect(() => {
-    // The main button keeps the focus, because it stays in place. Only a text field that appears
-    // must get the focus.
+    // The main button keeps the focus, because it stays in place. The focus moves only when the
+    // text field appears or disappears.
     if (isWriting === wasWriting.current) return;
     wasWriting.current = isWriting;
     // Do not move the focus if the learner is using another part of the page.
@@ -72,8 +72,8 @@ export function Stage(props: StageProps) {
     else button.current?.focus({ preventScroll: true });
   }, [isWriting]);
   useEffect(() => {
-    // A focused control handles Enter itself. Without one, for example after a link has opened a
-    // chapter, Enter presses the main button, which shows this key.
+    // A focused control handles Enter itself. If no control has the focus, for example after a link
+    // has opened a chapter, Enter presses the main button, as its label indicates.
     const onKey = (event: KeyboardEvent): void => {
       const { activeElement } = document;
       const isFocused = activeElement !== null && activeElement !== document.body;
@@ -249,7 +249,7 @@ export function Stage(props: StageProps) {
 interface GuessProps {
   readonly question: Question;
   onAnswer(answer: Question["answers"][number]): void;
-  /** Demonstrates the answer in the chapter where it is right. */
+  /** Demonstrates the answer by playing the chapter in which it would be right. */
   onSee(): void;
 }
 

@@ -11,7 +11,7 @@ interface Witness {
   readonly isGreen: boolean;
 }
 
-/** Shows four indicators of the cluster's state, each of which proves only one thing. */
+/** Shows four indicators of the cluster's state, each of which answers only one question. */
 export function Witnesses({ store, story }: { store: StoryStore; story: Story }) {
   const [copies, setCopies] = useState<readonly ReplicaReadResult[]>([]);
   useEffect(() => {

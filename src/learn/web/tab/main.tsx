@@ -98,7 +98,7 @@ async function start(): Promise<void> {
       return;
     }
     const link = readLink(text);
-    // The run is open now, so the fragment contains the route from here on.
+    // Now that the run is open, the URL fragment holds the route instead of the link.
     const chapter = link.chapter === null ? "" : `?chapter=${link.chapter}`;
     history.replaceState(null, "", `#/${chapter}`);
     openPages(link);
@@ -109,19 +109,19 @@ async function start(): Promise<void> {
 
 /**
  * Registers the service worker, so that the site also works offline after the first visit. Browsers
- * allow this only on secure addresses.
+ * allow service workers only on secure origins.
  */
 function registerServiceWorker(): void {
-  // Do not store the files of a cluster's console, because they must not outlive the cluster.
+  // Do not cache the files of a cluster's console, because they must not outlive the cluster.
   if (document.documentElement.dataset.cluster !== undefined) return;
   navigator.serviceWorker?.register(new URL("service-worker.js", SITE)).catch((problem: unknown) => {
     // The page also works without a service worker, which private windows may not allow.
-    console.info(`Holdfast will not open without a network: ${String(problem)}`);
+    console.info(`Holdfast will not open offline: ${String(problem)}`);
   });
 }
 
 restoreTheme();
-// If a link is pasted into the address of the open page, only the fragment changes. The browser
+// If a link is pasted into the address bar of the open page, only the fragment changes. The browser
 // does not load the page again, so reload it here.
 addEventListener("hashchange", () => {
   if (/^#[^/]/.test(location.hash)) location.reload();

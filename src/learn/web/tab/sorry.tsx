@@ -1,6 +1,6 @@
 import { SITE } from "./place";
 
-/** Says what cannot be opened and why, and offers an alternative. */
+/** Explains what cannot be opened and why, and offers an alternative. */
 export function ErrorPage({ title, why }: { title: string; why: string }) {
   return (
     <main className="sorry">
@@ -11,7 +11,8 @@ export function ErrorPage({ title, why }: { title: string; why: string }) {
           className="button primary"
           href={SITE.href}
           onClick={(event) => {
-            // Load the page again, because the browser does not do so if only the fragment changes.
+            // Reload the page explicitly, because the browser does not reload it if only the
+            // fragment changes.
             event.preventDefault();
             history.replaceState(null, "", SITE.href);
             location.reload();

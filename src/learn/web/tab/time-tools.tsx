@@ -117,7 +117,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
   );
 }
 
-/** Says whether the replay of a link's run had the same result as the original run. */
+/** Shows whether the replay of a link had the same result as the original run. */
 function ReplayResult({ link, hash }: { link: Link; hash: WorkerBackend["run"]["hash"] }) {
   const [shownHash, setShownHash] = useState<string | null>(null);
   useEffect(() => {
@@ -165,14 +165,17 @@ function LookBack({ backend, store }: { backend: WorkerBackend; store: StoryStor
   );
 }
 
-/** Actions for the earlier state that the page shows. They replay the run up to that time. */
+/**
+ * Buttons for continuing from the earlier state that the page shows. They replay the run up to that
+ * time.
+ */
 function PastActions({ backend, store }: { backend: WorkerBackend; store: StoryStore }) {
   const event = store.events[shownEventIndex(store)];
   if (event === undefined) return null;
   const moment = backend.momentOf(event);
   const { seed, script } = backend.run;
-  // An action has the time at which it was executed, so the state before the action is that of the
-  // previous microsecond.
+  // Go back one microsecond if an action was executed at this time, to get the state before the
+  // action.
   const done = script.find(({ at }) => at === moment);
   const to = done === undefined ? moment : moment - 1;
   return (

@@ -1,8 +1,8 @@
 import { CODE_FILE, errorText, findSyntaxError, lineInStack } from "../../../lessons/code-lines";
 
 // Runs the learner's code in a worker, which the page can terminate. The content security policy
-// allows only this file to run code from strings, and gives it no network access. The page
-// therefore sends the code's requests to the cluster.
+// allows only this file to run code from strings, and denies it network access. The page therefore
+// sends the code's requests to the cluster.
 
 /** A request from the learner's code to the cluster. The page executes it. */
 export type ClusterRequest =
@@ -241,7 +241,7 @@ addEventListener("message", ({ data }: MessageEvent<ToProgram>) => {
       pendingRequests.delete(data.id);
       if (data.type === "result") request?.resolve(data.value);
       else request?.reject(new CodeError(data.why, request.line));
-      // Let the code continue first if it was waiting for the result.
+      // If the code was awaiting this result, let it continue before checking whether it has ended.
       setTimeout(endWhenOver);
     }
   }

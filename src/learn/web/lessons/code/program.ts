@@ -15,7 +15,7 @@ export interface ProgramState {
   readonly problem: Remark | null;
 }
 
-/** A lesson's topic, as known from the events that the page has received. */
+/** The state of a lesson's topic, according to the events that the page has received. */
 export interface LessonTopic {
   readonly topic: string;
   /** Returns the log start offset and the log end offset. */

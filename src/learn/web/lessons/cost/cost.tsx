@@ -57,7 +57,7 @@ interface TrialProps {
 function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   const { id, heading, text, question, right, button, conclusion } = step;
   const [guess, setGuess] = useState<string | null>(null);
-  /** Number of the last event before the current trial. */
+  /** Sequence number of the last event before the current trial. */
   const [since, setSince] = useState<number | null>(null);
   const [isDone, setDone] = useState(false);
   const { busy, error, act } = useAct();
@@ -66,7 +66,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   const start = (): Promise<void> =>
     act(async () => {
       setDone(false);
-      // Start all brokers first, because replication would cost nothing without followers.
+      // Start all brokers first, because replication cannot be measured without followers.
       const { base, story } = store;
       const needsHealing = base?.noFaults === null && story?.replicaBrokers.some((lane) => !story.isUp(lane)) === true;
       if (needsHealing) await command("/api/fault", { verb: "heal", broker: null });
@@ -108,7 +108,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         <Delays
           delay={delay}
           onDelay={(next) => {
-            // Drop the earlier results, because they were measured with other delays.
+            // Drop the earlier results, because they were measured with different delays.
             setSince(null);
             setDone(false);
             onDelay(next);

@@ -38,8 +38,8 @@ export async function sendPastSlowDisk(store: StoryStore): Promise<void> {
 }
 
 /**
- * Kills the leader and then pauses the next one. Each broker is restored as soon as another one
- * leads.
+ * Kills the leader and then pauses its successor. Each broker is restored as soon as another broker
+ * has become leader.
  */
 export async function loseLeaders(store: StoryStore): Promise<void> {
   for (const verb of ["kill", "pause"]) {

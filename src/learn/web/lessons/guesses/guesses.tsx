@@ -6,7 +6,7 @@ import { type Guessed, guessesText } from "../../../lessons/guesses";
 import { deleteGuesses, storedGuesses } from "./kept";
 
 /**
- * Lists the learner's wrong answers with the right ones. The answers are stored only in this
+ * Lists the learner's wrong answers next to the right answers. The answers are stored only in this
  * browser.
  */
 export function Page() {

@@ -17,8 +17,8 @@ interface SceneStep {
 }
 
 /**
- * Chapters that the lesson plays after its first two steps. Each one has a hint that says what to
- * watch.
+ * Chapters that the lesson plays after its first two steps. Each has a hint about what to watch
+ * for.
  */
 const SCENES: readonly SceneStep[] = [
   {

@@ -126,7 +126,7 @@ function BrokerLogs({ logs, store: { story } }: { logs: Logs; store: StoryStore 
   );
 }
 
-/** A line between two messages, which shows the high watermark that a broker knows. */
+/** A line between two messages, which marks the high watermark as known to a broker. */
 function HighWatermarkLine({ offset }: { offset: number }) {
   return <li className="is-line">high watermark {offset}</li>;
 }

@@ -2,7 +2,9 @@ import { ownersOf, type Side, VICTIM } from "../../../lessons/protocols";
 
 const TITLES = { classic: "Classic protocol", consumer: "Consumer protocol" } as const;
 
-/** Shows the owner of each partition in one group, and what happened after the kill. */
+/**
+ * Shows the owner of each partition in one group, and what happened after a consumer was killed.
+ */
 export function GroupSide({ side, nowNs }: { side: Side; nowNs: number }) {
   const { protocol, killedNs, takeoverNs, givenUp, lines } = side;
   const partitions = ownersOf(side).map((owner, partition) => ({ owner, partition }));

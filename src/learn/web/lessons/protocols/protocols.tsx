@@ -17,7 +17,9 @@ import "../../styles/protocols.css";
 
 const TICK_MS = 250;
 
-/** A lesson that kills a consumer in a classic group and in a consumer group, side by side. */
+/**
+ * A lesson that kills a consumer in a group of each protocol (classic and consumer), side by side.
+ */
 export function Page() {
   const store = useTopic(PROTOCOLS_TOPIC);
   const [guess, setGuess] = useState<string | null>(null);
@@ -62,7 +64,10 @@ export function Page() {
   );
 }
 
-/** Renders the component regularly while `isOn`, because no events arrive during the wait. */
+/**
+ * Re-renders the component periodically while `isOn` is true, because no events arrive during the
+ * wait.
+ */
 function useTicks(isOn: boolean): void {
   const [, setTicks] = useState(0);
   useEffect(() => {

@@ -17,7 +17,10 @@ function loadDeck() {
     : { deck, problem };
 }
 
-/** Flash cards with questions. The better the learner knows a card, the later it is shown again. */
+/**
+ * Flash cards with questions. The better the learner knows a card, the longer it takes to come up
+ * again.
+ */
 export function Page() {
   const [opened] = useState(loadDeck);
   const [deck, setDeck] = useState(opened.deck);
@@ -30,7 +33,7 @@ export function Page() {
   const cards = CARDS.filter(({ scene }) => seen.has(scene));
   const card = nextCard(deck, cards, today);
   useEffect(() => {
-    // The button that was pressed no longer exists, so move the focus to the next one.
+    // The button that was pressed no longer exists, so move the focus to the next button.
     if (score.all > 0) next.current?.focus({ preventScroll: true });
   }, [score]);
 
@@ -88,7 +91,7 @@ interface NothingProps {
   readonly score: { readonly known: number; readonly all: number };
 }
 
-/** Says that no card is due today, or that there are no cards yet. */
+/** Shows a message that no card is due today, or that there are no cards yet. */
 function NoCardsDue({ cards, days, score }: NothingProps) {
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

@@ -20,7 +20,8 @@ const PLAY_MS = 600;
 
 export function Page() {
   const { moments } = backend;
-  // Without simulated brokers, the lesson cannot run here. The surrounding page says where it can.
+  // Without simulated brokers, the lesson cannot run here. The enclosing page says where to find
+  // them.
   return moments === null ? null : <See moments={moments} />;
 }
 
@@ -195,7 +196,7 @@ interface NextAction {
   readonly row: RowId;
 }
 
-/** Returns the next action, so that pressing Enter repeatedly leads through the whole lesson. */
+/** Returns the next action, so that pressing Enter repeatedly advances through the whole lesson. */
 function nextOf(at: {
   step: number;
   results: TrialResults;

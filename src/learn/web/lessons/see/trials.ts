@@ -13,7 +13,7 @@ export interface TrialResults {
   /** Row whose events are being tried; null if there is none. */
   readonly runningRow: RowId | null;
   readonly runs: number;
-  /** Real time that all runs have taken, in ms. */
+  /** Total real time of all runs, in ms. */
   readonly ms: number;
   /** Error of the last run; "" if it succeeded. */
   readonly problem: string;
@@ -54,7 +54,7 @@ export class Trials {
 
   readonly getResults = (): TrialResults => this.results;
 
-  /** Starts over with another seed and therefore another message path. */
+  /** Starts over with a new seed, and therefore a different message path. */
   startOver(): void {
     this.seed++;
     this.results = NOTHING;
