@@ -8,7 +8,7 @@ const FENCE = /^"{3,}$/;
 export function configText(config: Config): string {
   return Object.entries(config)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, value]) => `${name}=${fenced(linesOf(value))}`)
+    .map(([name, value]) => `${name}=${fenced(splitLines(value))}`)
     .join("\n");
 }
 
@@ -22,7 +22,7 @@ function fenced(lines: readonly string[]): string {
 /** Parses a config. Throws an Error that names the first invalid line. */
 export function parseConfig(text: string): Config {
   const config: Record<string, string> = {};
-  const lines = linesOf(text);
+  const lines = splitLines(text);
   for (let at = 0; at < lines.length; at++) {
     const line = lines[at];
     if (line.trim() === "") continue;
@@ -46,11 +46,11 @@ export function parseConfig(text: string): Config {
  * because a text field normalizes them.
  */
 export function configChanges(before: Config, after: Config): Record<string, string | null> {
-  const isSame = (name: string) => name in before && linesOf(before[name]).join("\n") === after[name];
+  const isSame = (name: string) => name in before && splitLines(before[name]).join("\n") === after[name];
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return Object.fromEntries([...names].filter((name) => !isSame(name)).map((name) => [name, after[name] ?? null]));
 }
 
-function linesOf(text: string): string[] {
+function splitLines(text: string): string[] {
   return text.split(/\r\n|\r|\n/);
 }

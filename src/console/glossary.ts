@@ -1,5 +1,5 @@
 /** A part of a paragraph. If it is a link, `to` is the id of the term that it leads to. */
-export interface Piece {
+export interface ParagraphPart {
   readonly text: string;
   readonly kind: "text" | "code" | "emphasis" | "link";
   readonly to?: string;
@@ -9,7 +9,7 @@ export interface Term {
   /** Anchor of the term in the page's URL. The term's heading in the guide has the same anchor. */
   readonly id: string;
   readonly name: string;
-  readonly paragraphs: readonly (readonly Piece[])[];
+  readonly paragraphs: readonly (readonly ParagraphPart[])[];
 }
 
 export interface Glossary {
@@ -29,26 +29,26 @@ export function readGlossary(markdown: string): Glossary {
     picture,
     sections: sections.map((section) => {
       const [title, ...terms] = section.split(/^### /m);
-      return { title: title.trim(), terms: terms.map(termOf) };
+      return { title: title.trim(), terms: terms.map(parseTerm) };
     }),
   };
 }
 
-function termOf(text: string): Term {
+function parseTerm(text: string): Term {
   const [name, ...paragraphs] = text.trim().split(/\n{2,}/);
   return {
     id: name.toLowerCase().replace(/\s+/g, "-"),
     name,
-    paragraphs: paragraphs.map((paragraph) => piecesOf(paragraph.replace(/\n/g, " "))),
+    paragraphs: paragraphs.map((paragraph) => parseParagraph(paragraph.replace(/\n/g, " "))),
   };
 }
 
 const MARKUP = /`([^`]+)`|\*([^*]+)\*|\[([^\]]+)\]\(([^)]+)\)/g;
 
-function piecesOf(paragraph: string): readonly Piece[] {
-  const pieces: Piece[] = [];
+function parseParagraph(paragraph: string): readonly ParagraphPart[] {
+  const pieces: ParagraphPart[] = [];
   let at = 0;
-  const add = (text: string, kind: Piece["kind"], to?: string): void => {
+  const add = (text: string, kind: ParagraphPart["kind"], to?: string): void => {
     if (text !== "") pieces.push(to === undefined ? { text, kind } : { text, kind, to });
   };
   for (const found of paragraph.matchAll(MARKUP)) {

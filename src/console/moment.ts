@@ -11,7 +11,7 @@ export function zoneName(): string {
  * Formats ms since 1970 as local date and time. Clients may write any number as a timestamp, so a
  * number outside the range of dates is returned unchanged.
  */
-export function momentText(ms: number): string {
+export function formatTimestamp(ms: number): string {
   return localIso(ms)?.replace("T", " ") ?? String(ms);
 }
 
@@ -19,7 +19,7 @@ export function momentText(ms: number): string {
  * Formats ms since 1970 for a date-and-time input, to the minute. Returns "" if the time is outside
  * the range of dates.
  */
-export function momentField(ms: number): string {
+export function formatTimestampInput(ms: number): string {
   return localIso(ms)?.slice(0, 16) ?? "";
 }
 

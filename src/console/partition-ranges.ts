@@ -11,10 +11,10 @@ export function groupByTopic(names: readonly string[]): { readonly topic: string
     partitions.push(Number(name.slice(at + 1)));
     topics.set(topic, partitions);
   }
-  return [...topics].map(([topic, partitions]) => ({ topic, ranges: rangesOf(partitions) }));
+  return [...topics].map(([topic, partitions]) => ({ topic, ranges: formatRanges(partitions) }));
 }
 
-function rangesOf(numbers: readonly number[]): string {
+function formatRanges(numbers: readonly number[]): string {
   const ranges: { from: number; to: number }[] = [];
   for (const each of numbers.toSorted((a, b) => a - b)) {
     const last = ranges.at(-1);

@@ -132,11 +132,11 @@ const LAG_STATES = [
 export type LagState = (typeof LAG_STATES)[number];
 
 /** Returns the state of one partition. */
-export function stateOf(reading: Reading, rates: Rates | null): LagState {
+export function classifyLag(reading: Reading, rates: Rates | null): LagState {
   const { committed, start, end, owners } = reading;
   if (end < 0) return "silent";
   if (committed >= 0 && (committed < start || committed > end)) return "outside";
-  const waiting = unreadIn(reading);
+  const waiting = countUnread(reading);
   if (waiting === 0) return "fine";
   if (owners.length === 0) return "unowned";
   if (rates === null) return "measured";
@@ -150,7 +150,7 @@ export function stateOf(reading: Reading, rates: Rates | null): LagState {
  * Returns the number of unread offsets in a partition, or −1 if no leader responds. If the group
  * has no committed offset, all offsets are unread.
  */
-function unreadIn({ committed, start, end, lag }: Reading): number {
+function countUnread({ committed, start, end, lag }: Reading): number {
   if (end < 0) return -1;
   return committed < 0 ? Math.max(0, end - start) : lag;
 }
@@ -160,7 +160,7 @@ function unreadIn({ committed, start, end, lag }: Reading): number {
  * because that lag is unknown rather than 0.
  */
 export function lagText(readings: readonly Reading[]): string {
-  const known = readings.map(unreadIn).filter((each) => each >= 0);
+  const known = readings.map(countUnread).filter((each) => each >= 0);
   const silent = readings.length - known.length;
   const lag = formatNumber(known.reduce((sum, each) => sum + each, 0));
   if (silent === 0) return `lag ${lag}`;
@@ -185,14 +185,15 @@ export function explainLag(
   if (readings.length === 0) return { kind: "fine", text: "The group has no committed offsets and owns no partition." };
   const found = readings.map((reading) => {
     const rates = measureRates(history.get(partitionName(reading))?.samples ?? []);
-    return { reading, rates, kind: stateOf(reading, rates) };
+    return { reading, rates, kind: classifyLag(reading, rates) };
   });
   found.sort(
-    (a, b) => LAG_STATES.indexOf(a.kind) - LAG_STATES.indexOf(b.kind) || unreadIn(b.reading) - unreadIn(a.reading),
+    (a, b) =>
+      LAG_STATES.indexOf(a.kind) - LAG_STATES.indexOf(b.kind) || countUnread(b.reading) - countUnread(a.reading),
   );
   const [{ reading, rates, kind }] = found;
   if (kind === "fine") return { kind, text: "The group keeps up." };
-  const waiting = found.reduce((sum, each) => sum + Math.max(0, unreadIn(each.reading)), 0);
+  const waiting = found.reduce((sum, each) => sum + Math.max(0, countUnread(each.reading)), 0);
   if (kind === "unowned" && readings.every(({ owners }) => owners.length === 0)) {
     const text = `No member owns a partition, and ${recordsText(waiting)} ${waiting === 1 ? "waits" : "wait"}.`;
     return { kind, text };
@@ -211,7 +212,7 @@ function describeState(
   const { topic, partition, committed, start, end } = reading;
   const place = `partition ${partition} of ${topic}`;
   const head = `Partition ${partition} of ${topic}`;
-  const waiting = unreadIn(reading);
+  const waiting = countUnread(reading);
   const wait = `${recordsText(waiting)} ${waiting === 1 ? "waits" : "wait"}`;
   if (kind === "silent") return `No leader responds for ${place}, so the lag is unknown.`;
   if (kind === "outside")

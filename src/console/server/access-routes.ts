@@ -32,15 +32,15 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
     });
   }
   app.post("/api/acls", async (context) => {
-    const acl = aclFrom(await context.req.json());
+    const acl = parseAcl(await context.req.json());
     await target.ask((admin) => createAcl(admin, acl));
-    audit(feed, `created an ACL: ${textOf(acl)}`);
+    audit(feed, `created an ACL: ${describeAcl(acl)}`);
     return context.json(acl);
   });
   app.post("/api/acls/delete", async (context) => {
-    const acl = aclFrom(await context.req.json());
+    const acl = parseAcl(await context.req.json());
     const deleted = await target.ask((admin) => deleteAcls(admin, acl));
-    audit(feed, `deleted an ACL: ${textOf(acl)}`);
+    audit(feed, `deleted an ACL: ${describeAcl(acl)}`);
     return context.json(deleted);
   });
   app.get("/api/users", async (context) => context.json(await target.ask(describeUsers)));
@@ -68,11 +68,11 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   app.get("/api/quotas", async (context) => context.json(await target.ask(describeQuotas)));
   app.post("/api/quotas", async (context) => {
     const { clients, limits, name, value } = await context.req.json<Record<string, unknown>>();
-    const of = quotaClients(clients);
+    const of = parseQuotaClients(clients);
     // A request contains either a single limit (a name and a value) or a list of limits.
     const changes = Array.isArray(limits)
-      ? limits.map((each) => quotaChange(each, String(each?.name)))
-      : [quotaChange({ name, value }, "value")];
+      ? limits.map((each) => parseQuotaChange(each, String(each?.name)))
+      : [parseQuotaChange({ name, value }, "value")];
     await target.ask((admin) => alterQuotas(admin, of, changes));
     const whose = of.map((each) => `${each.type} ${each.name ?? "(default)"}`).join(", ");
     for (const each of changes) {
@@ -84,7 +84,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
 }
 
 /** Validates a quota limit. If its value is invalid, the error is attributed to `field`. */
-function quotaChange(given: Partial<Record<keyof QuotaChange, unknown>> | null, field: string): QuotaChange {
+function parseQuotaChange(given: Partial<Record<keyof QuotaChange, unknown>> | null, field: string): QuotaChange {
   const { name, value } = given ?? {};
   if (typeof name !== "string" || name === "") throw new FieldFailure("name", "Choose a limit.");
   if (value !== null && !(typeof value === "number" && value > 0))
@@ -92,7 +92,7 @@ function quotaChange(given: Partial<Record<keyof QuotaChange, unknown>> | null, 
   return { name, value };
 }
 
-function quotaClients(given: unknown): QuotaClient[] {
+function parseQuotaClients(given: unknown): QuotaClient[] {
   const isClient = (each: Partial<QuotaClient> | null): boolean =>
     QUOTA_CLIENTS.includes(each?.type) && (each?.name === null || (typeof each?.name === "string" && each.name !== ""));
   if (!Array.isArray(given) || given.length === 0 || !given.every(isClient))
@@ -104,7 +104,7 @@ function quotaClients(given: unknown): QuotaClient[] {
  * Validates an access control entry from a page. Every part must be given, because pages create and
  * delete one entry at a time.
  */
-function aclFrom(given: Partial<Record<keyof Acl, unknown>>): Acl {
+function parseAcl(given: Partial<Record<keyof Acl, unknown>>): Acl {
   const acl: Partial<Record<keyof Acl, string>> = {};
   for (const name of Object.keys(EVERY_ENTRY) as (keyof Acl)[]) {
     const value = given[name];
@@ -117,6 +117,6 @@ function aclFrom(given: Partial<Record<keyof Acl, unknown>>): Acl {
   return acl as unknown as Acl;
 }
 
-function textOf({ permission, principal, operation, resourceType, resourceName }: Acl): string {
+function describeAcl({ permission, principal, operation, resourceType, resourceName }: Acl): string {
   return `${permission} ${principal} ${operation} on ${resourceType} ${resourceName}`;
 }

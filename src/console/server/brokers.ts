@@ -4,7 +4,7 @@ import { versionsOf } from "../../admin/broker-versions.js";
 import { Failure } from "../../admin/failure.js";
 import { logDirectoriesOf } from "../../admin/log-directories.js";
 import type { BrokerReport } from "../shapes.js";
-import { softwareOf } from "./software.js";
+import { detectSoftware } from "./software.js";
 import type { Target } from "./target.js";
 
 /**
@@ -45,7 +45,7 @@ async function describeBroker(
     const link = await connectToBroker(admin, id);
     const [dirs, software, { features }] = await Promise.all([
       directories(link),
-      softwareOf(admin, id, target),
+      detectSoftware(admin, id, target),
       versionsOf(link),
     ]);
     return { dirs, problem: null, software, features };

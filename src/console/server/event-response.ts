@@ -17,7 +17,7 @@ const PING_MS = 10_000;
 export function eventStream(context: Context, feed: ConsoleFeed): Response {
   const topic = context.req.query("topic") ?? null;
   const partition = Number(context.req.query("partition") ?? 0);
-  const since = startOf(context, feed);
+  const since = resumeAfterSeq(context, feed);
   const encoder = new TextEncoder();
   let leave = (): void => undefined;
   const body = new ReadableStream<Uint8Array>(
@@ -57,7 +57,7 @@ export function eventStream(context: Context, feed: ConsoleFeed): Response {
  * Returns the number of the event after which the stream starts. If the number is negative, the
  * stream starts with a `gap` event, followed by all stored events.
  */
-function startOf(context: Context, feed: ConsoleFeed): number {
+function resumeAfterSeq(context: Context, feed: ConsoleFeed): number {
   const last = context.req.header("last-event-id");
   if (last !== undefined) {
     const [seq, run] = last.split(".");

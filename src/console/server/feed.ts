@@ -13,7 +13,7 @@ import { ProtocolWatch } from "./protocol-watch.js";
 import type { Target } from "./target.js";
 
 export type ReportedEvent = Omit<ConsoleEvent, "seq" | "tNs"> & { readonly tNs?: number };
-type Timed = Omit<ConsoleEvent, "seq">;
+type TimedEvent = Omit<ConsoleEvent, "seq">;
 
 const STORED_EVENTS_MAX = 8192;
 /** Maximum time between a request and a config change that is attributed to it, in ns. */
@@ -62,7 +62,7 @@ export class ConsoleFeed {
     },
   };
   private openSince = 0;
-  private readonly order: EventOrder<Timed>;
+  private readonly order: EventOrder<TimedEvent>;
   private kept: ConsoleEvent[] = [];
   private lastSeq = 0;
   private idle: ScheduledCall | null = null;
@@ -156,7 +156,7 @@ export class ConsoleFeed {
     else this.order.add(timed);
   }
 
-  private publish(event: Timed): void {
+  private publish(event: TimedEvent): void {
     if (this.changes.wasReported(event)) return;
     if (event.kind === "group") this.recordRebalance(event);
     const known = event.kind === "config" ? this.withRequester(event) : event;
@@ -166,7 +166,7 @@ export class ConsoleFeed {
     for (const watcher of [...this.watchers]) if (concerns(watcher, numbered)) watcher.onEvent(numbered);
   }
 
-  private recordRebalance({ cause = "", detail = {}, tNs }: Timed): void {
+  private recordRebalance({ cause = "", detail = {}, tNs }: TimedEvent): void {
     const hasNewEpoch = detail.rebalance === true;
     if (detail.state !== "PreparingRebalance" && !hasNewEpoch) return;
     // A classic group keeps its generation until the rebalance ends, but a consumer group begins
@@ -183,7 +183,7 @@ export class ConsoleFeed {
    * Adds the client that requested a config change to its event. All brokers report the change, but
    * only the broker that received the request knows the client.
    */
-  private withRequester(event: Timed): Timed {
+  private withRequester(event: TimedEvent): TimedEvent {
     const { type, name, proposed, client, principal, host } = event.detail ?? {};
     const key = `${type}/${name}`;
     const at = event.tNs;

@@ -4,7 +4,7 @@ import { lagsOf, type WantedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
 import { GROUPS_PER_ROUND_MAX } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
-import { describeGroup, listGroups, resetFrom, resetGroup, resetText } from "./groups.js";
+import { describeGroup, describeReset, listGroups, parseReset, resetGroup } from "./groups.js";
 import { expectTyped } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
@@ -35,9 +35,9 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.post("/api/groups/:group/reset", async (context) => {
     const group = context.req.param("group");
-    const reset = resetFrom(await context.req.json());
+    const reset = parseReset(await context.req.json());
     const result = await target.ask((admin) => resetGroup(admin, group, reset));
-    if (!reset.dryRun) audit(feed, resetText(group, result));
+    if (!reset.dryRun) audit(feed, describeReset(group, result));
     return context.json(result);
   });
 }

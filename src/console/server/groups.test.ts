@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resetFrom, resetText } from "./groups.js";
+import { describeReset, parseReset } from "./groups.js";
 import { FieldFailure } from "./request-fields.js";
 
 test("a reset request is validated field by field, with a dry run as the default", () => {
-  assert.deepEqual(resetFrom({ to: "shift", value: -3, dryRun: false }), { to: "shift", value: -3, dryRun: false });
-  assert.deepEqual(resetFrom({ to: "latest" }), { to: "latest", value: 0, dryRun: true });
+  assert.deepEqual(parseReset({ to: "shift", value: -3, dryRun: false }), { to: "shift", value: -3, dryRun: false });
+  assert.deepEqual(parseReset({ to: "latest" }), { to: "latest", value: 0, dryRun: true });
   const only = { topic: "orders", partition: 2 };
-  assert.deepEqual(resetFrom({ to: "latest", only }), { to: "latest", value: 0, dryRun: true, only });
+  assert.deepEqual(parseReset({ to: "latest", only }), { to: "latest", value: 0, dryRun: true, only });
   const wrong = [
     [{ to: "latest", only: { topic: "orders", partition: "2" } }, "only", /not \{"topic":"orders","partition":"2"\}/],
     [{ to: "nowhere" }, "to", /Unknown reset target: "nowhere"/],
@@ -19,7 +19,7 @@ test("a reset request is validated field by field, with a dry run as the default
   ] as const;
   for (const [body, field, message] of wrong) {
     assert.throws(
-      () => resetFrom(body),
+      () => parseReset(body),
       (error) => error instanceof FieldFailure && error.field === field && message.test(error.message),
     );
   }
@@ -36,7 +36,7 @@ test("the description of a reset lists at most three partitions", () => {
     target: partition,
   }));
   assert.equal(
-    resetText("readers", { plan, done: true }),
+    describeReset("readers", { plan, done: true }),
     "reset the offsets of group readers: orders-0 from 5 to 0, orders-1 from 5 to 1, orders-2 from 5 to 2 and 2 more",
   );
 });

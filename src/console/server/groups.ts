@@ -84,19 +84,19 @@ export interface ResetPlan {
 }
 
 /** Validates a page's request to reset offsets. Throws a `Failure` that names the invalid field. */
-export function resetFrom(body: { to?: unknown; value?: unknown; dryRun?: unknown; only?: unknown }): Reset {
+export function parseReset(body: { to?: unknown; value?: unknown; dryRun?: unknown; only?: unknown }): Reset {
   const { only } = body;
-  return { ...targetFrom(body), ...(only === undefined || only === null ? {} : { only: partitionFrom(only) }) };
+  return { ...parseResetTarget(body), ...(only === undefined || only === null ? {} : { only: parsePartition(only) }) };
 }
 
-function partitionFrom(only: unknown): TopicPartition {
+function parsePartition(only: unknown): TopicPartition {
   const { topic, partition } = only as { topic?: unknown; partition?: unknown };
   if (typeof topic !== "string" || typeof partition !== "number" || !Number.isSafeInteger(partition) || partition < 0)
     throw new FieldFailure("only", `A partition must be {"topic", "partition"}, not ${JSON.stringify(only)}.`);
   return { topic, partition };
 }
 
-function targetFrom(body: { to?: unknown; value?: unknown; dryRun?: unknown }): Reset {
+function parseResetTarget(body: { to?: unknown; value?: unknown; dryRun?: unknown }): Reset {
   const to = RESET_TARGETS.find((each) => each === body.to);
   if (to === undefined) throw new FieldFailure("to", `Unknown reset target: ${JSON.stringify(body.to)}.`);
   const takesValue = to === "offset" || to === "shift" || to === "time";
@@ -115,7 +115,7 @@ function targetFrom(body: { to?: unknown; value?: unknown; dryRun?: unknown }): 
 const RESET_TARGETS = ["earliest", "latest", "offset", "shift", "time"] as const;
 
 /** Describes a reset for the event feed. */
-export function resetText(group: string, { plan }: ResetPlan): string {
+export function describeReset(group: string, { plan }: ResetPlan): string {
   const moved = plan.map((each) => `${nameOf(each)} from ${each.committed} to ${each.target}`);
   const more = moved.length > 3 ? ` and ${moved.length - 3} more` : "";
   return `reset the offsets of group ${group}: ${moved.slice(0, 3).join(", ")}${more}`;
@@ -128,7 +128,7 @@ export function resetText(group: string, { plan }: ResetPlan): string {
 export async function resetGroup(admin: Admin, group: string, reset: Reset): Promise<ResetPlan> {
   const committed = await committedOffsets(admin, group);
   const places = reset.only === undefined ? committedPartitions(committed) : [reset.only];
-  const moves = await planResets(admin, group, committed, places, targetOf(reset));
+  const moves = await planResets(admin, group, committed, places, toResetTarget(reset));
   const plan = moves.map(({ topic, partition, before, after: target, start, end }) => {
     const at = before ?? start;
     return { topic, partition, committed: at, end, start, lag: Math.max(0, end - at), target };
@@ -137,7 +137,7 @@ export async function resetGroup(admin: Admin, group: string, reset: Reset): Pro
   return { plan, done: !reset.dryRun };
 }
 
-function targetOf({ to, value }: Reset): ResetTarget {
+function toResetTarget({ to, value }: Reset): ResetTarget {
   if (to === "time") return { kind: to, ms: value };
   return to === "offset" || to === "shift" ? { kind: to, by: value } : { kind: to };
 }

@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { MiddlewareHandler } from "hono";
 
-const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
+const CANONICAL_LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 
 /**
  * Content security policy that forbids inline scripts and styles, connections to other hosts, and
@@ -46,8 +46,12 @@ export interface GuardOptions {
   readonly token: string | null;
 }
 
-export function isLoopback(host: string): boolean {
-  return LOOPBACK.has(host) || host === "::1";
+/**
+ * Returns whether `host` is exactly localhost, 127.0.0.1 or ::1. This is deliberately stricter than
+ * `isLoopback` in src/core/base/network-address.ts, which accepts all of 127.0.0.0/8.
+ */
+export function isCanonicalLoopbackHost(host: string): boolean {
+  return CANONICAL_LOOPBACK_HOSTS.has(host) || host === "::1";
 }
 
 /**
@@ -58,7 +62,7 @@ export function isLoopback(host: string): boolean {
 export function guard({ host, token }: GuardOptions): MiddlewareHandler {
   return async (context, next) => {
     const authority = context.req.header("host") ?? "";
-    if (isLoopback(host) && !LOOPBACK.has(authority.replace(/:\d+$/, "")))
+    if (isCanonicalLoopbackHost(host) && !CANONICAL_LOOPBACK_HOSTS.has(authority.replace(/:\d+$/, "")))
       return context.text("The console accepts only requests to localhost, 127.0.0.1 or [::1].\n", 403);
     const origin = context.req.header("origin");
     if (origin !== undefined && origin !== `http://${authority}` && origin !== `https://${authority}`)

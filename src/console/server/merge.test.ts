@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Limits, type Mergeable, mergeBackward, mergeForward, type Part, type ReadRound } from "./merge.js";
+import {
+  type Limits,
+  type Mergeable,
+  mergeBackward,
+  mergeForward,
+  type PartitionRead,
+  type ReadRound,
+} from "./merge.js";
 
 type Log = readonly Mergeable[];
 
@@ -26,7 +33,7 @@ function rounds(logs: readonly Log[], ends: readonly number[], give = 3, served 
     sizes,
     read: async (wanted) => {
       sizes.push(wanted.length);
-      const parts = new Map<number, Part<Mergeable>>();
+      const parts = new Map<number, PartitionRead<Mergeable>>();
       wanted.forEach(({ partition, offset, records }, index) => {
         const last = index < served ? Math.min(ends[partition], offset + give) : offset;
         const all = logs[partition].filter((each) => each.offset >= offset && each.offset < last);

@@ -23,7 +23,7 @@ export interface PartitionRequest {
   readonly records: number;
 }
 
-export interface Part<T> {
+export interface PartitionRead<T> {
   readonly records: readonly T[];
   /**
    * Offset at which to continue reading, past any gaps and control records. Equal to the requested
@@ -36,7 +36,7 @@ export interface Part<T> {
  * Reads from several partitions in parallel. Partitions that are missing from the result cannot be
  * read, and are not requested again.
  */
-export type ReadRound<T> = (wanted: readonly PartitionRequest[]) => Promise<ReadonlyMap<number, Part<T>>>;
+export type ReadRound<T> = (wanted: readonly PartitionRequest[]) => Promise<ReadonlyMap<number, PartitionRead<T>>>;
 
 export interface Limits<T> {
   readonly records: number;
@@ -48,7 +48,7 @@ export interface Limits<T> {
   bytesOf(record: T): number;
 }
 
-export interface Merged<T> {
+export interface MergeResult<T> {
   /** Merged records, oldest first. */
   readonly records: T[];
   /** Range of offsets in each partition that the result covers completely. */
@@ -66,7 +66,7 @@ const FIRST_SHARE_FACTOR = 2;
 const FIRST_RECORDS_MIN = 4;
 
 /** The state of one partition during a merge. */
-interface Lane<T> {
+interface PartitionCursor<T> {
   readonly partition: number;
   readonly from: number;
   readonly to: number;
@@ -95,36 +95,37 @@ export async function mergeForward<T extends Mergeable>(
   ranges: readonly Range[],
   limits: Limits<T>,
   read: ReadRound<T>,
-): Promise<Merged<T>> {
-  const lanes = lanesOf<T>(ranges, limits.records, ({ from }) => from);
-  const needsRecords = (lane: Lane<T>): boolean => lane.waiting.length === 0 && lane.edge < lane.to && !lane.isUnread;
-  const nextRequest = ({ partition, edge, requestSize }: Lane<T>): PartitionRequest => ({
+): Promise<MergeResult<T>> {
+  const cursors = createCursors<T>(ranges, limits.records, ({ from }) => from);
+  const needsRecords = (cursor: PartitionCursor<T>): boolean =>
+    cursor.waiting.length === 0 && cursor.edge < cursor.to && !cursor.isUnread;
+  const nextRequest = ({ partition, edge, requestSize }: PartitionCursor<T>): PartitionRequest => ({
     partition,
     offset: edge,
     records: requestSize,
   });
-  const accept = (lane: Lane<T>, { records, next }: Part<T>): boolean => {
-    if (next <= lane.edge) return false;
-    lane.waiting = records.filter(({ offset }) => offset >= lane.edge && offset < lane.to);
-    lane.edge = Math.min(next, lane.to);
-    lane.requestSize = Math.min(lane.requestSize * 2, limits.records);
+  const accept = (cursor: PartitionCursor<T>, { records, next }: PartitionRead<T>): boolean => {
+    if (next <= cursor.edge) return false;
+    cursor.waiting = records.filter(({ offset }) => offset >= cursor.edge && offset < cursor.to);
+    cursor.edge = Math.min(next, cursor.to);
+    cursor.requestSize = Math.min(cursor.requestSize * 2, limits.records);
     return true;
   };
   const merged: T[] = [];
   for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes; ) {
-    await fillLanes({ lanes, needsRecords, nextRequest, accept }, read);
-    const first = bestLane(lanes, ({ waiting }) => waiting[0], isBefore);
+    await fillCursors({ cursors, needsRecords, nextRequest, accept }, read);
+    const first = bestCursor(cursors, ({ waiting }) => waiting[0], isBefore);
     if (first === null) break;
     const record = first.waiting.shift() as T;
     merged.push(record);
     bytes += limits.bytesOf(record);
   }
-  const windows = lanes.map(({ partition, from, waiting, edge }) => ({
+  const windows = cursors.map(({ partition, from, waiting, edge }) => ({
     partition,
     from,
     to: waiting[0]?.offset ?? edge,
   }));
-  return { records: merged, windows, unread: unreadOf(lanes) };
+  return { records: merged, windows, unread: unreadPartitions(cursors) };
 }
 
 /**
@@ -135,87 +136,92 @@ export async function mergeBackward<T extends Mergeable>(
   ranges: readonly Range[],
   limits: Limits<T>,
   read: ReadRound<T>,
-): Promise<Merged<T>> {
-  const lanes = lanesOf<T>(ranges, limits.records, ({ to }) => to);
-  const ready = new Map<Lane<T>, T[]>();
-  for (const lane of lanes) ready.set(lane, []);
-  const readyOf = (lane: Lane<T>): T[] => ready.get(lane) as T[];
-  const sectionStart = (lane: Lane<T>): number => Math.max(lane.from, lane.edge - lane.requestSize);
-  const needsRecords = (lane: Lane<T>): boolean =>
-    readyOf(lane).length === 0 && lane.edge > lane.from && !lane.isUnread;
-  const nextRequest = (lane: Lane<T>): PartitionRequest => {
-    const offset = lane.at < 0 ? sectionStart(lane) : lane.at;
-    return { partition: lane.partition, offset, records: limits.records };
+): Promise<MergeResult<T>> {
+  const cursors = createCursors<T>(ranges, limits.records, ({ to }) => to);
+  const ready = new Map<PartitionCursor<T>, T[]>();
+  for (const cursor of cursors) ready.set(cursor, []);
+  const readyOf = (cursor: PartitionCursor<T>): T[] => ready.get(cursor) as T[];
+  const sectionStart = (cursor: PartitionCursor<T>): number => Math.max(cursor.from, cursor.edge - cursor.requestSize);
+  const needsRecords = (cursor: PartitionCursor<T>): boolean =>
+    readyOf(cursor).length === 0 && cursor.edge > cursor.from && !cursor.isUnread;
+  const nextRequest = (cursor: PartitionCursor<T>): PartitionRequest => {
+    const offset = cursor.at < 0 ? sectionStart(cursor) : cursor.at;
+    return { partition: cursor.partition, offset, records: limits.records };
   };
-  const accept = (lane: Lane<T>, { records, next }: Part<T>): boolean => {
-    const start = lane.at < 0 ? sectionStart(lane) : lane.at;
+  const accept = (cursor: PartitionCursor<T>, { records, next }: PartitionRead<T>): boolean => {
+    const start = cursor.at < 0 ? sectionStart(cursor) : cursor.at;
     if (next <= start) return false;
-    for (const record of records) if (record.offset >= start && record.offset < lane.edge) lane.waiting.push(record);
-    if (next < lane.edge) {
-      lane.at = next;
+    for (const record of records)
+      if (record.offset >= start && record.offset < cursor.edge) cursor.waiting.push(record);
+    if (next < cursor.edge) {
+      cursor.at = next;
       return true;
     }
     // The section was read completely. Drop records beyond the limit.
-    const kept = lane.waiting.slice(-limits.records);
-    lane.edge = kept.length < lane.waiting.length ? kept[0].offset : sectionStart(lane);
-    ready.set(lane, kept);
-    lane.waiting = [];
-    lane.at = -1;
+    const kept = cursor.waiting.slice(-limits.records);
+    cursor.edge = kept.length < cursor.waiting.length ? kept[0].offset : sectionStart(cursor);
+    ready.set(cursor, kept);
+    cursor.waiting = [];
+    cursor.at = -1;
     // The section may have contained fewer records than offsets, so make the next section twice as
     // large.
-    lane.requestSize *= 2;
+    cursor.requestSize *= 2;
     return true;
   };
   const merged: T[] = [];
   for (let bytes = 0; merged.length < limits.records && bytes < limits.bytes; ) {
-    await fillLanes({ lanes, needsRecords, nextRequest, accept }, read);
-    const last = bestLane(lanes, (lane) => readyOf(lane).at(-1), isAfter);
+    await fillCursors({ cursors, needsRecords, nextRequest, accept }, read);
+    const last = bestCursor(cursors, (cursor) => readyOf(cursor).at(-1), isAfter);
     if (last === null) break;
     const record = readyOf(last).pop() as T;
     merged.push(record);
     bytes += limits.bytesOf(record);
   }
-  const windows = lanes.map((lane) => {
-    const left = readyOf(lane).at(-1);
-    return { partition: lane.partition, from: left === undefined ? lane.edge : left.offset + 1, to: lane.to };
+  const windows = cursors.map((cursor) => {
+    const left = readyOf(cursor).at(-1);
+    return { partition: cursor.partition, from: left === undefined ? cursor.edge : left.offset + 1, to: cursor.to };
   });
-  return { records: merged.reverse(), windows, unread: unreadOf(lanes) };
+  return { records: merged.reverse(), windows, unread: unreadPartitions(cursors) };
 }
 
-interface LaneAccess<T> {
-  readonly lanes: readonly Lane<T>[];
-  needsRecords(lane: Lane<T>): boolean;
-  nextRequest(lane: Lane<T>): PartitionRequest;
+interface CursorAccess<T> {
+  readonly cursors: readonly PartitionCursor<T>[];
+  needsRecords(cursor: PartitionCursor<T>): boolean;
+  nextRequest(cursor: PartitionCursor<T>): PartitionRequest;
   /** Adds records that were read. Returns false if the read made no progress. */
-  accept(lane: Lane<T>, part: Part<T>): boolean;
+  accept(cursor: PartitionCursor<T>, part: PartitionRead<T>): boolean;
 }
 
 /**
  * Reads until each partition has a record to compare or has no more records. Each round requests
  * all partitions that need records.
  */
-async function fillLanes<T>(
-  { lanes, needsRecords, nextRequest, accept }: LaneAccess<T>,
+async function fillCursors<T>(
+  { cursors, needsRecords, nextRequest, accept }: CursorAccess<T>,
   read: ReadRound<T>,
 ): Promise<void> {
   for (let empty = 0; ; ) {
-    const toRead = lanes.filter(needsRecords);
+    const toRead = cursors.filter(needsRecords);
     if (toRead.length === 0) return;
     if (empty === EMPTY_ROUNDS_MAX) {
-      for (const lane of toRead) lane.isUnread = true;
+      for (const cursor of toRead) cursor.isUnread = true;
       return;
     }
     const parts = await read(toRead.map(nextRequest));
     empty++;
-    for (const lane of toRead) {
-      const part = parts.get(lane.partition);
-      if (part === undefined) lane.isUnread = true;
-      else if (accept(lane, part)) empty = 0;
+    for (const cursor of toRead) {
+      const part = parts.get(cursor.partition);
+      if (part === undefined) cursor.isUnread = true;
+      else if (accept(cursor, part)) empty = 0;
     }
   }
 }
 
-function lanesOf<T>(ranges: readonly Range[], records: number, edge: (range: Range) => number): Lane<T>[] {
+function createCursors<T>(
+  ranges: readonly Range[],
+  records: number,
+  edge: (range: Range) => number,
+): PartitionCursor<T>[] {
   const requestSize = Math.min(
     records,
     Math.max(FIRST_RECORDS_MIN, Math.ceil((records * FIRST_SHARE_FACTOR) / Math.max(1, ranges.length))),
@@ -226,17 +232,17 @@ function lanesOf<T>(ranges: readonly Range[], records: number, edge: (range: Ran
   });
 }
 
-function bestLane<T>(
-  lanes: readonly Lane<T>[],
-  candidateOf: (lane: Lane<T>) => T | undefined,
+function bestCursor<T>(
+  cursors: readonly PartitionCursor<T>[],
+  candidateOf: (cursor: PartitionCursor<T>) => T | undefined,
   isBetter: (a: T, b: T) => boolean,
-): Lane<T> | null {
-  let found: Lane<T> | null = null;
+): PartitionCursor<T> | null {
+  let found: PartitionCursor<T> | null = null;
   let candidate: T | null = null;
-  for (const lane of lanes) {
-    const each = candidateOf(lane);
+  for (const cursor of cursors) {
+    const each = candidateOf(cursor);
     if (each === undefined || (candidate !== null && !isBetter(each, candidate))) continue;
-    found = lane;
+    found = cursor;
     candidate = each;
   }
   return found;
@@ -250,6 +256,6 @@ function isAfter(a: Mergeable, b: Mergeable): boolean {
   return a.timestamp === b.timestamp ? a.partition > b.partition : a.timestamp > b.timestamp;
 }
 
-function unreadOf(lanes: readonly Lane<unknown>[]): number[] {
-  return lanes.filter(({ isUnread }) => isUnread).map(({ partition }) => partition);
+function unreadPartitions(cursors: readonly PartitionCursor<unknown>[]): number[] {
+  return cursors.filter(({ isUnread }) => isUnread).map(({ partition }) => partition);
 }

@@ -13,7 +13,14 @@ import {
   type SearchRange,
   type Shown,
 } from "../shapes.js";
-import { mergeBackward, mergeForward, type Part, type PartitionRequest, type Range, type ReadRound } from "./merge.js";
+import {
+  mergeBackward,
+  mergeForward,
+  type PartitionRead,
+  type PartitionRequest,
+  type Range,
+  type ReadRound,
+} from "./merge.js";
 import { type DisplayOptions, toMessages } from "./records.js";
 import { FieldFailure } from "./request-fields.js";
 
@@ -38,7 +45,7 @@ const NAMED_MAX = 8;
  * A partition that can be read. `start` and `end` are the limits of its log, `from` and `to` those
  * of the requested range.
  */
-interface Candidate extends Range {
+interface ReadablePartition extends Range {
   readonly leader: number;
   readonly start: number;
   readonly end: number;
@@ -47,10 +54,10 @@ interface Candidate extends Range {
 interface MergePlan {
   readonly topicId: string;
   readonly partitions: readonly PartitionWithLeader[];
-  readonly all: readonly Candidate[];
+  readonly all: readonly ReadablePartition[];
   readonly held: number;
   readonly gone: number;
-  readonly unread: Unread;
+  readonly unread: UnreadPartitions;
 }
 
 /**
@@ -121,11 +128,11 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
     logOffsets(admin, partitions),
     from === "time" ? listOffsetsByLeader(admin, partitions, time) : null,
   ]);
-  const unread = new Unread();
+  const unread = new UnreadPartitions();
   let held = 0;
   for (const { start, end } of offsets.values()) held += end - start;
   let gone = 0;
-  const all: Candidate[] = [];
+  const all: ReadablePartition[] = [];
   for (const each of wanted) {
     const { partition, leader } = each;
     const known = offsets.get(nameOf(each));
@@ -158,16 +165,16 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
 async function choosePartitions(
   admin: Admin,
   topic: string,
-  holding: readonly Candidate[],
+  holding: readonly ReadablePartition[],
   { from, time = 0 }: MergedRequest,
-): Promise<Candidate[]> {
+): Promise<ReadablePartition[]> {
   if (holding.length <= MERGED_PARTITIONS_MAX) return [...holding];
   if (from === "after" || from === "before")
     return [...holding].sort((a, b) => b.to - b.from - (a.to - a.from)).slice(0, MERGED_PARTITIONS_MAX);
   const isNewest = from === "newest";
   const places = holding.map(({ partition, leader }) => ({ topic, partition, leader }));
   const listed = await listOffsetsByLeader(admin, places, isNewest ? MAX_TIMESTAMP : from === "time" ? time : 0);
-  const rank = ({ partition }: Candidate): number => {
+  const rank = ({ partition }: ReadablePartition): number => {
     const timestamp = listed.get(nameOf({ topic, partition }))?.timestamp ?? -1;
     return timestamp < 0 ? Number.MAX_SAFE_INTEGER : isNewest ? -timestamp : timestamp;
   };
@@ -184,9 +191,15 @@ class RoundReader {
   private readonly topic: string;
   private readonly leaders: ReadonlyMap<number, number>;
   private readonly showing: DisplayOptions;
-  private readonly unread: Unread;
+  private readonly unread: UnreadPartitions;
 
-  constructor(admin: Admin, topic: string, merged: readonly Candidate[], showing: DisplayOptions, unread: Unread) {
+  constructor(
+    admin: Admin,
+    topic: string,
+    merged: readonly ReadablePartition[],
+    showing: DisplayOptions,
+    unread: UnreadPartitions,
+  ) {
     this.admin = admin;
     this.topic = topic;
     this.leaders = new Map(merged.map(({ partition, leader }) => [partition, leader]));
@@ -202,12 +215,16 @@ class RoundReader {
       if (known === undefined) byLeader.set(leader, [each]);
       else known.push(each);
     }
-    const parts = new Map<number, Part<Message>>();
+    const parts = new Map<number, PartitionRead<Message>>();
     await Promise.all([...byLeader].map(([leader, each]) => this.readFrom(leader, each, parts)));
     return parts;
   };
 
-  private async readFrom(leader: number, wanted: readonly PartitionRequest[], parts: Map<number, Part<Message>>) {
+  private async readFrom(
+    leader: number,
+    wanted: readonly PartitionRequest[],
+    parts: Map<number, PartitionRead<Message>>,
+  ) {
     const share = Math.round(ROUND_BYTES / wanted.length);
     const partitionMaxBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, share));
     const places = wanted.map(({ partition, offset }) => ({ partition, offset, bytes: partitionMaxBytes }));
@@ -246,7 +263,7 @@ class RoundReader {
 }
 
 /** Collects the partitions that could not be read, by reason. */
-class Unread {
+class UnreadPartitions {
   private readonly byReason = new Map<string, number[]>();
 
   get isEmpty(): boolean {
@@ -279,9 +296,9 @@ class Unread {
 }
 
 function shownSize({ key, value }: Message): number {
-  return sizeOf(key) + sizeOf(value);
+  return fieldSize(key) + fieldSize(value);
 }
 
-function sizeOf(shown: Shown | null): number {
+function fieldSize(shown: Shown | null): number {
   return shown === null ? 0 : (shown.text ?? shown.hex ?? "").length + (shown.decoded?.json?.length ?? 0);
 }

@@ -12,7 +12,7 @@ import { type MergedFrom, type MergedRequest, SEARCH_RECORDS_MAX, type Slice } f
 import { mergedSlice, searchRange } from "./merged-slice.js";
 import { newestSlice } from "./newest-slice.js";
 import { encodeProduceRequest } from "./produced-records.js";
-import { decodeToText, fetchSlice, findPartition, leaderOf, SHOWN_BYTES } from "./records.js";
+import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "./records.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import { FieldFailure, wholeNumber } from "./request-fields.js";
 import type { Target } from "./target.js";
@@ -37,7 +37,7 @@ export function addMessageRoutes(
     const partition = wholeNumber(context, "partition", 0);
     const slice = await target.ask(async (admin) => {
       const { leader, topicId } = await findPartition(admin, topic, partition);
-      const offsets = await offsetsOf(admin, leader, topic, partition);
+      const offsets = await fetchLogOffsets(admin, leader, topic, partition);
       if (offsets === null)
         throw new Failure(`The leader of ${topic}-${partition}, broker ${leader}, does not respond.`);
       const { start, end } = offsets;
@@ -60,13 +60,13 @@ export function addMessageRoutes(
     return context.json(slice);
   });
   app.post("/api/messages/merged", async (context) => {
-    const request = mergedRequestFrom(await context.req.json());
+    const request = parseMergedRequest(await context.req.json());
     const ports = await target.recordPorts();
     const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
     return context.json(await target.ask((admin) => mergedSlice(admin, request, { ports, registry, shownBytes })));
   });
   app.post("/api/messages/range", async (context) => {
-    const request = mergedRequestFrom(await context.req.json());
+    const request = parseMergedRequest(await context.req.json());
     return context.json(await target.ask((admin) => searchRange(admin, request)));
   });
   app.get("/api/messages/value", async (context) => {
@@ -105,7 +105,7 @@ export function addMessageRoutes(
     audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${to.partition}@${sent.offset}`);
     return context.json(sent);
   });
-  app.get("/api/ends", async (context) => context.json(await target.ask(endsOfTopics)));
+  app.get("/api/ends", async (context) => context.json(await target.ask(sumEndOffsetsByTopic)));
 }
 
 const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before", "after"];
@@ -113,7 +113,7 @@ const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before"
 /**
  * Validates a page's request for merged records. Throws a `Failure` that names the invalid field.
  */
-function mergedRequestFrom(body: Partial<MergedRequest>): MergedRequest {
+function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
   const { topic, from, time = 0, positions = [], follow = false, limit = 50, whole = false } = body;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
   if (from === undefined || !MERGED_FROM.includes(from))
@@ -161,15 +161,20 @@ async function recordAt(
   place: { topic: string; partition: number; offset: number },
 ): Promise<RecordInput> {
   const { topic, partition, offset } = place;
-  const leader = await leaderOf(admin, topic, partition);
-  const known = await offsetsOf(admin, leader, topic, partition);
+  const leader = await findLeader(admin, topic, partition);
+  const known = await fetchLogOffsets(admin, leader, topic, partition);
   if (known !== null && (offset < known.start || offset >= known.end))
     throw outOfRange(`${topic}-${partition}`, known.start, known.end, offset);
   return fetchRecord(admin, leader, place, await target.recordPorts());
 }
 
 /** Returns the start and end of a partition's log, or null if the leader does not respond. */
-async function offsetsOf(admin: Admin, leader: number, topic: string, partition: number): Promise<LogOffsets | null> {
+async function fetchLogOffsets(
+  admin: Admin,
+  leader: number,
+  topic: string,
+  partition: number,
+): Promise<LogOffsets | null> {
   const found = await logOffsets(admin, [{ topic, partition, leader }]);
   return found.get(nameOf({ topic, partition })) ?? null;
 }
@@ -190,7 +195,7 @@ function outOfRange(name: string, start: number, end: number, offset: number): F
  * Returns the sum of the end offsets of each topic's partitions, and the number of partitions in
  * the sum. Pages compute rates from two such sums.
  */
-async function endsOfTopics(admin: Admin): Promise<object[]> {
+async function sumEndOffsetsByTopic(admin: Admin): Promise<object[]> {
   const topics = await describeTopics(admin, null);
   const places = topics.flatMap(({ name, partitions }) => partitions.map((each) => ({ ...each, topic: name })));
   const offsets = await logOffsets(admin, places);

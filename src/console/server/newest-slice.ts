@@ -6,7 +6,7 @@ import type { Message, Slice } from "../shapes.js";
  */
 const BYTES_MAX = 64 * 1024 * 1024;
 
-type Read = (offset: number) => Promise<Slice>;
+type ReadSlice = (offset: number) => Promise<Slice>;
 
 /**
  * Returns up to `limit` of a partition's newest records, without a gap. Reads further back if some
@@ -16,7 +16,7 @@ type Read = (offset: number) => Promise<Slice>;
 export async function newestSlice(
   { start, end }: { readonly start: number; readonly end: number },
   limit: number,
-  read: Read,
+  read: ReadSlice,
   bytesMax = BYTES_MAX,
 ): Promise<Slice> {
   let newest: Slice | null = null;
@@ -24,7 +24,7 @@ export async function newestSlice(
   let bytes = 0;
   let edge = end;
   for (let window = limit; ; window *= 4) {
-    const part = await readTo(edge, Math.max(start, edge - window), read, bytesMax - bytes);
+    const part = await readSection(edge, Math.max(start, edge - window), read, bytesMax - bytes);
     newest ??= part.last;
     records = [...part.records, ...records].slice(-limit);
     bytes += part.bytes;
@@ -50,7 +50,7 @@ interface Section {
  * Reads the records from `first` to `end` in as many fetches as necessary. A fetch may end early,
  * at its byte limit or, on Apache Kafka, at the end of a segment.
  */
-async function readTo(end: number, first: number, read: Read, bytesMax: number): Promise<Section> {
+async function readSection(end: number, first: number, read: ReadSlice, bytesMax: number): Promise<Section> {
   let records: Message[] = [];
   let bytes = 0;
   let from = first;
@@ -58,7 +58,7 @@ async function readTo(end: number, first: number, read: Read, bytesMax: number):
     const last = await read(at);
     const found = last.records.filter(({ offset }) => offset < end);
     records.push(...found);
-    bytes += found.reduce((sum, record) => sum + bytesOf(record), 0);
+    bytes += found.reduce((sum, record) => sum + recordSize(record), 0);
     const isStuck = last.next <= at;
     if (last.next >= end || isStuck) return { from, records, bytes, last, isCut: from > first || isStuck };
     const recordBytes = records.length === 0 ? 1 : Math.max(1, bytes / records.length);
@@ -71,6 +71,6 @@ async function readTo(end: number, first: number, read: Read, bytesMax: number):
   }
 }
 
-function bytesOf({ key, value }: Message): number {
+function recordSize({ key, value }: Message): number {
   return (key?.bytes ?? 0) + (value?.bytes ?? 0);
 }

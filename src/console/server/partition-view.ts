@@ -17,9 +17,9 @@ export async function partitionView(admin: Admin, topic: string, partition: numb
   if (each === undefined) throw new Failure(`${topic} has no partition ${partition}.`);
   const [offsets, ends, elr, minInsync] = await Promise.all([
     logOffsets(admin, [{ topic, partition, leader: each.leader }]),
-    endsOf(admin, each.replicas, topic, partition),
+    fetchReplicaEndOffsets(admin, each.replicas, topic, partition),
     eligibleReplicasOf(admin, topic, partition),
-    numericConfigOf(admin, topic, "min.insync.replicas"),
+    fetchNumericConfig(admin, topic, "min.insync.replicas"),
   ]);
   const { start = -1, end = -1 } = offsets.get(nameOf({ topic, partition })) ?? {};
   return {
@@ -38,7 +38,7 @@ export async function partitionView(admin: Admin, topic: string, partition: numb
 }
 
 /** Returns the end offset of each replica that responds. */
-async function endsOf(
+async function fetchReplicaEndOffsets(
   admin: Admin,
   replicas: readonly number[],
   topic: string,
@@ -59,7 +59,7 @@ async function endsOf(
 }
 
 /** Returns the effective value of a numeric topic config, or −1 if it is unknown. */
-async function numericConfigOf(admin: Admin, topic: string, name: string): Promise<number> {
+async function fetchNumericConfig(admin: Admin, topic: string, name: string): Promise<number> {
   try {
     const [found] = await configEntries(admin, { type: "topic", name: topic }, [name]);
     const value = Number(found?.value ?? Number.NaN);

@@ -31,13 +31,13 @@ export async function encodeProduceRequest(
   if (value !== null && typeof value !== "string")
     throw new FieldFailure("value", "The value must be a string or null.");
   if (value === null && key === null) throw new FieldFailure("value", "A record without a value needs a key.");
-  if (partition !== null && !isWhole(partition))
+  if (partition !== null && !isWholeNumber(partition))
     throw new FieldFailure(
       "partition",
       `The partition must be a non-negative whole number, not ${JSON.stringify(partition)}.`,
     );
-  if (timestamp !== null && !isWhole(timestamp)) throw new FieldFailure("timestamp", "Enter a date and a time.");
-  if (!isWhole(times) || times < 1 || times > SEND_RECORDS_MAX)
+  if (timestamp !== null && !isWholeNumber(timestamp)) throw new FieldFailure("timestamp", "Enter a date and a time.");
+  if (!isWholeNumber(times) || times < 1 || times > SEND_RECORDS_MAX)
     throw new FieldFailure(
       "times",
       `The number of records must be a whole number from 1 to ${SEND_RECORDS_MAX}, not ${JSON.stringify(times)}.`,
@@ -52,7 +52,7 @@ export async function encodeProduceRequest(
   const record: RecordInput = {
     key: key === null ? null : await encodeField("key", String(key), keyFormat, registry),
     value: value === null ? null : await encodeField("value", value, valueFormat, registry),
-    headers: checkedHeaders(headers).map((each) => ({
+    headers: validateHeaders(headers).map((each) => ({
       key: encoder.encode(each.key),
       value: encoder.encode(each.value),
     })),
@@ -75,7 +75,7 @@ async function encodeField(
       return new TextEncoder().encode(text);
     }
     const { subject, version } = format;
-    if (typeof subject !== "string" || subject === "" || (version !== "latest" && !isWhole(version)))
+    if (typeof subject !== "string" || subject === "" || (version !== "latest" && !isWholeNumber(version)))
       throw new FieldFailure(field, "A schema needs a subject and a version.");
     if (registry === null) throw new Failure(NO_REGISTRY);
     return await registry.encode(format, text);
@@ -95,7 +95,7 @@ function decodeBase64(field: string, text: string): Uint8Array {
   }
 }
 
-function checkedHeaders(headers: unknown): ProduceRequest["headers"] {
+function validateHeaders(headers: unknown): ProduceRequest["headers"] {
   if (!Array.isArray(headers)) throw new FieldFailure("headers", "Headers must be a list.");
   for (const { key, value } of headers)
     if (typeof key !== "string" || key === "" || typeof value !== "string")
@@ -103,6 +103,6 @@ function checkedHeaders(headers: unknown): ProduceRequest["headers"] {
   return headers;
 }
 
-function isWhole(value: unknown): value is number {
+function isWholeNumber(value: unknown): value is number {
   return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
 }

@@ -103,10 +103,10 @@ export function clusterChanges(before: ClusterView, after: ClusterView, watched:
       changes.push({ ...common, kind: "fenced", peer, cause: "the cluster's metadata no longer lists it" });
   for (const peer of after.brokers)
     if (!before.brokers.includes(peer)) changes.push({ ...common, kind: "unfenced", peer });
-  for (const topic of topicsOf(before))
-    if (!topicsOf(after).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
-  for (const topic of topicsOf(after))
-    if (!topicsOf(before).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
+  for (const topic of topicNames(before))
+    if (!topicNames(after).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
+  for (const topic of topicNames(after))
+    if (!topicNames(before).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
   for (const [name, place] of after.partitions) {
     const old = before.partitions.get(name);
     if (old === undefined || watched.has(name)) continue;
@@ -118,6 +118,6 @@ export function clusterChanges(before: ClusterView, after: ClusterView, watched:
   return changes;
 }
 
-function topicsOf(view: ClusterView): Set<string> {
+function topicNames(view: ClusterView): Set<string> {
   return new Set([...view.partitions.values()].map(({ topic }) => topic));
 }

@@ -18,7 +18,7 @@ export const SHOWN_BYTES = 16 * 1024;
 const GUESSES_MAX = 16;
 
 /** Returns the leader of a partition. */
-export async function leaderOf(admin: Admin, topic: string, partition: number): Promise<number> {
+export async function findLeader(admin: Admin, topic: string, partition: number): Promise<number> {
   return (await findPartition(admin, topic, partition)).leader;
 }
 
@@ -80,19 +80,19 @@ function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<
   const guesses = new Set<unknown>();
   for (const record of records) {
     for (const part of ["key", "value"] as const) {
-      const named = schemaOf(record, part);
+      const named = schemaReference(record, part);
       if (named === null || named.id === null) continue;
       if (isGuess(named) && guesses.add(named.id).size > GUESSES_MAX) continue;
-      yield { id: named.id, subject: subjectOf(topic, part) };
+      yield { id: named.id, subject: subjectName(topic, part) };
     }
   }
 }
 
-function subjectOf(topic: string, part: SchemaPart): string {
+function subjectName(topic: string, part: SchemaPart): string {
   return `${topic}-${part}`;
 }
 
-function schemaOf(record: RecordInput, part: SchemaPart): DataWithSchemaId | null {
+function schemaReference(record: RecordInput, part: SchemaPart): DataWithSchemaId | null {
   const bytes = record[part];
   return bytes === null ? null : splitSchemaId(part, bytes, record.headers ?? []);
 }
@@ -106,10 +106,10 @@ export async function decodeToText(
   topic: string,
   registry: SchemaRegistry | null,
 ): Promise<string> {
-  const named = schemaOf(record, "value");
+  const named = schemaReference(record, "value");
   if (named === null) throw new Failure("Neither the value's first bytes nor a header refers to a schema.");
   if (registry === null) throw new Failure(NO_REGISTRY);
-  const subject = subjectOf(topic, "value");
+  const subject = subjectName(topic, "value");
   if (named.id !== null) await registry.load([{ id: named.id, subject }]);
   const { value, problem } = registry.decode(named, subject);
   if (problem !== null) throw new Failure(problem);
@@ -129,8 +129,8 @@ function toMessage(record: FetchedRecord, { topic, partition }: TopicPartition, 
     offset,
     timestamp,
     ...(exactTimestamp === null ? {} : { exactTimestamp }),
-    key: toShown(key, showing, schemaOf(record, "key"), subjectOf(topic, "key")),
-    value: toShown(value, showing, schemaOf(record, "value"), subjectOf(topic, "value")),
+    key: toShown(key, showing, schemaReference(record, "key"), subjectName(topic, "key")),
+    value: toShown(value, showing, schemaReference(record, "value"), subjectName(topic, "value")),
     headers: (headers ?? []).map((each) => ({
       key: toShown(each.key, showing, null)?.text ?? "",
       value: toShown(each.value, showing, null),
@@ -150,7 +150,7 @@ function toShown(
   const part = cut ? bytes.subarray(0, showing.shownBytes) : bytes;
   const found = named === null ? null : decode(named, subject, showing);
   const decoded = named !== null && isGuess(named) && found?.type === "" ? null : found;
-  const text = textOf(part, cut);
+  const text = decodeUtf8(part, cut);
   return { bytes: bytes.length, text, hex: text === null ? Buffer.from(part).toString("hex") : null, cut, decoded };
 }
 
@@ -158,7 +158,7 @@ function toShown(
  * Returns the bytes as text, or null if they are not valid UTF-8. `cut` means that the last
  * character may be incomplete.
  */
-function textOf(part: Uint8Array, cut: boolean): string | null {
+function decodeUtf8(part: Uint8Array, cut: boolean): string | null {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(part, { stream: cut });
   } catch {

@@ -4,8 +4,8 @@ import { Failure } from "../../admin/failure.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
 import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
-import { isLoopback } from "./guard.js";
-import { addressesOf, Target } from "./target.js";
+import { isCanonicalLoopbackHost } from "./guard.js";
+import { brokerAddresses, Target } from "./target.js";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -39,7 +39,7 @@ export function serveConsole(
   port: number,
   options: Omit<ConsoleOptions, "host" | "port"> = {},
 ): Promise<ConsoleServer> {
-  const target = new Target(addressesOf(cluster), cluster, options.readOnly ?? false, [], cluster.runtime);
+  const target = new Target(brokerAddresses(cluster), cluster, options.readOnly ?? false, [], cluster.runtime);
   return serveTargets([{ ...options, name: "", target }], host, port);
 }
 
@@ -67,7 +67,7 @@ interface ClusterTarget extends ClusterOptions {
 }
 
 function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
-  const token = isLoopback(host) ? null : randomBytes(18).toString("base64url");
+  const token = isCanonicalLoopbackHost(host) ? null : randomBytes(18).toString("base64url");
   const clusters = served.length === 1 ? [] : served.map(({ name }) => name);
   const common = { clusters, guard: { host, token } };
   const others = served.slice(1).map((each) => new ClusterPages(each.target, { ...each, ...common }));

@@ -65,7 +65,7 @@ function syncsBeforeAck({ local }: Target): boolean {
 }
 
 /** Returns the broker processes that this program runs, or none if the cluster runs elsewhere. */
-export function processesOf(target: Target): Process[] {
+export function brokerProcesses(target: Target): Process[] {
   return (target.local?.brokers ?? []).map(({ plan, pid, state }) => ({
     broker: plan.id,
     port: plan.port,

@@ -15,7 +15,7 @@ const OWN_NAME = "Holdfast";
  * neither. Holdfast reports its release over HTTP, if the broker's HTTP port is known. The release
  * of Apache Kafka is known only if this program started the broker.
  */
-export async function softwareOf(
+export async function detectSoftware(
   admin: Admin,
   id: number,
   { local, http }: Pick<Target, "local" | "http">,

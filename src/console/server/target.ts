@@ -140,6 +140,6 @@ export class Target {
   }
 }
 
-export function addressesOf({ plan, brokers }: RunningCluster): string {
+export function brokerAddresses({ plan, brokers }: RunningCluster): string {
   return brokers.map((broker) => `${broker.plan.host ?? plan.host}:${broker.plan.port}`).join(",");
 }

@@ -61,7 +61,7 @@ export type ChapterAction =
   | { readonly do: GroupStep; readonly member: string };
 
 /** An event that a move waits for. Fields that are absent match any value. */
-export interface Expected {
+export interface ExpectedEvent {
   readonly kind: ConsoleEvent["kind"];
   /** Name of another topic of the chapter; the chapter's own topic if omitted. */
   readonly topic?: string;
@@ -96,9 +96,9 @@ export interface Move {
   readonly id?: string;
   readonly button: string;
   readonly do: readonly ChapterAction[];
-  readonly expect: readonly Expected[];
+  readonly expect: readonly ExpectedEvent[];
   /** Events that must not occur before the next move. */
-  readonly never?: readonly Expected[];
+  readonly never?: readonly ExpectedEvent[];
   readonly say: string;
   /** Whether the move loses data. */
   readonly danger?: boolean;
@@ -197,7 +197,7 @@ export function withBrokerIds(text: string, cast: Cast): string {
 
 const DETAIL_FIELDS = ["state", "name", "members", "equal"] as const;
 
-export function matches(event: ConsoleEvent, expected: Expected, cast: Cast): boolean {
+export function matches(event: ConsoleEvent, expected: ExpectedEvent, cast: Cast): boolean {
   const { detail = {} } = event;
   const { kind, offset, cause, broker, leader, notLeader, peer, isr, failed, unclean } = expected;
   // Skip proposals, because the controller may still reject them.
@@ -326,7 +326,7 @@ export class ChapterRun {
    * Returns whether every event that the move expects before the first event of this kind has
    * arrived.
    */
-  isReadyFor(kind: Expected["kind"]): boolean {
+  isReadyFor(kind: ExpectedEvent["kind"]): boolean {
     const at = this.move?.expect.findIndex((each) => each.kind === kind) ?? -1;
     return this.metEvents >= at;
   }
@@ -345,7 +345,7 @@ export class ChapterRun {
   }
 
   /** Returns whether the event matches the expected event. Events of other topics do not match. */
-  private isMet(expected: Expected, event: ConsoleEvent): boolean {
+  private isMet(expected: ExpectedEvent, event: ConsoleEvent): boolean {
     const topic = topicOf(expected.topic ?? this.chapter.id);
     // The chapter's consumer group has the same name as its topic.
     const about = event.kind === "group" ? event.detail?.group : event.topic;

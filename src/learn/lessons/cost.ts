@@ -14,7 +14,7 @@ export interface Work {
   readonly received: number;
 }
 
-export function workOf(events: readonly ConsoleEvent[], topic: string): Work {
+export function countWork(events: readonly ConsoleEvent[], topic: string): Work {
   const work = { messages: 0, written: 0, fetchedByFollowers: 0, received: 0 };
   for (const { kind, topic: of, peer, detail = {} } of events) {
     if (of !== topic) continue;
@@ -59,7 +59,7 @@ export interface Spread {
   readonly high: number;
 }
 
-export function spreadOf(values: readonly number[]): Spread | null {
+export function computeSpread(values: readonly number[]): Spread | null {
   if (values.length === 0) return null;
   const sorted = values.toSorted((a, b) => a - b);
   const half = sorted.length >> 1;

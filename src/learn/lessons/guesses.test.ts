@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Answer } from "../chapters/chapter.js";
-import { createGuess, type Guessed, guessesText, readGuesses, withGuess } from "./guesses.js";
+import { createGuess, guessesText, readGuesses, type StoredGuess, withGuess } from "./guesses.js";
 
 const ANSWERS: readonly Answer[] = [
   { say: "Immediately", reply: "If she had left the group, you would be right." },
   { say: "After the session timeout", right: true, reply: "She may just be slow." },
 ];
 
-function guess(step: number, answer: number): Guessed {
+function guess(step: number, answer: number): StoredGuess {
   return createGuess({ chapter: "group", step, ask: "When does Ben take over?" }, ANSWERS[answer], ANSWERS);
 }
 
@@ -22,7 +22,7 @@ test("only wrong guesses are listed, each with the right answer", () => {
 
 test("only the latest guess for each of the last 200 questions is kept", () => {
   assert.deepEqual(withGuess([guess(1, 0), guess(3, 0)], guess(1, 1)), [guess(3, 0), guess(1, 1)]);
-  let all: readonly Guessed[] = [];
+  let all: readonly StoredGuess[] = [];
   for (let step = 0; step < 300; step++) all = withGuess(all, guess(step, 0));
   assert.deepEqual([all.length, all.at(-1)?.step], [200, 299]);
 });

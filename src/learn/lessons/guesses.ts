@@ -1,7 +1,7 @@
 import type { Answer } from "../chapters/chapter.js";
 
 /** The learner's first answer to a question, with the wording of the question at that time. */
-export interface Guessed {
+export interface StoredGuess {
   /**
    * Id of the chapter. Together with the step number, it identifies the question, so playing the
    * chapter again replaces the answer.
@@ -21,33 +21,33 @@ export interface Guessed {
 const GUESSES_MAX = 200;
 
 export function createGuess(
-  place: Pick<Guessed, "chapter" | "step" | "ask">,
+  place: Pick<StoredGuess, "chapter" | "step" | "ask">,
   { say: said, reply, right }: Answer,
   answers: readonly Answer[],
-): Guessed {
+): StoredGuess {
   const best = right === true ? undefined : answers.find((each) => each.right === true);
   return { ...place, said, reply, right: best?.say ?? "", why: best?.reply ?? "" };
 }
 
 /** Returns the answers with `guess` appended. */
-export function withGuess(all: readonly Guessed[], guess: Guessed): readonly Guessed[] {
+export function withGuess(all: readonly StoredGuess[], guess: StoredGuess): readonly StoredGuess[] {
   const others = all.filter(({ chapter, step }) => chapter !== guess.chapter || step !== guess.step);
   return [...others, guess].slice(-GUESSES_MAX);
 }
 
 /** Parses stored answers. Returns null if they are invalid. */
-export function readGuesses(text: string): readonly Guessed[] | null {
+export function readGuesses(text: string): readonly StoredGuess[] | null {
   let found: unknown;
   try {
     found = JSON.parse(text);
   } catch {
     return null;
   }
-  return Array.isArray(found) && found.every(isGuessed) ? found : null;
+  return Array.isArray(found) && found.every(isStoredGuess) ? found : null;
 }
 
-function isGuessed(value: unknown): value is Guessed {
-  const { step, ...texts } = (value ?? {}) as Partial<Guessed>;
+function isStoredGuess(value: unknown): value is StoredGuess {
+  const { step, ...texts } = (value ?? {}) as Partial<StoredGuess>;
   const fields = [texts.chapter, texts.ask, texts.said, texts.reply, texts.right, texts.why];
   return Number.isInteger(step) && fields.every((each) => typeof each === "string");
 }
@@ -55,7 +55,7 @@ function isGuessed(value: unknown): value is Guessed {
 /**
  * Formats the wrong answers as text, which the learner can send to a teacher or attach to an issue.
  */
-export function guessesText(wrong: readonly Guessed[]): string {
+export function guessesText(wrong: readonly StoredGuess[]): string {
   return wrong
     .map(({ ask, said, reply, right, why }) => `${ask}\nI said: ${said}. ${reply}\nThe cluster: ${right}. ${why}\n`)
     .join("\n");

@@ -41,7 +41,7 @@ export interface Stop {
  * Returns the events on a message's path, from its arrival at the leader to its delivery to a
  * consumer.
  */
-export function stopsOf(journey: readonly JourneyStop[]): Stop[] {
+export function toStops(journey: readonly JourneyStop[]): Stop[] {
   return journey
     .filter(({ key }) => key !== "position")
     .map(({ key, label, broker, low, high }) => ({
@@ -49,11 +49,11 @@ export function stopsOf(journey: readonly JourneyStop[]): Stop[] {
       label,
       broker,
       ms: (high === Number.POSITIVE_INFINITY ? low : (low + high) / 2) / 1e6,
-      part: partOf(key),
+      part: pathPartForKey(key),
     }));
 }
 
-function partOf(key: string): Stop["part"] {
+function pathPartForKey(key: string): Stop["part"] {
   if (key === "received" || key === "validated" || key === "appended") return "write";
   if (key === "acknowledged") return "yes";
   return key === "read" ? "read" : "copy";

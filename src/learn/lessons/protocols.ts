@@ -23,7 +23,7 @@ export type ConsumerReport = {
 };
 
 /** The state of one consumer group, as reported by its consumers and its coordinator. */
-export interface Side {
+export interface GroupState {
   readonly protocol: GroupProtocol;
   group: string;
   /** Partitions of each live consumer, by name. */
@@ -40,33 +40,33 @@ export interface Side {
   problem: string | null;
 }
 
-function newSide(protocol: GroupProtocol, group: string): Side {
+function newGroupState(protocol: GroupProtocol, group: string): GroupState {
   return { protocol, group, owned: new Map(), killedNs: null, takeoverNs: null, givenUp: 0, lines: [], problem: null };
 }
 
 /** Returns the latest group of each protocol according to the events. */
-export function sidesOf(events: readonly ConsoleEvent[]): Side[] {
+export function sidesOf(events: readonly ConsoleEvent[]): GroupState[] {
   return PROTOCOLS.map((protocol) => {
-    let side = newSide(protocol, "");
+    let side = newGroupState(protocol, "");
     for (const event of events) {
       const { kind, topic, detail } = event;
       if (kind === "group" && detail?.group === side.group) applyGroupEvent(side, event);
       if (kind !== "program" || topic !== PROTOCOLS_TOPIC || detail?.protocol !== protocol) continue;
       const report = detail as ConsumerReport;
-      if (report.group !== side.group) side = newSide(protocol, report.group);
+      if (report.group !== side.group) side = newGroupState(protocol, report.group);
       applyReport(side, event, report);
     }
     return side;
   });
 }
 
-function applyGroupEvent(side: Side, event: ConsoleEvent): void {
+function applyGroupEvent(side: GroupState, event: ConsoleEvent): void {
   const { state, rebalance, members } = event.detail ?? {};
   if (state === "PreparingRebalance" || rebalance === true)
     addLine(side, event, `The coordinator starts a rebalance with ${members} members.`);
 }
 
-function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
+function applyReport(side: GroupState, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
   // Keep the final result, even if the consumers stop afterwards.
   if (side.takeoverNs !== null) return;
   if (state === "failed") {
@@ -93,12 +93,12 @@ function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions 
   if (ownersOf(side).every((owner) => owner !== null)) side.takeoverNs = event.tNs - side.killedNs;
 }
 
-function addLine({ killedNs, takeoverNs, lines }: Side, { seq, tNs }: ConsoleEvent, text: string): void {
+function addLine({ killedNs, takeoverNs, lines }: GroupState, { seq, tNs }: ConsoleEvent, text: string): void {
   if (killedNs !== null && takeoverNs === null) lines.push({ seq, afterNs: tNs - killedNs, text });
 }
 
 /** Returns the live consumer that owns each partition, or null if there is none. */
-export function ownersOf({ owned }: Side): (string | null)[] {
+export function ownersOf({ owned }: GroupState): (string | null)[] {
   return Array.from(
     { length: PARTITION_COUNT },
     (_, partition) => CONSUMERS.find((name) => owned.get(name)?.includes(partition)) ?? null,
@@ -108,11 +108,11 @@ export function ownersOf({ owned }: Side): (string | null)[] {
 export type Phase = "before" | "joining" | "shared" | "waiting" | "over";
 
 /** Returns the phase that the lesson has reached in both groups. */
-export function phaseOf(sides: readonly Side[]): Phase {
+export function phaseOf(sides: readonly GroupState[]): Phase {
   if (sides.every(({ group }) => group === "") || sides.some(({ problem }) => problem !== null)) return "before";
   if (sides.every(({ takeoverNs }) => takeoverNs !== null)) return "over";
   if (sides.some(({ killedNs }) => killedNs !== null)) return "waiting";
-  const isShared = (side: Side): boolean =>
+  const isShared = (side: GroupState): boolean =>
     CONSUMERS.every(
       (name) => ownersOf(side).filter((owner) => owner === name).length === PARTITION_COUNT / CONSUMERS.length,
     );
@@ -154,7 +154,7 @@ export const PROTOCOLS_QUESTION = {
 } as const;
 
 /** Returns the answer to `PROTOCOLS_QUESTION` that follows from the groups' behaviour. */
-export function observedAnswer(sides: readonly Side[]): string {
+export function observedAnswer(sides: readonly GroupState[]): string {
   const keeping = sides.filter(({ givenUp }) => givenUp === 0);
   return keeping.length === sides.length ? "both" : (keeping[0]?.protocol ?? "neither");
 }

@@ -9,7 +9,7 @@ const REPEAT_DAYS = [1, 3, 7, 21] as const;
 const TURNS_UNTIL_RETRY = 3;
 
 /** The state of a card that the learner has answered before. */
-interface Answered {
+interface CardState {
   /** Number of right answers in a row. */
   readonly known: number;
   /** First day on which the card is due. */
@@ -22,14 +22,14 @@ interface Answered {
 export interface Deck {
   /** Number of answers that the learner has given so far. */
   readonly turn: number;
-  readonly answered: Readonly<Record<string, Answered>>;
+  readonly answered: Readonly<Record<string, CardState>>;
 }
 
 export const NEW_DECK: Deck = { turn: 0, answered: {} };
 
 export function withAnswer({ turn, answered }: Deck, id: string, isKnown: boolean, today: number): Deck {
   const known = isKnown ? (answered[id]?.known ?? 0) + 1 : 0;
-  const next: Answered = isKnown
+  const next: CardState = isKnown
     ? { known, day: today + REPEAT_DAYS[Math.min(known, REPEAT_DAYS.length) - 1], turn: 0 }
     : { known, day: today, turn: turn + TURNS_UNTIL_RETRY };
   return { turn: turn + 1, answered: { ...answered, [id]: next } };
@@ -40,7 +40,7 @@ export function withAnswer({ turn, answered }: Deck, id: string, isKnown: boolea
  * new, a card that the learner did not know is shown again early, because no other cards are left.
  */
 export function nextCard(deck: Deck, cards: readonly Card[], today: number): Card | null {
-  const due = cards.filter(({ id }) => dayOf(deck, id, today) <= today);
+  const due = cards.filter(({ id }) => dueDay(deck, id, today) <= today);
   const turnOf = ({ id }: Card): number => deck.answered[id]?.turn ?? deck.turn;
   const ready = due.filter((card) => turnOf(card) <= deck.turn);
   return (ready.length > 0 ? ready : due).toSorted((a, b) => turnOf(a) - turnOf(b))[0] ?? null;
@@ -48,10 +48,10 @@ export function nextCard(deck: Deck, cards: readonly Card[], today: number): Car
 
 /** Returns the number of days until a card is due, or null if there are no cards. */
 export function daysUntilNext(deck: Deck, cards: readonly Card[], today: number): number | null {
-  return cards.length === 0 ? null : Math.min(...cards.map(({ id }) => dayOf(deck, id, today))) - today;
+  return cards.length === 0 ? null : Math.min(...cards.map(({ id }) => dueDay(deck, id, today))) - today;
 }
 
-function dayOf({ answered }: Deck, id: string, today: number): number {
+function dueDay({ answered }: Deck, id: string, today: number): number {
   const day = answered[id]?.day ?? today;
   // If the day is too far in the future, the clock was wrong when the learner answered the card.
   return day > today + REPEAT_DAYS[REPEAT_DAYS.length - 1] ? today : day;
@@ -77,7 +77,7 @@ export function readDeck(text: string): Deck | null {
   const { turn, answered } = found as Partial<Deck>;
   if (!isCount(turn) || typeof answered !== "object" || answered === null) return null;
   const isWhole = Object.values(answered).every(
-    (each: Partial<Answered> | null) => isCount(each?.known) && isCount(each?.day) && isCount(each?.turn),
+    (each: Partial<CardState> | null) => isCount(each?.known) && isCount(each?.day) && isCount(each?.turn),
   );
   return isWhole ? { turn, answered } : null;
 }

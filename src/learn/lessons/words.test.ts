@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chapterOf } from "../chapters/chapters.js";
-import { hintOf, THINGS } from "../story/hints.js";
+import { ELEMENT_HINTS, hintForAction } from "../story/hints.js";
 import { CARDS } from "./cards.js";
 import { CODE_STEPS } from "./code-steps.js";
 import { CHOICES, COST_STEPS } from "./cost-steps.js";
@@ -22,9 +22,9 @@ const STEPS: readonly (readonly string[])[] = [
   ...COST_STEPS.map(({ conclusion }) => [conclusion]),
   ...Object.values(PHASE_TEXTS).map(({ heading, text }) => [heading, text]),
   ...CHOICES.map(({ ask, why }) => [ask, why]),
-  ...Object.values(THINGS).map((what) => [what]),
-  ...(["send", "read", "skip", "retry"] as const).map((each) => [hintOf({ do: each, label: "" })]),
-  ...(["kill", "start", "heal"] as const).map((each) => [hintOf({ do: each, broker: 1, label: "" })]),
+  ...Object.values(ELEMENT_HINTS).map((what) => [what]),
+  ...(["send", "read", "skip", "retry"] as const).map((each) => [hintForAction({ do: each, label: "" })]),
+  ...(["kill", "start", "heal"] as const).map((each) => [hintForAction({ do: each, broker: 1, label: "" })]),
   [STOPS_QUESTION.ask, ...Object.values(WRONG_GUESS_REPLIES)],
 ];
 

@@ -1,6 +1,6 @@
 import { commitOffsets, committedOffsets } from "../../admin/groups.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
-import { fetchSlice, leaderOf } from "../../console/server/records.js";
+import { fetchSlice, findLeader } from "../../console/server/records.js";
 import type { Target } from "../../console/server/target.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 
@@ -31,7 +31,7 @@ export async function runKitchen(target: Target, feed: ConsoleFeed, request: Kit
     const committed = saves === "never" ? undefined : (await committedOffsets(admin, group)).get(nameOf(place));
     const publish = (offset: number, state: "done" | "crashed", cause: string): void =>
       feed.add({ broker: -1, kind: "program", ...place, offset, cause, detail: { group, state } });
-    const leader = await leaderOf(admin, topic, 0);
+    const leader = await findLeader(admin, topic, 0);
     for (let offset = committed ?? 0; ; offset++) {
       const { records } = await fetchSlice(admin, leader, { ...place, offset }, LIMITS, ports);
       const order = records[0]?.value?.text;

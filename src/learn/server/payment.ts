@@ -2,7 +2,7 @@ import { ProducerTransaction } from "../../admin/producer-transaction.js";
 import { RecordSender } from "../../admin/record-sender.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import type { Target } from "../../console/server/target.js";
-import { announceRun, clientOf } from "./story-actions.js";
+import { announceRun, clientIdForRun } from "./story-actions.js";
 
 /**
  * Transactional id of the program. It never changes, so a restarted program aborts the transaction
@@ -30,7 +30,7 @@ export interface PaymentRequest {
 export async function runPayment(target: Target, feed: ConsoleFeed, request: PaymentRequest): Promise<object> {
   const { topic, values, runs, commits } = request;
   const place = { topic, partition: 0 };
-  const client = clientOf(runs[0]);
+  const client = clientIdForRun(runs[0]);
   const ports = await target.recordPorts();
   return target.as(client, async (admin) => {
     const transaction = new ProducerTransaction(admin, TRANSACTIONAL_ID);

@@ -107,7 +107,7 @@ class ProtocolGroups {
   private async run(consumer: Consumer): Promise<void> {
     this.living.add(consumer);
     try {
-      await this.target.as(consumer.name, (admin) => this.takePart(consumer, admin));
+      await this.target.as(consumer.name, (admin) => this.participate(consumer, admin));
     } catch (error) {
       this.publish(consumer, "failed", messageOf(error));
     } finally {
@@ -115,7 +115,7 @@ class ProtocolGroups {
     }
   }
 
-  private async takePart(consumer: Consumer, admin: Admin): Promise<void> {
+  private async participate(consumer: Consumer, admin: Admin): Promise<void> {
     const { protocol, group } = consumer;
     const ports = await this.target.recordPorts();
     await waitForTopic(admin);

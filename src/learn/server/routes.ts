@@ -9,9 +9,9 @@ import { wholeNumber } from "../../console/server/request-fields.js";
 import type { MoreRoutes } from "../../console/server/routes.js";
 import {
   audit,
+  brokerProcesses,
   commonFacts,
   noFaultsReason,
-  processesOf,
   type ServedCluster,
 } from "../../console/server/served-cluster.js";
 import type { Target } from "../../console/server/target.js";
@@ -41,7 +41,7 @@ import { GroupMembers, type GroupStepRequest } from "./team.js";
 /** Delay added to each write of a slow disk, in ms. */
 const SLOW_DISK_MS = 250;
 
-interface CourseSubject extends ServedCluster {
+interface CourseCluster extends ServedCluster {
   /** Second cluster for destructive experiments; null if these routes already belong to it. */
   readonly scratch: Scratch | null;
 }
@@ -56,7 +56,7 @@ export function courseRoutes(scratch: Scratch | null): MoreRoutes {
   };
 }
 
-function addStoryRoutes(app: Hono, subject: CourseSubject, team: GroupMembers): void {
+function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): void {
   const { target, feed, scratch } = subject;
   app.get("/api/story", async (context) => {
     const { topic = "breakdown" } = context.req.query();
@@ -84,7 +84,7 @@ function addStoryRoutes(app: Hono, subject: CourseSubject, team: GroupMembers): 
       view,
       brokers,
       clusterId,
-      processes: processesOf(target),
+      processes: brokerProcesses(target),
       seq,
       ...commonFacts(subject),
     };
@@ -144,13 +144,13 @@ interface TopicsField {
   readonly topics?: unknown;
 }
 
-function lessonOf({ lesson }: LessonField): string | null {
+function parseLessonId({ lesson }: LessonField): string | null {
   if (lesson === undefined) return null;
   if (typeof lesson === "string" && /^\w{1,64}$/.test(lesson)) return lesson;
   throw new Failure(`Invalid lesson: ${JSON.stringify(lesson)}. It must be 1 to 64 letters or digits.`);
 }
 
-function lessonTopicsOf(target: Target, { topics }: TopicsField): readonly string[] {
+function parseLessonTopics(target: Target, { topics }: TopicsField): readonly string[] {
   if (!Array.isArray(topics) || topics.some((topic) => typeof topic !== "string"))
     throw new Failure("`topics` must be a list of topic names.");
   requireLessonTopics(target, topics);
@@ -165,7 +165,7 @@ function breakableCluster(target: Target): RunningCluster {
 }
 
 /** Adds the routes that inject faults, including those that lose data on purpose. */
-function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, team: GroupMembers): void {
+function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, team: GroupMembers): void {
   const lessons = new Lessons(target, feed);
   // A lesson may still be deleting its topics when the learner opens the next one, so these
   // requests run one at a time.
@@ -178,7 +178,7 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, tea
   app.post("/api/fault", async (context) => {
     const body = await context.req.json<{ verb: string; broker: number | null } & LessonField>();
     const { verb, broker } = body;
-    const lesson = lessonOf(body);
+    const lesson = parseLessonId(body);
     const local = breakableCluster(target);
     if (broker !== null && !target.localIds.includes(broker)) throw new Failure(`Unknown broker: ${broker}.`);
     if (!FAULTS.some((each) => each === verb)) throw new Failure(`Unknown fault: ${JSON.stringify(verb)}.`);
@@ -205,7 +205,7 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, tea
   app.post("/api/chapter", async (context) => {
     const body = await context.req.json<Parameters<typeof prepareChapterTopic>[1] & LessonField>();
     const topic = String(body.topic);
-    const lesson = lessonOf(body);
+    const lesson = parseLessonId(body);
     team.endAll();
     await runInTurn(() =>
       prepareChapterTopic(target, { topic, copies: Number(body.copies), configs: body.configs ?? {} }, () => {
@@ -217,17 +217,17 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseSubject, tea
   });
   app.post("/api/lesson/begin", async (context) => {
     const body = await context.req.json<TopicsField & LessonField>();
-    const topics = lessonTopicsOf(target, body);
-    const lesson = lessonOf(body);
+    const topics = parseLessonTopics(target, body);
+    const lesson = parseLessonId(body);
     if (lesson === null) throw new Failure("`lesson` is required: an id that the page has chosen.");
     await runInTurn(() => lessons.begin(lesson, topics));
     return context.json({ lesson });
   });
   app.post("/api/lesson/end", async (context) => {
     const body = await context.req.json<TopicsField & LessonField>();
-    const lesson = lessonOf(body);
+    const lesson = parseLessonId(body);
     const topics = await (lesson === null
-      ? resetCluster(lessonTopicsOf(target, body))
+      ? resetCluster(parseLessonTopics(target, body))
       : runInTurn(() => lessons.end(lesson, () => team.endAll())));
     if (topics.length > 0) audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
     return context.json({ topics });

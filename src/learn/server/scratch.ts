@@ -10,7 +10,7 @@ import { courseRoutes } from "./routes.js";
 
 export type ScratchState = "none" | "starting" | "running";
 
-interface Running {
+interface RunningScratch {
   readonly cluster: LocalCluster;
   readonly target: Target;
   readonly feed: ConsoleFeed;
@@ -24,7 +24,7 @@ interface Running {
 export class Scratch {
   state: ScratchState = "none";
   private readonly mainTarget: Target;
-  private running: Promise<Running> | null = null;
+  private running: Promise<RunningScratch> | null = null;
 
   constructor(mainTarget: Target) {
     this.mainTarget = mainTarget;
@@ -70,7 +70,7 @@ export class Scratch {
     return (await running).app.fetch(request);
   }
 
-  private async open(): Promise<Running> {
+  private async open(): Promise<RunningScratch> {
     this.state = "starting";
     try {
       const engine = this.mainTarget.local?.engine.name ?? "holdfast";

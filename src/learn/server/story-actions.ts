@@ -61,7 +61,7 @@ export async function ensureTopic(target: Target, name: string, replicas: number
  * Returns the client id of the producer that sends a run's record. This id also appears in the
  * brokers' events.
  */
-export function clientOf(run: string): string {
+export function clientIdForRun(run: string): string {
   return `holdfast-breakdown-${run}`;
 }
 
@@ -105,7 +105,7 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
     );
   const key = request.key === null ? null : encoder.encode(request.key);
   const crc = ports.digest.crc32c(value, 0, value.length);
-  const client = clientOf(run);
+  const client = clientIdForRun(run);
   if (feed.source === "events") {
     await feed.whenConnected(3_000);
     await feed.compareClocks();

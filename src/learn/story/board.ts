@@ -1,9 +1,9 @@
 import type { ConsoleEvent } from "../../console/event.js";
 import {
-  darkRows,
-  darkStations,
-  darkTracker,
   type Evidence,
+  initialRows,
+  initialStations,
+  initialTracker,
   type Light,
   type Row,
   type Station,
@@ -15,18 +15,18 @@ import {
  * table with five rows, and a tracker that shows the state after each row.
  */
 export class Board {
-  readonly stations: Station[] = darkStations();
-  readonly rows: Row[] = darkRows();
-  readonly tracker: TrackerStep[] = darkTracker();
+  readonly stations: Station[] = initialStations();
+  readonly rows: Row[] = initialRows();
+  readonly tracker: TrackerStep[] = initialTracker();
 
   /**
    * Resets the stations from number `station` onwards, and the rows and tracker steps from number
    * `step` onwards.
    */
   darken(station: number, step: number): void {
-    this.stations.splice(station, 7, ...darkStations().slice(station));
-    this.rows.splice(step, 5, ...darkRows().slice(step));
-    this.tracker.splice(step, 5, ...darkTracker().slice(step));
+    this.stations.splice(station, 7, ...initialStations().slice(station));
+    this.rows.splice(step, 5, ...initialRows().slice(step));
+    this.tracker.splice(step, 5, ...initialTracker().slice(step));
   }
 
   setLight(index: number, light: Light, event: ConsoleEvent, note: string): void {

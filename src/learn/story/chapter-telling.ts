@@ -1,7 +1,7 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
 import { chapterOf } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
-import { ackHighlightOf, type Highlight, type PageAction, type PageTexts } from "./telling.js";
+import { ackHighlight, type Highlight, type PageAction, type PageTexts } from "./telling.js";
 
 /**
  * Returns the texts and buttons of a chapter, in the same form as those of the page's own story.
@@ -23,7 +23,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     return completeTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
   if (whatIf !== null) return demonstrationTexts(run, whatIf, play, say);
   // A message that was copied to another topic is not lost when its original topic is lost.
-  const loss = run.isMoved ? null : lossOf(play);
+  const loss = run.isMoved ? null : lossHighlight(play);
   if (run.isTrapped) {
     const next: PageAction = { do: "retry", label: "Take it back" };
     return completeTexts({
@@ -59,7 +59,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     why: isBegun ? `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}` : say(chapter.scene),
     next: buttonFor(first, 0, say),
     alternatives: [...others.map((each, index) => buttonFor(each, index + 1, say)), ...(isBegun ? [] : [LEAVE_BUTTON])],
-    highlight: isBegun && !run.isMoved ? (loss ?? ackDurationOf(play)) : null,
+    highlight: isBegun && !run.isMoved ? (loss ?? ackDurationHighlight(play)) : null,
     question: step.ask === undefined ? null : { ask: say(step.ask), answers: step.answers ?? [], guess },
   });
 }
@@ -67,13 +67,13 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
 const LEAVE_BUTTON: PageAction = { do: "leave", label: "Back to the story" };
 
 /** Returns the number of acknowledged messages that were lost, or null if there are none. */
-function lossOf({ lostCount }: Play): Highlight | null {
+function lossHighlight({ lostCount }: Play): Highlight | null {
   return lostCount === 0 ? null : { ns: 0, lost: lostCount, says: "although it was acknowledged" };
 }
 
-function ackDurationOf(play: Play): Highlight | null {
+function ackDurationHighlight(play: Play): Highlight | null {
   // After a fault, the duration of an earlier send would be misleading.
-  return play.last === null || play.period?.kind !== "send" ? null : ackHighlightOf(play.last);
+  return play.last === null || play.period?.kind !== "send" ? null : ackHighlight(play.last);
 }
 
 function completeTexts(fields: Partial<PageTexts> & Pick<PageTexts, "heading" | "next">): PageTexts {
@@ -97,7 +97,7 @@ function demonstrationTexts(
     heading: answer.reply,
     why,
     next: isOver ? back : { do: "skip", label: "Skip to the end" },
-    highlight: isOver ? lossOf(play) : null,
+    highlight: isOver ? lossHighlight(play) : null,
     alternatives: [isOver ? { do: "see", label: "Play it again" } : back],
   });
 }

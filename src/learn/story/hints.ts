@@ -4,7 +4,7 @@ import type { PageAction } from "./telling.js";
  * Returns a longer explanation of a button, for learners who hesitate to press it; "" if the button
  * needs none.
  */
-export function hintOf(act: PageAction): string {
+export function hintForAction(act: PageAction): string {
   switch (act.do) {
     case "send":
       return "Your message goes to the leader. The followers fetch it from there.";
@@ -31,7 +31,7 @@ export function hintOf(act: PageAction): string {
  * Explanations of elements that are not buttons. An explanation appears when the learner clicks the
  * element.
  */
-export const THINGS = {
+export const ELEMENT_HINTS = {
   leader: "This broker is the leader: it takes every write, and the followers fetch from it.",
   broker: "A broker is a program with its own disk. It stores replicas of partitions.",
   message: "This is the message at its offset in that broker's log, on its disk.",
@@ -41,4 +41,4 @@ export const THINGS = {
   reader: "This is a consumer: a program that reads messages.",
   time: "Each mark is an event from a broker, shown at the time it happened.",
 } as const;
-export type Thing = keyof typeof THINGS;
+export type ExplainedElement = keyof typeof ELEMENT_HINTS;

@@ -52,7 +52,7 @@ export class Journey {
       ...mark,
       clock: mark.clock || this.clocks.of(mark.broker),
     }));
-    marks.sort((a, b) => stageOf(a.key) - stageOf(b.key) || a.tNs - b.tNs || a.seq - b.seq);
+    marks.sort((a, b) => stageIndex(a.key) - stageIndex(b.key) || a.tNs - b.tNs || a.seq - b.seq);
     if (marks.length === 0) return [];
     const begin = marks[0];
     const all = this.computeBounds(begin, marks);
@@ -155,12 +155,12 @@ const CAUSES: Readonly<Record<string, readonly string[]>> = {
 };
 const STAGES = Object.keys(CAUSES);
 
-function kindOf(key: string): string {
+function kindFromKey(key: string): string {
   return key.replace(/\d+$/, "");
 }
 
-function stageOf(key: string): number {
-  return STAGES.indexOf(kindOf(key));
+function stageIndex(key: string): number {
+  return STAGES.indexOf(kindFromKey(key));
 }
 
 /**
@@ -178,8 +178,8 @@ function narrowBounds(
     if (!exact.has(key)) bounds.set(key, { low: Math.max(current.low, low), high: Math.min(current.high, high) });
   };
   const causesOf = ({ key }: JourneyMark): string[] => {
-    const follower = key.slice(kindOf(key).length);
-    return CAUSES[kindOf(key)]
+    const follower = key.slice(kindFromKey(key).length);
+    return CAUSES[kindFromKey(key)]
       .map((each) => (each.endsWith("-") ? each + follower : each))
       .filter((each) => bounds.has(each));
   };

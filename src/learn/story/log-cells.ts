@@ -44,7 +44,7 @@ export function watermarkIn(story: Story, messages: readonly SentMessage[]): Wat
 }
 
 /** Returns the offset that the next message will be assigned. */
-export function nextOffsetOf({ hw, lanes, leader }: Story): number {
+export function nextMessageOffset({ hw, lanes, leader }: Story): number {
   return Math.max(0, hw, lanes.get(leader)?.end ?? 0);
 }
 
@@ -65,12 +65,12 @@ export function logViewOf(play: Play, story: Story, lane: Lane, messages: readon
     // A former leader keeps its own message at this offset until it truncates its log.
     const message = rivals.find((each) => play.isOn(lane, each)) ?? newest;
     const replaced = rivals.filter((other) => other !== message && play.hasEverHad(lane, other));
-    return { message, state: stateOf(play, story, lane, message), replaced };
+    return { message, state: cellState(play, story, lane, message), replaced };
   });
-  return { cells, role: roleOf(play, story, lane), isInSync: story.isr.includes(lane.id) };
+  return { cells, role: describeRole(play, story, lane), isInSync: story.isr.includes(lane.id) };
 }
 
-function stateOf(play: Play, story: Story, lane: Lane, message: SentMessage): CellState {
+function cellState(play: Play, story: Story, lane: Lane, message: SentMessage): CellState {
   if (message.offset === null) return "free";
   if (story.isDeleted) return "deleted";
   if (play.isOn(lane, message)) return "here";
@@ -87,7 +87,7 @@ function isFetchable(play: Play, story: Story, lane: Lane, message: SentMessage)
   return play.isOn(leader, message);
 }
 
-function roleOf(play: Play, story: Story, lane: Lane): string {
+function describeRole(play: Play, story: Story, lane: Lane): string {
   const { id, state, faultLabel } = lane;
   const newest = newestOf(play).filter(({ offset }) => offset !== null);
   const isBehind = newest.some((message) => !play.isOn(lane, message) && isFetchable(play, story, lane, message));

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
-import { sceneEndAfter, slowdownOf } from "./pace.js";
+import { sceneEndAfter, slowdownFactor } from "./pace.js";
 
 test("only scenes shorter than a second are slowed down, to a few seconds", () => {
-  assert.deepEqual([0.4, 3.5, 53, 900, 1000, 20_000].map(slowdownOf), [10_000, 1000, 100, 5, 1, 1]);
+  assert.deepEqual([0.4, 3.5, 53, 900, 1000, 20_000].map(slowdownFactor), [10_000, 1000, 100, 5, 1, 1]);
   for (let ms = 0.3; ms < 1000; ms *= 1.3) {
-    const shownMs = ms * slowdownOf(ms);
+    const shownMs = ms * slowdownFactor(ms);
     assert.ok(shownMs >= 3000 && shownMs <= 7500, `${ms} ms are shown for ${shownMs} ms`);
   }
 });

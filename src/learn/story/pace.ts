@@ -7,7 +7,7 @@ const LIVE_MS = 1_000;
 const FACTORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000];
 
 /** Returns the factor by which a scene of this duration is slowed down. */
-export function slowdownOf(ms: number): number {
+export function slowdownFactor(ms: number): number {
   if (ms >= LIVE_MS) return 1;
   return FACTORS.find((factor) => ms * factor >= SCENE_MS_MIN) ?? FACTORS[FACTORS.length - 1];
 }

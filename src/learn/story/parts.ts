@@ -125,16 +125,16 @@ export const TRACKER_STEPS = [
   ["Final", "Delivered", "All up", 0],
 ] as const;
 
-export function darkStations(): Station[] {
+export function initialStations(): Station[] {
   return STATIONS.map((title) => ({ title, light: "dark", seq: 0, note: "" }));
 }
 
-export function darkRows(): Row[] {
+export function initialRows(): Row[] {
   const nothing = { light: "dark", message: "", brokers: "", result: "", evidence: [], seq: 0 } as const;
   return ACTIONS.map((action, index) => ({ step: index + 1, action, ...nothing, evidence: [] }));
 }
 
-export function darkTracker(): TrackerStep[] {
+export function initialTracker(): TrackerStep[] {
   return TRACKER_STEPS.map(([when, expectedMessage, expectedBrokers]) => {
     const nothing = { message: "", brokers: "", light: "dark", brokersLight: "dark" } as const;
     return { when, expectedMessage, expectedBrokers, ...nothing };

@@ -5,7 +5,7 @@ import { Play } from "./play.js";
 import { Story } from "./story.js";
 import { BASE } from "./story.test.support.js";
 import { answersOf, pageTextsOf } from "./telling.js";
-import { termsOf } from "./terms.js";
+import { explainTerms } from "./terms.js";
 
 const MS = 1e6;
 const THREE_BROKERS: StoryBase = {
@@ -114,7 +114,7 @@ test("the story leads from the first message to the last scene, with one suggest
   assert.equal(pageTextsOf(page.play, page.story, page.base).heading, "Broker 3 is back. It missed one.");
   page.partition(4900, 1, 1, [1, 2, 3]);
   assert.equal(page.suggestion, "end: Try acks=1");
-  const terms = termsOf(page.play, page.story, (ns) => `${ns / MS} ms`);
+  const terms = explainTerms(page.play, page.story, (ns) => `${ns / MS} ms`);
   assert.deepEqual(
     terms.map(({ name, here }) => `${name}: ${here}`),
     [

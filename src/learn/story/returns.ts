@@ -2,7 +2,7 @@ import type { ConsoleEvent } from "../../console/event.js";
 import { type Evidence, formatMs } from "./parts.js";
 
 /** The return of a failed broker, from the start of its process until it has caught up. */
-interface Return {
+interface BrokerReturn {
   readonly startedNs: number;
   /** Description of the event that began the return, as a clause such as "it was unfenced". */
   readonly began: string;
@@ -26,7 +26,7 @@ interface Return {
  */
 export class ReturnTracker {
   private readonly endsBefore = new Map<number, number>();
-  private readonly returns = new Map<number, Return>();
+  private readonly returns = new Map<number, BrokerReturn>();
 
   clear(): void {
     this.endsBefore.clear();
@@ -97,7 +97,7 @@ export class ReturnTracker {
     if (known !== undefined) this.finish(known, tNs, known.end);
   }
 
-  private finish(known: Return, tNs: number, end: number): void {
+  private finish(known: BrokerReturn, tNs: number, end: number): void {
     known.caughtUpNs ??= tNs;
     known.end = Math.max(known.end, end);
   }
@@ -110,13 +110,13 @@ export class ReturnTracker {
   }
 }
 
-function describeLog({ from, endBefore }: Return): string {
+function describeLog({ from, endBefore }: BrokerReturn): string {
   if (from === null) return endBefore < 0 ? "missed nothing" : `ended at ${endBefore}: not truncated, nothing missed`;
   if (endBefore > from) return `ended at ${endBefore}, truncated to ${from}`;
   return endBefore < 0 ? `continues at ${from}` : `ended at ${endBefore}: not truncated`;
 }
 
-function describeCatchUp({ startedNs, began, caughtUpNs, bytes, records, end }: Return): string {
+function describeCatchUp({ startedNs, began, caughtUpNs, bytes, records, end }: BrokerReturn): string {
   if (caughtUpNs === null) return "not yet";
   const what = records === 1 ? "1 record" : `${records} records`;
   const size = bytes > 0 ? `${bytes} bytes, ` : "";

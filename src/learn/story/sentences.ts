@@ -6,7 +6,7 @@ import type { Story } from "./story.js";
  * Describes an event in a sentence for the transcript. Returns null if the transcript omits the
  * event.
  */
-export function sentenceOf(event: ConsoleEvent, story: Story, isOwn: boolean): string | null {
+export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean): string | null {
   const { broker, kind, detail = {}, offset, peer, cause } = event;
   if (!isOwn) {
     if (kind === "process" && story.lanes.has(broker)) {

@@ -14,7 +14,7 @@ import {
 import { Progress } from "./progress.js";
 import { ReadTracker } from "./reading.js";
 import { ReturnTracker } from "./returns.js";
-import { sentenceOf } from "./sentences.js";
+import { describeEvent } from "./sentences.js";
 
 /**
  * Everything that has happened to one record. It depends only on events, not on clocks or timers.
@@ -165,7 +165,7 @@ export class Story {
   apply(event: ConsoleEvent): void {
     this.seq = event.seq;
     const isOwn = event.topic === this.topic && event.partition === this.partition;
-    const text = sentenceOf(event, this, isOwn);
+    const text = describeEvent(event, this, isOwn);
     // A producer keeps retrying after a rejection, so mention the same rejection only once.
     const isKnown = event.kind === "refused" && this.transcript.some((each) => each.text === text);
     if (text !== null && !isKnown) this.transcript.push({ seq: event.seq, text });

@@ -3,7 +3,7 @@ import type { Answer as ChapterAnswer } from "../chapters/chapter.js";
 import { brokerNames, formatIds, type Lane } from "./parts.js";
 import type { Death, Play, ReadResult, SentMessage } from "./play.js";
 import type { Story } from "./story.js";
-import { type TermNote, termNoteOf } from "./words.js";
+import { type TermNote, termNoteForScene } from "./words.js";
 
 /** The action of a button on the first page. */
 export type PageAction =
@@ -95,11 +95,11 @@ interface SceneFacts {
 }
 
 export function pageTextsOf(play: Play, story: Story, base: StoryBase): PageTexts {
-  const plain = sceneOf(play, story, base);
-  return { ...plain, termNote: termNoteOf(plain.scene, story, base) };
+  const plain = sceneTexts(play, story, base);
+  return { ...plain, termNote: termNoteForScene(plain.scene, story, base) };
 }
 
-function sceneOf(play: Play, story: Story, base: StoryBase): SceneTexts {
+function sceneTexts(play: Play, story: Story, base: StoryBase): SceneTexts {
   const { last } = play;
   if (story.violation !== null) return violationTexts(story.violation);
   const canBreak = base.noFaults === null && !base.readOnly;
@@ -204,7 +204,7 @@ function breakTexts(now: SceneFacts): SceneTexts {
         ? { do: "kill", broker: leader.id, label: `Kill broker ${leader.id}` }
         : { do: "read", label: "Read it back" },
     alternatives: canKill ? [] : killAnyway(now),
-    highlight: ackHighlightOf(last),
+    highlight: ackHighlight(last),
     question: null,
   };
 }
@@ -236,7 +236,7 @@ function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane
   const { story, base, last } = now;
   const up = story.allBrokers.length - missing.length;
   const down = missing.filter(({ state }) => state !== "running");
-  const plain = { scene: "break", highlight: ackHighlightOf(last), question: null } as const;
+  const plain = { scene: "break", highlight: ackHighlight(last), question: null } as const;
   if (down.length > 0) {
     return {
       ...plain,
@@ -340,7 +340,7 @@ function readTexts({ last, story, play }: SceneFacts, death: Death): SceneTexts 
       : `Broker ${story.leader} is the new leader. Read your message from it.`,
     next: { do: "read", label: "Read it back" },
     alternatives: [],
-    highlight: leaderlessHighlightOf(death),
+    highlight: leaderlessHighlight(death),
     question: null,
   };
 }
@@ -358,7 +358,7 @@ function keptTexts(now: SceneFacts, death: Death): SceneTexts {
       why: `${numberWord(Math.max(1, story.minInsync))} in-sync ${story.minInsync > 1 ? "replicas are" : "replica is"} enough to acknowledge it.`,
       next: start,
       alternatives: [{ do: "more", label: "Send one more" }],
-      highlight: ackHighlightOf(last),
+      highlight: ackHighlight(last),
       question: null,
     };
   }
@@ -372,7 +372,7 @@ function keptTexts(now: SceneFacts, death: Death): SceneTexts {
       : "Its checksum differs from the one that was sent.",
     next: start,
     alternatives: [{ do: "more", label: "or send one more first" }],
-    highlight: leaderlessHighlightOf(death),
+    highlight: leaderlessHighlight(death),
     question: null,
   };
 }
@@ -412,7 +412,7 @@ function followerDownTexts(now: SceneFacts, death: Death): SceneTexts {
 }
 
 function returningTexts({ play, story }: SceneFacts, broker: number): SceneTexts {
-  const missed = missedBy(play, broker);
+  const missed = countMissedMessages(play, broker);
   const what =
     missed === 0 ? "It missed nothing." : `It missed ${missed === 1 ? "one" : numberWord(missed).toLowerCase()}.`;
   const isUp = story.lanes.get(broker)?.fenced === false;
@@ -486,16 +486,16 @@ function startButtonFor({ canBreak }: SceneFacts, lane: Lane | undefined): PageA
  * Returns the time that the acknowledgement took, or null if the message was not acknowledged or
  * the time is unknown.
  */
-export function ackHighlightOf({ ackDelayNs }: SentMessage): Highlight | null {
+export function ackHighlight({ ackDelayNs }: SentMessage): Highlight | null {
   return ackDelayNs ? { ns: ackDelayNs, says: "from its arrival at the leader to the acknowledgement" } : null;
 }
 
-function leaderlessHighlightOf({ leaderlessNs }: Death): Highlight | null {
+function leaderlessHighlight({ leaderlessNs }: Death): Highlight | null {
   return !leaderlessNs ? null : { ns: leaderlessNs, says: "without a leader, so no writes" };
 }
 
 /** Returns the number of messages that were acknowledged after the broker died. */
-function missedBy(play: Play, broker: number): number {
+function countMissedMessages(play: Play, broker: number): number {
   const death = play.deaths.findLast((each) => each.broker === broker);
   return death === undefined
     ? 0

@@ -3,7 +3,7 @@ import type { Play } from "./play.js";
 import type { Story } from "./story.js";
 
 /** A Kafka term with an explanation that refers to what has happened on the page. */
-export interface FilledTerm {
+export interface ExplainedTerm {
   /** Id of the term in the glossary. */
   readonly id: (typeof TERMS)[number];
   readonly name: string;
@@ -25,7 +25,7 @@ export const TERMS = [
 ] as const;
 
 /** Explains why the message survived, with eight Kafka terms and the facts of this run. */
-export function termsOf(play: Play, story: Story, duration: (ns: number) => string): readonly FilledTerm[] {
+export function explainTerms(play: Play, story: Story, duration: (ns: number) => string): readonly ExplainedTerm[] {
   const { topic, partition, leader, hw } = story;
   const stored = play.messages.filter(({ offset }) => offset !== null);
   const count = stored.length;

@@ -13,7 +13,7 @@ export interface TermNote {
  * Returns the Kafka term that the page explains in a scene of its own story, or null if there is
  * none.
  */
-export function termNoteOf(scene: Scene, story: Story, { brokers }: StoryBase): TermNote | null {
+export function termNoteForScene(scene: Scene, story: Story, { brokers }: StoryBase): TermNote | null {
   const { minInsync, leader } = story;
   switch (scene) {
     case "travel":

@@ -23,13 +23,13 @@ export function replayChapter(run: ChapterRun, script: Script, events: readonly 
   };
   for (const action of script) {
     applyUpTo(action.at);
-    const move = run.move === null ? moveOf(run, action) : undefined;
+    const move = run.move === null ? findMove(run, action) : undefined;
     if (move !== undefined) run.begin(move);
   }
   applyUpTo(Number.POSITIVE_INFINITY);
 }
 
-function moveOf(run: ChapterRun, command: Command): Move | undefined {
+function findMove(run: ChapterRun, command: Command): Move | undefined {
   return run.step?.moves.find(
     ({ do: [action] }) => action.do !== "await" && isExpected(requestFor(action, run), command),
   );

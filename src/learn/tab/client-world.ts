@@ -1,5 +1,5 @@
 import type { ClientRuntime } from "../../admin/client-runtime.js";
-import { addressesOf, Target } from "../../console/server/target.js";
+import { brokerAddresses, Target } from "../../console/server/target.js";
 import { SeededRandom } from "../../core/base/random.js";
 import type { SimEvent } from "../../sim/kernel/event-queue.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
@@ -33,7 +33,7 @@ export class ClientWorld {
     this.cluster = cluster;
     const [machine] = cluster.clientMachines;
     const client = cluster.simulation.startProcess(machine, "console");
-    this.target = new Target(addressesOf(cluster), cluster, false, [], runtimeOf(cluster, client, seed));
+    this.target = new Target(brokerAddresses(cluster), cluster, false, [], createClientRuntime(cluster, client, seed));
     cluster.onNews = () => {
       this.hasNews = true;
     };
@@ -78,7 +78,7 @@ export class ClientWorld {
  * Returns the clock, timers and network of the client's process. The clock shows the exact virtual
  * time.
  */
-function runtimeOf(cluster: SimulatedCluster, client: SimProcess, seed: number): ClientRuntime {
+function createClientRuntime(cluster: SimulatedCluster, client: SimProcess, seed: number): ClientRuntime {
   const { simulation } = cluster;
   const timers = new SimTimers(simulation, client);
   const random = new SeededRandom(seed + 11);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { crc32c } from "../../core/base/crc32c.js";
 import { SeededRandom } from "../../core/base/random.js";
 import { CHAPTERS } from "../chapters/chapters.js";
-import { type Link, LinkFailure, readLink, releaseOf, writeLink } from "./link.js";
+import { type Link, LinkFailure, parseRelease, readLink, writeLink } from "./link.js";
 import type { Action, Command } from "./protocol.js";
 
 const HALF_AN_HOUR = (1_800_000_001).toString(36);
@@ -96,7 +96,7 @@ test("an invalid link is rejected with the reason", () => {
 });
 
 test("the release can be read from any link, whatever the format of the rest", () => {
-  assert.equal(releaseOf("0.2.0-rc.1/whatever"), "0.2.0-rc.1");
+  assert.equal(parseRelease("0.2.0-rc.1/whatever"), "0.2.0-rc.1");
 });
 
 test("a run with a command that links do not support is rejected", () => {

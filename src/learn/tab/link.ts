@@ -45,7 +45,7 @@ export function writeLink(link: Link): string {
   const actions: string[] = [];
   for (const { at, path, body } of script) {
     const command = { path, body };
-    const subject = topicOf(command);
+    const subject = commandPartition(command);
     if (subject !== null && !context.isAt(subject)) {
       actions.push(`0G${context.moveTo(subject)}`);
     }
@@ -68,7 +68,7 @@ export function writeLink(link: Link): string {
  * Returns the release in a link. The rest of the link is not parsed, because other releases may use
  * a different format.
  */
-export function releaseOf(text: string): string {
+export function parseRelease(text: string): string {
   const [release] = text.split("/", 1);
   if (!/^\d+\.\d+\.\d+[\w.+-]*$/.test(release)) throw damagedLink("it does not begin with a release");
   return release;
@@ -77,7 +77,7 @@ export function releaseOf(text: string): string {
 export function readLink(text: string): Link {
   if (text.length > LENGTH_MAX)
     throw new LinkFailure(`This link is too long: ${text.length} characters, but the limit is ${LENGTH_MAX}.`);
-  const release = releaseOf(text);
+  const release = parseRelease(text);
   const parts = text.split("/");
   if (parts.length !== 6) throw damagedLink(parts.length < 6 ? "its end is missing" : "it has extra data at its end");
   const [, seed, chapterId, actions, restUs, hash] = parts;
@@ -107,7 +107,7 @@ export function readLink(text: string): Link {
   return { release, seed: decodeNumber(seed, SEED_MAX), chapter, script, us, hash };
 }
 
-interface Subject {
+interface LinkPartition {
   readonly topic: string;
   readonly partition: number;
 }
@@ -116,7 +116,7 @@ interface Subject {
  * Values that actions in a link refer to: the current topic and partition, and the texts sent so
  * far.
  */
-class LinkContext implements Subject {
+class LinkContext implements LinkPartition {
   topic: string;
   partition = 0;
   /** Texts of the producer's runs, in the order of their numbers, which start at 1. */
@@ -126,7 +126,7 @@ class LinkContext implements Subject {
     this.topic = chapter === null ? "breakdown" : `lesson-${chapter}`;
   }
 
-  isAt({ topic, partition }: Subject): boolean {
+  isAt({ topic, partition }: LinkPartition): boolean {
     return this.topic === topic && this.partition === partition;
   }
 
@@ -134,7 +134,7 @@ class LinkContext implements Subject {
    * Changes the current topic and partition. Returns the fields that represent this change in a
    * link.
    */
-  moveTo({ topic, partition }: Subject): string {
+  moveTo({ topic, partition }: LinkPartition): string {
     this.topic = topic;
     this.partition = partition;
     return `${partition.toString(36)},${encodeText(topic)}`;
@@ -205,7 +205,7 @@ function readFormat(path: string): CommandFormat {
       const value = sent[Number(name) - 1];
       if (name !== "" && value === undefined)
         throw damagedLink(`it reads the message of run ${name}, which does not exist`);
-      const sentCrc = value === undefined ? null : crcOf(value);
+      const sentCrc = value === undefined ? null : computeCrc(value);
       const group = named === "" ? {} : { group: decodeText(named) };
       const isolation = isCommitted === undefined ? {} : { isolation: "read_committed" };
       return {
@@ -355,9 +355,9 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
  * Returns the topic and partition of a command. Returns null if the command has no topic, or
  * encodes the topic in its own fields.
  */
-function topicOf({ path, body }: Command): Subject | null {
+function commandPartition({ path, body }: Command): LinkPartition | null {
   const { topic, partition = 0, only } = body as Fields;
-  if (RESET.test(path)) return (only ?? null) as Subject | null;
+  if (RESET.test(path)) return (only ?? null) as LinkPartition | null;
   if (
     /^\/api\/(run|read|read-each|story\/topic|chapter|kitchen|team|payment|experiment\/unclean)$/.test(path) &&
     typeof topic === "string"
@@ -407,7 +407,7 @@ function decodeNumber(text: string | undefined, max: number = Number.MAX_SAFE_IN
   return number;
 }
 
-function crcOf(text: string): number {
+function computeCrc(text: string): number {
   const bytes = new TextEncoder().encode(text);
   return crc32c(bytes, 0, bytes.length);
 }

@@ -60,12 +60,12 @@ export function momentRuns(turn: () => Promise<void>): MomentRuns {
       run.kill();
       const { had } = run;
       const leader = await run.nextLeader();
-      return { fate: fateOf(await run.isReadFrom(leader), run.isPromised), had, leader };
+      return { fate: classifyFate(await run.isReadFrom(leader), run.isPromised), had, leader };
     },
   };
 }
 
-function fateOf(exists: boolean, isPromised: boolean): Fate {
+function classifyFate(exists: boolean, isPromised: boolean): Fate {
   if (exists) return isPromised ? "kept" : "unpromised";
   return isPromised ? "lost" : "gone";
 }

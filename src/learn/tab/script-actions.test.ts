@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Script } from "./protocol.js";
-import { actionText, brokerOf, momentText, showFrom, withBroker } from "./script-actions.js";
+import { actionText, affectedBroker, firstShownTime, formatVirtualTime, withBroker } from "./script-actions.js";
 
 const SCRIPT: Script = [
   { at: 2_000_000, path: "/api/story/topic", body: { topic: "breakdown", replicas: 3 } },
@@ -19,18 +19,18 @@ test("actions and their times are described in plain words", () => {
     "started all brokers",
     "set retention.ms to 1",
   ]);
-  assert.equal(momentText(62_345_678), "1:02.345");
+  assert.equal(formatVirtualTime(62_345_678), "1:02.345");
 });
 
 test("a run is shown from the moment before the first visible action", () => {
-  assert.equal(showFrom(SCRIPT, 99_000_000), 2_999_999);
-  assert.equal(showFrom(SCRIPT, 2_500_000), 2_500_000);
-  assert.equal(showFrom(SCRIPT.slice(0, 1), 5_000_000), 5_000_000);
+  assert.equal(firstShownTime(SCRIPT, 99_000_000), 2_999_999);
+  assert.equal(firstShownTime(SCRIPT, 2_500_000), 2_500_000);
+  assert.equal(firstShownTime(SCRIPT.slice(0, 1), 5_000_000), 5_000_000);
 });
 
 test("replacing the broker of one fault leaves all other actions unchanged", () => {
-  assert.equal(brokerOf(SCRIPT[1]), null);
-  assert.equal(brokerOf(SCRIPT[2]), 1);
+  assert.equal(affectedBroker(SCRIPT[1]), null);
+  assert.equal(affectedBroker(SCRIPT[2]), 1);
   const other = withBroker(SCRIPT, 2, 3);
   assert.deepEqual(other[2].body, { verb: "kill", broker: 3 });
   assert.deepEqual(other.toSpliced(2, 1), SCRIPT.toSpliced(2, 1));

@@ -15,7 +15,7 @@ const FAULT_TEXTS: Readonly<Record<string, string>> = {
 const GROUP_STEP_TEXTS: Readonly<Record<string, string>> = { join: "started", leave: "stopped", die: "killed" };
 
 /** Formats a virtual time, such as 1:02.345. */
-export function momentText(us: Moment): string {
+export function formatVirtualTime(us: Moment): string {
   const ms = Math.floor(us / 1000);
   const seconds = `${Math.floor(ms / 1000) % 60}`.padStart(2, "0");
   return `${Math.floor(ms / 60_000)}:${seconds}.${`${ms % 1000}`.padStart(3, "0")}`;
@@ -65,7 +65,7 @@ export function actionText({ path, body }: Command): string {
 }
 
 /** Returns the id of the broker whose fault an action starts or ends, or null for other actions. */
-export function brokerOf({ path, body }: Command): number | null {
+export function affectedBroker({ path, body }: Command): number | null {
   const { broker } = body as { broker?: unknown };
   return path === "/api/fault" && typeof broker === "number" ? broker : null;
 }
@@ -81,7 +81,7 @@ export function withBroker(script: Script, index: number, broker: number): Scrip
  * Returns the virtual time from which a run should be shown. Skips actions at the beginning that
  * only create topics.
  */
-export function showFrom(script: Script, end: Moment): Moment {
+export function firstShownTime(script: Script, end: Moment): Moment {
   const first = script.find(({ path }) => !TOPIC_COMMANDS.has(path));
   return Math.min(end, first === undefined ? end : Math.max(SERVING_US, first.at - 1));
 }

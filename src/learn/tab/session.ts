@@ -135,7 +135,7 @@ export class TabSession {
   }
 
   private async open({ seed, script, us }: MessageOf<"open">): Promise<void> {
-    const problem = problemOf(seed, script, us);
+    const problem = validateRun(seed, script, us);
     if (problem !== null) {
       this.context.post({ type: "failed", error: problem, advice: "Start a new run." });
       return;
@@ -158,7 +158,7 @@ export class TabSession {
   }
 
   private async to(world: TabWorld, us: Moment): Promise<void> {
-    const problem = problemOf(world.seed, [], us);
+    const problem = validateRun(world.seed, [], us);
     if (problem !== null) this.context.post({ type: "failed", error: problem, advice: "" });
     else if (us < world.us) await this.begin(world.seed, world.script, us);
     else {
@@ -187,7 +187,7 @@ export class TabSession {
   private async do(world: TabWorld, { id, command }: MessageOf<"do">): Promise<void> {
     const { path, body } = command;
     if (READ_ONLY_POSTS.has(path)) return this.answer(id, await this.ask(world, "POST", path, body));
-    const problem = problemOf(world.seed, [...world.script, { at: world.us, path, body }], world.us);
+    const problem = validateRun(world.seed, [...world.script, { at: world.us, path, body }], world.us);
     if (problem !== null) return this.answer(id, { status: 409, body: { error: problem, advice: "Start a new run." } });
     const { opened } = this;
     const { answer } = await world.do(command);
@@ -205,7 +205,7 @@ export class TabSession {
       return await queryWorld.query(method, path, body);
     } catch (error) {
       this.queryWorlds.forget();
-      return errorResponseOf(error);
+      return toErrorResponse(error);
     }
   }
 
@@ -216,7 +216,7 @@ export class TabSession {
       const body = await (type === "way" ? moments.way(seed) : moments.death(seed, message.setup, message.mark));
       this.answer(id, { status: 200, body });
     } catch (error) {
-      this.answer(id, errorResponseOf(error));
+      this.answer(id, toErrorResponse(error));
     }
   }
 
@@ -260,12 +260,12 @@ export class TabSession {
   }
 }
 
-function errorResponseOf(error: unknown): RouteResponse {
+function toErrorResponse(error: unknown): RouteResponse {
   return { status: 500, body: { error: `Error in the simulated cluster: ${messageOf(error)}`, advice: "" } };
 }
 
 /** Returns the reason why the run cannot be played, or null if it can. */
-function problemOf(seed: number, script: Script, us: Moment): string | null {
+function validateRun(seed: number, script: Script, us: Moment): string | null {
   if (!Number.isSafeInteger(seed) || seed < 0)
     return `Invalid seed: ${JSON.stringify(seed)}. It must be a whole number.`;
   if (!Number.isSafeInteger(us) || us < 0 || us > SCRIPT_LIMITS.us)

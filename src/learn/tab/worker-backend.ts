@@ -280,7 +280,7 @@ export class WorkerBackend implements Backend {
         const answer = this.pendingResponses.get(message.id);
         this.pendingResponses.delete(message.id);
         if (this.commands.delete(message.id)) this.updateRun({ pendingCommands: this.commands.size });
-        answer?.(responseOf(message.status, message.body));
+        answer?.(createResponse(message.status, message.body));
         break;
       }
       case "hello":
@@ -314,7 +314,7 @@ function countRuns({ path, body }: Command): number {
 }
 
 /** Creates a response. The body is sent unchanged if it consists of bytes, otherwise as JSON. */
-function responseOf(status: number, body: unknown): Response {
+function createResponse(status: number, body: unknown): Response {
   const isRaw = body instanceof Uint8Array;
   return new Response(isRaw ? new Uint8Array(body) : JSON.stringify(body), { status });
 }

@@ -50,7 +50,7 @@ export class ConnectClient {
 
   /** Returns a connector with its config, in which secrets are hidden. */
   async describe(name: string): Promise<ConnectorDetail> {
-    const path = pathOf(name);
+    const path = connectorPath(name);
     const [status, config] = await Promise.all([
       this.request<ConnectorStatus>(`${path}/status`),
       this.request<Record<string, string | null>>(`${path}/config`),
@@ -86,7 +86,7 @@ export class ConnectClient {
    * nothing and returns the worker's errors for each config.
    */
   async configure(name: string, changes: Readonly<Record<string, string | null>>): Promise<ConfigProblem[]> {
-    const path = `${pathOf(name)}/config`;
+    const path = `${connectorPath(name)}/config`;
     const config: Record<string, string> = { ...(await this.request<Config>(path)) };
     for (const [key, value] of Object.entries(changes)) {
       if (value === null) delete config[key];
@@ -101,18 +101,18 @@ export class ConnectClient {
   }
 
   async act(name: string, action: "pause" | "resume" | "stop" | "restart"): Promise<void> {
-    const path = pathOf(name);
+    const path = connectorPath(name);
     // Restart the tasks too, because failed tasks would stay failed otherwise.
     if (action === "restart") await this.request(`${path}/restart?includeTasks=true&onlyFailed=false`, "POST");
     else await this.request(`${path}/${action}`, "PUT");
   }
 
   async restartTask(name: string, task: number): Promise<void> {
-    await this.request(`${pathOf(name)}/tasks/${task}/restart`, "POST");
+    await this.request(`${connectorPath(name)}/tasks/${task}/restart`, "POST");
   }
 
   async delete(name: string): Promise<void> {
-    await this.request(pathOf(name), "DELETE");
+    await this.request(connectorPath(name), "DELETE");
   }
 
   private async validate(config: Config): Promise<ConfigProblem[]> {
@@ -151,7 +151,7 @@ export class ConnectClient {
   }
 }
 
-function pathOf(name: string): string {
+function connectorPath(name: string): string {
   return `/connectors/${encodeURIComponent(name)}`;
 }
 

@@ -28,7 +28,7 @@ export function Quotas({ readOnly }: { readOnly: boolean }) {
     all.map((limit): Limit => ({ clients, ...limit })),
   );
   const columns: readonly Column<Limit>[] = [
-    { title: "Client", cell: ({ clients }) => textOf(clients) },
+    { title: "Client", cell: ({ clients }) => describeClients(clients) },
     { title: "Limit", cell: ({ name }) => LIMITS[name]?.title ?? name },
     { title: "Value", isNumber: true, cell: valueText },
     {
@@ -79,7 +79,7 @@ const IP_LIMIT = "connection_creation_rate";
 const CLIENTS = { user: "User", "client-id": "Client id", ip: "IP address" } as const;
 const TYPES = Object.keys(CLIENTS) as QuotaClient["type"][];
 
-function textOf(clients: readonly QuotaClient[]): string {
+function describeClients(clients: readonly QuotaClient[]): string {
   return clients.map(({ type, name }) => `${CLIENTS[type]} ${name ?? "(default)"}`).join(", ");
 }
 
@@ -94,7 +94,7 @@ function valueText({ name, value }: Limit): string {
 const EVERY = "*";
 
 /** Returns the command-line options that identify a client. */
-function optionsOf(clients: readonly QuotaClient[]): string[] {
+function clientOptions(clients: readonly QuotaClient[]): string[] {
   return clients.flatMap(({ type, name }) => [`--${type}`, name ?? EVERY]);
 }
 
@@ -155,7 +155,7 @@ function SetQuota({ onClose }: { onClose(): void }) {
       <Equivalent
         words={[
           ...["quota", "set"],
-          ...(clients.length === 0 ? ["--user", "NAME"] : optionsOf(clients)),
+          ...(clients.length === 0 ? ["--user", "NAME"] : clientOptions(clients)),
           ...(limits.length === 0 ? [`${possible[0]}=N`] : limits.map(({ name, value }) => `${name}=${value}`)),
         ]}
       />
@@ -168,9 +168,10 @@ function RemoveQuota({ limit, onClose }: { limit: Limit; onClose(): void }) {
   return (
     <DialogForm title="Remove this quota" action="Remove it" isDanger work={work} onClose={onClose}>
       <p>
-        {textOf(limit.clients)} is no longer limited to {valueText(limit)} ({limit.name}), unless a default applies.
+        {describeClients(limit.clients)} is no longer limited to {valueText(limit)} ({limit.name}), unless a default
+        applies.
       </p>
-      <Equivalent words={["quota", "delete", ...optionsOf(limit.clients), limit.name]} />
+      <Equivalent words={["quota", "delete", ...clientOptions(limit.clients), limit.name]} />
     </DialogForm>
   );
 }

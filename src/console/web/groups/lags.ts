@@ -3,7 +3,7 @@ import { GROUPS_PER_ROUND_MAX, nextRound } from "../../lag-rounds";
 import type { GroupLag } from "../../shapes";
 import { command } from "../ui/api";
 
-interface Wanted {
+interface GroupRef {
   readonly group: string;
   readonly coordinator: number;
 }
@@ -14,7 +14,7 @@ export interface Lags {
   /** Error of the last request; null if it succeeded. */
   readonly problem: unknown;
   /** Called with the groups that are now visible. */
-  onVisible(groups: readonly Wanted[]): void;
+  onVisible(groups: readonly GroupRef[]): void;
 }
 
 /** Delay before the next request if the previous one had room for more groups, in ms. */
@@ -26,12 +26,12 @@ const BETWEEN_ROUNDS_MS = 100;
  * time. If a request has room for more groups, groups from `others` are added, least recently
  * refreshed first.
  */
-export function useLags(others: readonly Wanted[]): Lags {
+export function useLags(others: readonly GroupRef[]): Lags {
   const [known, setKnown] = useState<ReadonlyMap<string, GroupLag>>(new Map());
   const [problem, setProblem] = useState<unknown>(null);
-  const wanted = useRef({ visible: [] as readonly Wanted[], others });
+  const wanted = useRef({ visible: [] as readonly GroupRef[], others });
   wanted.current.others = others;
-  const onVisible = useCallback((groups: readonly Wanted[]) => {
+  const onVisible = useCallback((groups: readonly GroupRef[]) => {
     wanted.current.visible = groups;
   }, []);
   useEffect(() => {
@@ -44,7 +44,7 @@ export function useLags(others: readonly Wanted[]): Lags {
       if (groups.length > 0) await ask(groups);
       if (!isOver) timer = setTimeout(round, groups.length === GROUPS_PER_ROUND_MAX ? BETWEEN_ROUNDS_MS : IDLE_MS);
     };
-    const ask = async (groups: readonly Wanted[]): Promise<void> => {
+    const ask = async (groups: readonly GroupRef[]): Promise<void> => {
       const requested = groups.map(({ group, coordinator }) => ({ group, coordinator }));
       try {
         const lags = await command<readonly GroupLag[]>("/api/group-lags", { groups: requested });

@@ -1,8 +1,8 @@
 import { useState } from "react";
 import { MERGED_PARTITIONS_MAX, type MergedSlice, type Message } from "../../shapes";
 import { count, counted } from "../ui/parts";
-import { fromText } from "./merged";
-import { tableOf } from "./record-list";
+import { formatMergedFrom } from "./merged";
+import { toSpreadsheetText } from "./record-list";
 
 /**
  * Buttons that load the records before and after those shown. They continue from a separate offset
@@ -12,12 +12,12 @@ export function MergedPaging({ slice, onRead }: { slice: MergedSlice; onRead(fro
   return (
     <div className="buttons">
       {slice.hasOlder ? (
-        <button type="button" onClick={() => onRead(fromText("before", slice.low))}>
+        <button type="button" onClick={() => onRead(formatMergedFrom("before", slice.low))}>
           Older
         </button>
       ) : null}
       {slice.hasNewer ? (
-        <button type="button" onClick={() => onRead(fromText("after", slice.high))}>
+        <button type="button" onClick={() => onRead(formatMergedFrom("after", slice.high))}>
           Newer
         </button>
       ) : null}
@@ -90,7 +90,7 @@ export function CopyRows({ records }: { records: readonly Message[] }) {
     <button
       type="button"
       disabled={records.length === 0}
-      onClick={() => void navigator.clipboard.writeText(tableOf(records)).then(() => setCopied(records))}
+      onClick={() => void navigator.clipboard.writeText(toSpreadsheetText(records)).then(() => setCopied(records))}
     >
       <span aria-live="polite">{isCopied ? `Copied ${count(records.length)}` : `Copy ${count(records.length)}`}</span>
       {isCopied ? "" : " as a table"}

@@ -33,7 +33,7 @@ type From = Pick<MergedRequest, "from" | "time" | "positions">;
  * Parses the `from` value in the page's URL: `newest`, `oldest`, `time:MS`, or `before:` or
  * `after:` with an offset for each partition (`partition.offset_…`). Anything else means `newest`.
  */
-export function mergedFrom(text: string): From {
+export function parseMergedFrom(text: string): From {
   const [name, rest = ""] = text.split(":", 2);
   if (name === "oldest") return { from: "oldest" };
   if (name === "time" && Number.isFinite(Number(rest))) return { from: "time", time: Number(rest) };
@@ -42,7 +42,7 @@ export function mergedFrom(text: string): From {
 }
 
 /** Returns the `from` value with which the page's URL shows the same records again. */
-export function fromText(name: "before" | "after", positions: readonly PartitionOffset[]): string {
+export function formatMergedFrom(name: "before" | "after", positions: readonly PartitionOffset[]): string {
   return `${name}:${positions.map(([partition, offset]) => `${partition}.${offset}`).join("_")}`;
 }
 

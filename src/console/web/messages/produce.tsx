@@ -55,7 +55,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
     partition: selectedPartition === BY_KEY ? null : Number(selectedPartition),
     key: key === "" ? null : key,
     value: isTombstone ? null : (file?.base64 ?? text),
-    headers: headersFrom(headers),
+    headers: parseHeaders(headers),
     timestamp: time === "" ? null : new Date(time).getTime(),
     compression,
     times,
@@ -222,7 +222,7 @@ function sentence({ offset, partition }: Sent, hasPartition: boolean): string {
  * Parses one header per line. A line without "=" is sent unchanged, so that the server reports the
  * error for this field.
  */
-function headersFrom(text: string): ProduceRequest["headers"] {
+function parseHeaders(text: string): ProduceRequest["headers"] {
   return text
     .split("\n")
     .filter((line) => line.trim() !== "")

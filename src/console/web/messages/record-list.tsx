@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useMemo, useRef, useState } from "react";
 import { indentedJson, isJson } from "../../json-text";
-import { momentIso, momentText } from "../../moment";
+import { formatTimestamp, momentIso } from "../../moment";
 import type { Decoded, Message, Shown, Topic } from "../../shapes";
 import { useAct } from "../ui/act";
 import { ApiError, command } from "../ui/api";
@@ -44,7 +44,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
     count: records.length,
     getScrollElement: () => scroller.current,
     estimateSize: () => 44,
-    getItemKey: (index) => nameOf(records[index]),
+    getItemKey: (index) => recordId(records[index]),
     overscan: 10,
     initialRect: { width: 0, height: 600 },
   });
@@ -60,7 +60,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
         <ul style={{ height: rows.getTotalSize() }}>
           {rows.getVirtualItems().map((item) => {
             const record = records[item.index];
-            const name = nameOf(record);
+            const name = recordId(record);
             return (
               <li
                 key={item.key}
@@ -93,7 +93,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
   );
 }
 
-function nameOf({ partition, offset }: Message): string {
+function recordId({ partition, offset }: Message): string {
   return `${partition}-${offset}`;
 }
 
@@ -119,11 +119,11 @@ function RecordLine({ record, hasRegistry, isMerged, isOpen, onToggle }: RecordL
         {isMerged ? <span className="muted">partition {partition}</span> : null}
         <b className="mono">{offset}</b>
       </span>
-      <time className="muted">{exactTimestamp ?? momentText(timestamp)}</time>
-      <span className="mono key">{key === null ? <span className="muted">no key</span> : previewOf(key)}</span>
+      <time className="muted">{exactTimestamp ?? formatTimestamp(timestamp)}</time>
+      <span className="mono key">{key === null ? <span className="muted">no key</span> : previewText(key)}</span>
       <span className="mono value">
         {isUndecoded ? <span className="warn">! not decoded </span> : null}
-        {value === null ? <span className="muted">null (a tombstone)</span> : previewOf(value)}
+        {value === null ? <span className="muted">null (a tombstone)</span> : previewText(value)}
       </span>
       <span className="muted">{bytesText(value?.bytes ?? 0)}</span>
     </button>
@@ -207,14 +207,14 @@ function OpenRecord({ record, topic, onResend }: { record: Message; topic: strin
           {key === null ? null : (
             <div>
               <dt>key</dt>
-              <dd>{previewOf(key)}</dd>
+              <dd>{previewText(key)}</dd>
             </div>
           )}
           {headers.map((each, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: headers may repeat a key, and they never move
             <div key={index}>
               <dt>{each.key}</dt>
-              <dd>{each.value === null ? "null" : previewOf(each.value)}</dd>
+              <dd>{each.value === null ? "null" : previewText(each.value)}</dd>
             </div>
           ))}
         </dl>
@@ -234,8 +234,8 @@ interface ValueProps {
 function Value({ value, whole, form, place }: ValueProps) {
   const shown = useMemo((): string | Lines => {
     if (value === null) return "null";
-    if (form === "hex") return dumpLines(whole ?? bytesOf(value));
-    if (form === "number") return numbersOf(whole ?? bytesOf(value));
+    if (form === "hex") return dumpLines(whole ?? toBytes(value));
+    if (form === "number") return formatAsNumbers(whole ?? toBytes(value));
     const text = whole === null ? value.text : decodeUtf8(whole);
     if (text === null) return "Not UTF-8. Choose hex instead.";
     const formatted = form === "text" ? text : indentOrExplain(text, value.cut && whole === null);
@@ -326,9 +326,9 @@ function ResendDialog(props: { record: Message; topic: string; topics: readonly 
  * Converts records to text for a spreadsheet, with one line per record and the same fields as in
  * the list.
  */
-export function tableOf(records: readonly Message[]): string {
+export function toSpreadsheetText(records: readonly Message[]): string {
   const field = (shown: Shown | null): string =>
-    shown === null ? "" : previewOf(shown, 2000).replace(/[\t\r\n]+/g, " ");
+    shown === null ? "" : previewText(shown, 2000).replace(/[\t\r\n]+/g, " ");
   const lines = records.map(({ partition, offset, timestamp, exactTimestamp, key, value }) =>
     [partition, offset, exactTimestamp ?? momentIso(timestamp), field(key), field(value)].join("\t"),
   );
@@ -353,14 +353,14 @@ function isBinary({ text }: Shown): boolean {
   return text === null || /[\0-\x08\x0e-\x1f]/.test(text);
 }
 
-function previewOf(shown: Shown, chars = 160): string {
+function previewText(shown: Shown, chars = 160): string {
   const { decoded, text: whole } = shown;
   const beginning: Shown = {
     ...shown,
     text: whole?.slice(0, chars + 40) ?? null,
     hex: shown.hex?.slice(0, chars + 40) ?? null,
   };
-  const text = decoded?.json ?? (isBinary(beginning) ? `0x${hexOf(bytesOf(beginning))}` : (beginning.text ?? ""));
+  const text = decoded?.json ?? (isBinary(beginning) ? `0x${toHex(toBytes(beginning))}` : (beginning.text ?? ""));
   return text.length > chars ? `${text.slice(0, chars)}…` : text;
 }
 
@@ -380,19 +380,19 @@ function decodeUtf8(bytes: Uint8Array): string | null {
   }
 }
 
-function bytesOf({ text, hex }: Shown): Uint8Array {
+function toBytes({ text, hex }: Shown): Uint8Array {
   if (text !== null) return new TextEncoder().encode(text);
   return Uint8Array.from((hex ?? "").match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-function hexOf(bytes: Uint8Array): string {
+function toHex(bytes: Uint8Array): string {
   return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /**
  * Formats bytes as the big-endian numbers of 1, 2, 4 or 8 bytes that a serializer may have written.
  */
-function numbersOf(bytes: Uint8Array): string {
+function formatAsNumbers(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (bytes.length === 1) return `int8 ${view.getInt8(0)}`;
   if (bytes.length === 2) return `int16 ${view.getInt16(0)}`;

@@ -76,7 +76,7 @@ export function useScan() {
         update({
           ...progress,
           found: isSorted ? found : found.sort(compareByTime),
-          cut: state.cut + countCut(records),
+          cut: state.cut + countTruncated(records),
         });
         if (found.length >= MATCHES_MAX) break;
       }
@@ -113,11 +113,11 @@ function compareByTime(a: Message, b: Message): number {
 }
 
 /** Returns the number of records that were too long to be searched completely. */
-export function countCut(records: readonly Message[]): number {
-  return records.filter(({ key, value }) => isCut(key) || isCut(value)).length;
+export function countTruncated(records: readonly Message[]): number {
+  return records.filter(({ key, value }) => isTruncated(key) || isTruncated(value)).length;
 }
 
-function isCut(shown: Shown | null): boolean {
+function isTruncated(shown: Shown | null): boolean {
   return shown !== null && (shown.cut || shown.decoded?.cut === true);
 }
 

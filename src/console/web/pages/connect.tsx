@@ -41,7 +41,7 @@ const COLUMNS: readonly Column<Connector>[] = [
     ),
   },
   { title: "Type", isWideOnly: true, cell: ({ type }) => type },
-  { title: "State", className: ({ state }) => classOf(state), cell: ({ state }) => stateText(state) },
+  { title: "State", className: ({ state }) => stateClass(state), cell: ({ state }) => stateText(state) },
   {
     title: "Tasks",
     className: ({ tasks }) => (tasks.some(({ state }) => state === "FAILED") ? "bad" : ""),
@@ -52,7 +52,7 @@ const COLUMNS: readonly Column<Connector>[] = [
   },
 ];
 
-function classOf(state: string): string {
+function stateClass(state: string): string {
   return state === "FAILED" ? "bad" : state === "RUNNING" ? "good" : "warn";
 }
 
@@ -121,7 +121,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
           <h1>{name}</h1>
           {found === undefined ? null : (
             <p className="lede">
-              {found.type} · <span className={classOf(found.state)}>{stateText(found.state)}</span> · {found.worker}
+              {found.type} · <span className={stateClass(found.state)}>{stateText(found.state)}</span> · {found.worker}
             </p>
           )}
         </div>
@@ -158,7 +158,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
             {found.tasks.map(({ id, state, worker, trace }) => (
               <div key={id} data-task={id}>
                 <p>
-                  <b>Task {id}</b> <span className={classOf(state)}>{stateText(state)}</span>{" "}
+                  <b>Task {id}</b> <span className={stateClass(state)}>{stateText(state)}</span>{" "}
                   <span className="muted">{worker}</span>{" "}
                   <button
                     type="button"
@@ -197,7 +197,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
  * Parses the config in a text field. Returns null if the text is invalid; the error is reported
  * when the user saves.
  */
-function draftOf(text: string): Config | null {
+function parseDraft(text: string): Config | null {
   try {
     return parseConfig(text);
   } catch {
@@ -272,7 +272,7 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
   // the user's own edits should be saved.
   const [before] = useState(connector.config);
   const [text, setText] = useState(configText(before));
-  const draft = draftOf(text);
+  const draft = parseDraft(text);
   const work = useMutation({
     mutationFn: () => {
       const changes = configChanges(before, parseConfig(text));
@@ -307,7 +307,7 @@ function CreateDialog({ onClose }: { onClose(): void }) {
   const [name, setName] = useState("");
   const [plugin, setPlugin] = useState("");
   const [text, setText] = useState("tasks.max=1\n");
-  const draft = draftOf(text);
+  const draft = parseDraft(text);
   const requestFor = (config: Config) => ({ name, config: { "connector.class": plugin, ...config } });
   const hasClass = /^\s*connector\.class\s*=\s*\S/m.test(text);
   const plugins = useQuery({

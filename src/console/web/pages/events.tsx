@@ -16,7 +16,8 @@ export function Page() {
     return events.filter(
       ({ event }) =>
         (kind === undefined || event.kind === kind) &&
-        (wanted === "" || `${itemOf(event)} ${describeChange(event)} ${causeOf(event)}`.toLowerCase().includes(wanted)),
+        (wanted === "" ||
+          `${describeSubject(event)} ${describeChange(event)} ${describeCause(event)}`.toLowerCase().includes(wanted)),
     );
   }, [events, kind, q]);
   const columns = useMemo((): readonly Column<KeyedEvent>[] => {
@@ -101,9 +102,9 @@ export function Page() {
 
 const COLUMNS: readonly Column<KeyedEvent>[] = [
   { title: "Kind", cell: ({ event }) => event.kind },
-  { title: "About", cell: ({ event }) => itemOf(event) },
+  { title: "About", cell: ({ event }) => describeSubject(event) },
   { title: "What", cell: ({ event }) => describeChange(event) },
-  { title: "Cause", cell: ({ event }) => causeOf(event) },
+  { title: "Cause", cell: ({ event }) => describeCause(event) },
   {
     title: "Reported by",
     isWideOnly: true,
@@ -112,14 +113,14 @@ const COLUMNS: readonly Column<KeyedEvent>[] = [
   { title: "#", className: "mono", isWideOnly: true, cell: ({ event }) => event.seq },
 ];
 
-function causeOf({ kind, cause }: ConsoleEvent): string {
+function describeCause({ kind, cause }: ConsoleEvent): string {
   return kind === "action" ? "done in this console" : (cause ?? "");
 }
 
 const RESOURCE_TYPES: Readonly<Record<number, string>> = { 2: "topic", 4: "broker", 16: "client metrics", 32: "group" };
 const ALL_RESOURCES: Readonly<Record<number, string>> = { 4: "all brokers" };
 
-function itemOf({ kind, topic, partition, peer, broker, detail = {} }: ConsoleEvent): string {
+function describeSubject({ kind, topic, partition, peer, broker, detail = {} }: ConsoleEvent): string {
   if (kind === "group") return `group ${detail.group}`;
   if (kind === "transaction") return `transaction ${detail.transactionalId}`;
   if (topic === undefined) return peer === undefined ? (broker < 0 ? "" : `broker ${broker}`) : `broker ${peer}`;

@@ -1,7 +1,7 @@
 import { Link, useSearch } from "@tanstack/react-router";
 import { useEffect } from "react";
 import guide from "../../../../docs/guide/concepts.md?raw";
-import { type Piece, readGlossary } from "../../glossary";
+import { type ParagraphPart, readGlossary } from "../../glossary";
 import { Scroller } from "../ui/parts";
 
 const { picture, sections } = readGlossary(guide);
@@ -48,7 +48,7 @@ export function Page() {
   );
 }
 
-function Part({ piece: { text, kind, to } }: { piece: Piece }) {
+function Part({ piece: { text, kind, to } }: { piece: ParagraphPart }) {
   if (kind === "code") return <code>{text}</code>;
   if (kind === "emphasis") return <em>{text}</em>;
   if (kind === "link")

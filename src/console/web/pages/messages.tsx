@@ -1,14 +1,14 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useMemo, useState } from "react";
-import { momentField, zoneName } from "../../moment";
+import { formatTimestampInput, zoneName } from "../../moment";
 import type { MergedSlice, Message, Slice, Topic } from "../../shapes";
 import { CopyRows, MergedNotes, MergedPaging, mergedSentence, Problems } from "../messages/all-partitions";
 import { type Filter, useFilter } from "../messages/filter";
-import { ALL, fetchMerged, mergedFrom, mergedScan, useMergedTail } from "../messages/merged";
+import { ALL, fetchMerged, mergedScan, parseMergedFrom, useMergedTail } from "../messages/merged";
 import { Produce } from "../messages/produce";
 import { RecordList } from "../messages/record-list";
-import { countCut, partitionScan, type Scan, useScan } from "../messages/scan";
+import { countTruncated, partitionScan, type Scan, useScan } from "../messages/scan";
 import { messagesPath, type Tail, useTail } from "../messages/tail";
 import { TopicField } from "../messages/topic-field";
 import { type ApiError, ask } from "../ui/api";
@@ -47,7 +47,7 @@ export function Page() {
   });
   const merged = useQuery({
     queryKey: ["merged", topic, from, isFiltered],
-    queryFn: () => fetchMerged({ topic, ...mergedFrom(from), limit: RECORDS_PER_PAGE, whole: isFiltered }),
+    queryFn: () => fetchMerged({ topic, ...parseMergedFrom(from), limit: RECORDS_PER_PAGE, whole: isFiltered }),
     enabled: isReading && isAll,
     placeholderData: (old, query) => (query?.queryKey.slice(1, 3).join() === [topic, from].join() ? old : undefined),
   });
@@ -94,7 +94,7 @@ export function Page() {
           <button
             type="button"
             disabled={shown.length === 0}
-            onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", linesOf(shown))}
+            onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", recordsToLines(shown))}
           >
             Export {count(shown.length)} as JSON lines
           </button>
@@ -177,10 +177,10 @@ export function Page() {
           {isAll && !tail && scan === null && merged.data !== undefined ? (
             <MergedNotes slice={merged.data} isPaged={isPositioned(from)} isReversed={isReversed} />
           ) : null}
-          <CutWarning
+          <TruncationWarning
             isFiltered={isFiltered}
             isTail={tail}
-            cut={scan?.cut ?? (reading.isPlaceholderData ? 0 : countCut(records))}
+            cut={scan?.cut ?? (reading.isPlaceholderData ? 0 : countTruncated(records))}
           />
           {shown.length > 0 ? (
             <RecordList
@@ -265,7 +265,7 @@ function mergedRange(slice: MergedSlice | undefined, from: string): SearchOption
  */
 function searchStart(from: string, slice: MergedSlice | undefined) {
   if (from.startsWith("after:")) return { from: "after", positions: slice?.low ?? [] } as const;
-  const requested = mergedFrom(from);
+  const requested = parseMergedFrom(from);
   return requested.from === "time" ? requested : ({ from: "oldest" } as const);
 }
 
@@ -327,7 +327,7 @@ function Paging({ slice, onRead }: { slice: Slice; onRead(offset: number): void 
  * Warns that the filter may have missed text in long records, because only their first part was
  * loaded.
  */
-function CutWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: boolean; cut: number }) {
+function TruncationWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: boolean; cut: number }) {
   if (!isFiltered || cut === 0) return null;
   const limit = isTail ? "16 kB" : "1 MB";
   return (
@@ -470,7 +470,7 @@ function emptyAdvice(read: number, isTail: boolean, partitions: number, partitio
   return `${place}end one below.`;
 }
 
-function linesOf(records: readonly Message[]): string {
+function recordsToLines(records: readonly Message[]): string {
   return records.map((record) => `${JSON.stringify(record)}\n`).join("");
 }
 
@@ -539,7 +539,7 @@ function From({ value, isAll, error, onChange }: FromProps) {
             <span>At or after ({zoneName()})</span>
             <input
               type="datetime-local"
-              defaultValue={mode === "time" ? momentField(Number(value.slice(5))) : ""}
+              defaultValue={mode === "time" ? formatTimestampInput(Number(value.slice(5))) : ""}
               aria-invalid={error !== null}
               aria-describedby="from-error"
               onChange={(event) => {

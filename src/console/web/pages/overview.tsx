@@ -97,7 +97,7 @@ export function Page() {
                 more
               </Link>
             </header>
-            <Table label="Brokers" columns={BROKER_COLUMNS} rows={brokersOf(found)} rowKey={({ id }) => id} />
+            <Table label="Brokers" columns={BROKER_COLUMNS} rows={brokerRows(found)} rowKey={({ id }) => id} />
           </section>
           <PartitionProblems found={found} />
         </>
@@ -169,7 +169,7 @@ interface BrokerRow {
 }
 
 /** Returns all brokers by id, including those that are missing from the cluster. */
-function brokersOf({ brokers, missingBrokers }: ClusterStatus): BrokerRow[] {
+function brokerRows({ brokers, missingBrokers }: ClusterStatus): BrokerRow[] {
   const present = brokers
     .filter(({ id }) => !missingBrokers.some((each) => each.id === id))
     .map(({ host, port, ...rest }) => ({ ...rest, address: `${host}:${port}`, end: "" }));

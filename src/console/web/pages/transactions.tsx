@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { type ReactNode, useState } from "react";
-import { momentText, zoneName } from "../../moment";
+import { formatTimestamp, zoneName } from "../../moment";
 import type { TransactionReport, TransactionsReport } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
@@ -9,11 +9,11 @@ import { BrokerTag, count, counted, DialogForm, ErrorNote, Loading } from "../ui
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
-type Place = TransactionReport["partitions"][number];
+type TransactionLocation = TransactionReport["partitions"][number];
 
 /** Lists open transactions, and the partitions in which consumers wait for them to end. */
 export function Page() {
-  const [aborting, setAborting] = useState<Place | null>(null);
+  const [aborting, setAborting] = useState<TransactionLocation | null>(null);
   const report = useQuery({
     queryKey: ["transactions"],
     queryFn: () => ask<TransactionsReport>("/api/transactions"),
@@ -79,7 +79,7 @@ export function Page() {
 interface TransactionProps {
   readonly report: TransactionReport;
   readonly readOnly: boolean;
-  onAbort(place: Place): void;
+  onAbort(place: TransactionLocation): void;
 }
 
 function Transaction({ report, readOnly, onAbort }: TransactionProps) {
@@ -101,14 +101,14 @@ function Transaction({ report, readOnly, onAbort }: TransactionProps) {
         <Fact title="Producer">
           {producerId}, epoch {producerEpoch}
         </Fact>
-        <Fact title={isHanging ? "Last write" : "Started"}>{since === null ? "–" : momentText(since)}</Fact>
+        <Fact title={isHanging ? "Last write" : "Started"}>{since === null ? "–" : formatTimestamp(since)}</Fact>
         <Fact title="Coordinator">{coordinator === null ? "none" : <BrokerTag id={coordinator} />}</Fact>
         <Fact title="Ends">
           {isHanging
             ? "only if aborted here"
             : endsBy === null
               ? "now; markers are being written"
-              : `by its producer, or by timeout at ${momentText(endsBy)}`}
+              : `by its producer, or by timeout at ${formatTimestamp(endsBy)}`}
         </Fact>
       </dl>
       <Table
@@ -131,7 +131,7 @@ function Fact({ title, children }: { title: string; children: ReactNode }) {
   );
 }
 
-const COLUMNS: readonly Column<Place>[] = [
+const COLUMNS: readonly Column<TransactionLocation>[] = [
   {
     title: "Partition",
     cell: ({ topic, partition, startOffset }) => (
@@ -161,7 +161,7 @@ const COLUMNS: readonly Column<Place>[] = [
 ];
 
 /** A dialog that aborts a hanging transaction. The user must type the topic's name first. */
-function AbortDialog({ place, onClose }: { place: Place; onClose(): void }) {
+function AbortDialog({ place, onClose }: { place: TransactionLocation; onClose(): void }) {
   const { topic, partition, startOffset } = place;
   const client = useQueryClient();
   const [typed, setTyped] = useState("");

@@ -23,7 +23,7 @@ export class ApiError extends Error {
 }
 
 /** Returns a message that says what went wrong and what to do about it. */
-export function sentenceOf(error: unknown): string {
+export function describeError(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return error instanceof ApiError && error.advice !== "" ? `${message} ${error.advice}` : message;
 }

@@ -1,5 +1,5 @@
 /** Returns a choice that the user made earlier, or null if the browser has stored none. */
-export function kept(name: string): string | null {
+export function loadPreference(name: string): string | null {
   try {
     return localStorage.getItem(`holdfast.${name}`);
   } catch {
@@ -8,7 +8,7 @@ export function kept(name: string): string | null {
   }
 }
 
-export function keep(name: string, value: string): void {
+export function savePreference(name: string, value: string): void {
   try {
     localStorage.setItem(`holdfast.${name}`, value);
   } catch {

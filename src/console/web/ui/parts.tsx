@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { ApiError } from "./api";
-import { colourOf } from "./theme";
+import { brokerColour } from "./theme";
 
 export function ErrorNote({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
@@ -57,7 +57,7 @@ export function BrokerTag({ id, children }: { id: number; children?: ReactNode }
 }
 
 export function Glyph({ id }: { id: number }) {
-  const fill = id < 0 ? "none" : colourOf(id);
+  const fill = id < 0 ? "none" : brokerColour(id);
   return (
     <svg viewBox="0 0 12 12" className="glyph" aria-hidden="true">
       {id % 3 === 1 ? <rect x="1.5" y="1.5" width="9" height="9" rx="1.5" fill={fill} /> : null}

@@ -72,12 +72,12 @@ export function Table<T>(props: TableProps<T>) {
         <thead>
           <tr>
             {columns.map(({ title, isWideOnly, isNumber, sortKey }) => {
-              const order = orderOf(title, sort);
+              const order = ariaSort(title, sort);
               return (
                 <th
                   scope="col"
                   key={title}
-                  className={classesOf(isWideOnly && WIDE_ONLY, isNumber && NUMBER)}
+                  className={joinClasses(isWideOnly && WIDE_ONLY, isNumber && NUMBER)}
                   aria-sort={order}
                 >
                   {sortKey === undefined || onSort === undefined ? (
@@ -112,7 +112,7 @@ export function Table<T>(props: TableProps<T>) {
                 {columns.map((column) => (
                   <td
                     key={column.title}
-                    className={classOf(column, row)}
+                    className={cellClass(column, row)}
                     data-title={isStacked ? column.title : undefined}
                   >
                     {column.cell(row)}
@@ -128,7 +128,7 @@ export function Table<T>(props: TableProps<T>) {
   );
 }
 
-function orderOf(title: string, sort: Sort): "ascending" | "descending" | undefined {
+function ariaSort(title: string, sort: Sort): "ascending" | "descending" | undefined {
   if (sort === undefined || sort.replace(/^-/, "") !== title.toLowerCase()) return undefined;
   return sort.startsWith("-") ? "descending" : "ascending";
 }
@@ -137,12 +137,12 @@ const WIDE_ONLY = "is-wide-only";
 
 const NUMBER = "number";
 
-function classOf<T>({ className, isWideOnly, isNumber }: Column<T>, row: T): string | undefined {
+function cellClass<T>({ className, isWideOnly, isNumber }: Column<T>, row: T): string | undefined {
   const own = typeof className === "function" ? className(row) : className;
-  return classesOf(isWideOnly && WIDE_ONLY, isNumber && NUMBER, own);
+  return joinClasses(isWideOnly && WIDE_ONLY, isNumber && NUMBER, own);
 }
 
-function classesOf(...classes: readonly (string | false | undefined)[]): string | undefined {
+function joinClasses(...classes: readonly (string | false | undefined)[]): string | undefined {
   return classes.filter(Boolean).join(" ") || undefined;
 }
 

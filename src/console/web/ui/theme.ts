@@ -43,7 +43,7 @@ export function styleColour(name: `--${string}`): string {
  * Returns a broker's colour in the current theme. Several brokers may have the same colour, so
  * always show the broker's number, too.
  */
-export function colourOf(broker: number): string {
+export function brokerColour(broker: number): string {
   return `var(--${colourClass(broker)})`;
 }
 

@@ -11,22 +11,22 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { sentenceOf } from "../../../console/web/ui/api";
-import { keep, kept } from "../../../console/web/ui/keep";
+import { describeError } from "../../../console/web/ui/api";
+import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
 import { chapterOf } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
 import { markSceneSeen } from "../lessons/seen";
 import { beginLesson } from "../lessons/visit";
-import { demonstrateAnswer, openChapter, returnToChapter, takeMove } from "../stage/chapter-play";
+import { demonstrateAnswer, openChapter, playMove, returnToChapter } from "../stage/chapter-play";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./action-errors";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "./actions";
 import { type Panel, panelWith as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
-import { type Place, StoryStore } from "./store";
+import { type PartitionLocation, StoryStore } from "./store";
 
 /**
  * Loads the code of the panels when the first one is opened, because most visitors see only the
@@ -62,7 +62,7 @@ export function Breakdown() {
   const [answer, setAnswer] = useState("");
   const [errors, setErrors] = useState<ActionErrors>(NO_ERRORS);
   const [selected, setSelected] = useState<number | null>(null);
-  const [hasLetterKeys, setLetterKeys] = useState(() => kept("letters") !== "off");
+  const [hasLetterKeys, setLetterKeys] = useState(() => loadPreference("letters") !== "off");
   const [help, setHelp] = useState(false);
   const [isReading, setReading] = useState(false);
   const { panel, part, openPanel, openPart } = usePanel(needsLab(search));
@@ -95,7 +95,7 @@ export function Breakdown() {
     if (isPlayed && chapter !== null) markSceneSeen(chapter.id);
   }, [isPlayed, chapter]);
 
-  const go = (place: Place): void => {
+  const go = (place: PartitionLocation): void => {
     void navigate({
       to: "/",
       search: {
@@ -160,7 +160,7 @@ export function Breakdown() {
     const move = store.chapter?.step?.moves[index];
     if (move === undefined) return;
     setErrors(NO_ERRORS);
-    const problem = await takeMove(store, move);
+    const problem = await playMove(store, move);
     if (problem !== null) setErrors({ ...NO_ERRORS, run: problem });
   };
 
@@ -269,7 +269,7 @@ export function Breakdown() {
             hasLetterKeys={hasLetterKeys}
             onLetterKeys={(on) => {
               setLetterKeys(on);
-              keep("letters", on ? "on" : "off");
+              savePreference("letters", on ? "on" : "off");
             }}
             onHelp={() => setHelp(true)}
             panel={panel}
@@ -375,7 +375,7 @@ function needsLab({ topic, partition, cluster, predict }: Record<string, string 
 
 function firstProblemIn({ run, fault: broken, all, read: unread }: ActionErrors): string {
   const problem = run ?? broken ?? all ?? unread;
-  return problem === null ? "" : sentenceOf(problem);
+  return problem === null ? "" : describeError(problem);
 }
 
 const KEYS = [

@@ -18,7 +18,7 @@ interface DetailProps extends LabProps {
 }
 
 /** A panel that is shown instead of the stage. */
-function WholeDetail(props: DetailProps) {
+function DetailPanel(props: DetailProps) {
   const { store, panel, onPanel, part, onPart } = props;
   const heading = useRef<HTMLHeadingElement>(null);
   const { story, base } = store;
@@ -70,11 +70,11 @@ function WholeDetail(props: DetailProps) {
           ))}
         </fieldset>
       )}
-      {isLab ? <Lab {...props} highlighted={rowIn(part)} /> : null}
+      {isLab ? <Lab {...props} highlighted={linkedRow(part)} /> : null}
       {!isLoaded || isLab ? null : panel === "steps" ? (
         <>
           <Stepper story={story} />
-          <ProcessTable story={story} highlighted={rowIn(part)} />
+          <ProcessTable story={story} highlighted={linkedRow(part)} />
           <div className="pair">
             <StatusTracker story={story} />
             <Sample story={story} />
@@ -101,13 +101,13 @@ function WholeDetail(props: DetailProps) {
   );
 }
 
-export const Detail = withQueryClient(WholeDetail);
+export const Detail = withQueryClient(DetailPanel);
 
 /**
  * Returns the number of the table row that a link points to, or null if the link points to
  * something else.
  */
-function rowIn(part: string | null): number | null {
+function linkedRow(part: string | null): number | null {
   const [, row] = /^row-(\d)$/.exec(part ?? "") ?? [];
   return row === undefined ? null : Number(row);
 }

@@ -4,14 +4,14 @@ import { ErrorNote } from "../../../console/web/ui/parts";
 import type { Story } from "../../story/story";
 import { ScratchButton } from "./scratch";
 import { StaleReplica } from "./stale";
-import type { Place, StoryStore } from "./store";
+import type { PartitionLocation, StoryStore } from "./store";
 
 interface Props {
   store: StoryStore;
   story: Story;
   base: StoryBase;
   onFault(verb: string, broker: number | null): void;
-  onPlace(place: Place): void;
+  onPlace(place: PartitionLocation): void;
   /** Error of the last experiment; null if it succeeded. */
   error: unknown;
 }
@@ -20,7 +20,7 @@ interface Props {
  * An experiment that kills all brokers at the same time. On the scratch cluster, it can also wipe
  * their disks.
  */
-export function AllAtOnce({ store, story, base, onFault, onPlace, error }: Props) {
+export function KillAllExperiment({ store, story, base, onFault, onPlace, error }: Props) {
   const [guess, setGuess] = useState<string | null>(null);
   if (base.noFaults !== null) return null;
   const isPast = store.cursor !== null || store.feed === "file";

@@ -1,6 +1,6 @@
 import type { StoryBase } from "../../../console/event";
 import { Glyph } from "../../../console/web/ui/parts";
-import { colourOf } from "../../../console/web/ui/theme";
+import { brokerColour } from "../../../console/web/ui/theme";
 import { explainBounds, formatBounds, isExact, type JourneyStop, verdict } from "../../story/journey";
 import type { Story } from "../../story/story";
 
@@ -35,7 +35,7 @@ export function JourneyView({ story, base }: { story: Story; base: StoryBase }) 
       ) : (
         <ol className="waterfall">
           {stops.map((stop, index) => {
-            const { left, width } = barOf(stop, stops.slice(0, index), end);
+            const { left, width } = barGeometry(stop, stops.slice(0, index), end);
             return (
               <li key={stop.key} data-journey={stop.key} data-exact={isExact(stop)}>
                 <span className="journey-label">
@@ -45,7 +45,7 @@ export function JourneyView({ story, base }: { story: Story; base: StoryBase }) 
                 <span className="journey-track" aria-hidden="true">
                   <i
                     className={isExact(stop) ? "" : "is-bound"}
-                    style={{ left: `${left}%`, width: `${width}%`, ...fillOf(stop) }}
+                    style={{ left: `${left}%`, width: `${width}%`, ...barColours(stop) }}
                   />
                 </span>
                 <span className="journey-time">+{formatBounds(stop)} ms</span>
@@ -77,13 +77,13 @@ function isLater({ key }: JourneyStop): boolean {
  * event's time is exact, the bar starts at the previous event with an exact time. Otherwise it
  * covers the time in which the event may have occurred.
  */
-function barOf(stop: JourneyStop, before: readonly JourneyStop[], end: number): { left: number; width: number } {
+function barGeometry(stop: JourneyStop, before: readonly JourneyStop[], end: number): { left: number; width: number } {
   if (isLater(stop)) return { left: 99, width: 0 };
   const from = isExact(stop) ? (before.findLast(isExact)?.low ?? 0) : stop.low;
   const to = Number.isFinite(stop.high) ? stop.high : end;
   return { left: Math.min((from / end) * 100, 99), width: Math.max(0.6, ((to - from) / end) * 100) };
 }
 
-function fillOf(stop: JourneyStop): { background?: string; color?: string } {
-  return isExact(stop) ? { background: colourOf(stop.broker) } : { color: colourOf(stop.broker) };
+function barColours(stop: JourneyStop): { background?: string; color?: string } {
+  return isExact(stop) ? { background: brokerColour(stop.broker) } : { color: brokerColour(stop.broker) };
 }

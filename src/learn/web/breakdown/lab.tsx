@@ -1,6 +1,6 @@
 import type { ActionErrors } from "./action-errors";
 import { type Acks, REPLICATED_TOPIC } from "./actions";
-import { AllAtOnce } from "./experiments";
+import { KillAllExperiment } from "./experiments";
 import { JourneyView } from "./journey-view";
 import { Lanes } from "./lanes";
 import { Consumer, Producer } from "./players";
@@ -9,7 +9,7 @@ import { ProcessTable, StatusTracker } from "./process-table";
 import { RunFile } from "./run-file";
 import { ScratchNote } from "./scratch";
 import { Stepper } from "./stepper";
-import type { Place, StoryStore } from "./store";
+import type { PartitionLocation, StoryStore } from "./store";
 import { Timeline } from "./timeline";
 
 export interface LabProps {
@@ -25,7 +25,7 @@ export interface LabProps {
   onRun(): void;
   onFault(verb: string, broker: number | null): void;
   onMinInsync(value: number): void;
-  onPlace(place: Place): void;
+  onPlace(place: PartitionLocation): void;
   readonly selected: number | null;
   onSelect(broker: number | null): void;
   readonly predictions: Predictions;
@@ -112,7 +112,14 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
             </div>
           </div>
           <JourneyView story={story} base={base} />
-          <AllAtOnce store={store} story={story} base={base} onFault={onFault} onPlace={onPlace} error={errors.all} />
+          <KillAllExperiment
+            store={store}
+            story={story}
+            base={base}
+            onFault={onFault}
+            onPlace={onPlace}
+            error={errors.all}
+          />
           <RunFile store={store} />
           <p className="keys">
             <label className="check">

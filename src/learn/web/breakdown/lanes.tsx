@@ -1,6 +1,6 @@
 import type { StoryBase } from "../../../console/event";
 import { Copy, ErrorNote, Glyph } from "../../../console/web/ui/parts";
-import { colourOf } from "../../../console/web/ui/theme";
+import { brokerColour } from "../../../console/web/ui/theme";
 import { formatBrokerIds, type Lane } from "../../story/parts";
 import type { Story } from "../../story/story";
 import { OffsetStrip } from "./offset-strip";
@@ -114,8 +114,8 @@ export function Lanes({ store, story, base, selected, onSelect, onFault, predict
             {lanes.map((lane) => (
               <tr key={lane.id}>
                 <td>{lane.id}</td>
-                <td>{roleOf(lane, story)}</td>
-                <td>{stateOf(lane)}</td>
+                <td>{replicaRole(lane, story)}</td>
+                <td>{describeBrokerState(lane)}</td>
                 <td>{lane.end}</td>
                 <td>{lane.hw}</td>
                 <td>{story.holders.includes(lane) ? "yes" : "no"}</td>
@@ -151,7 +151,7 @@ interface LaneCardProps {
 }
 
 function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: LaneCardProps) {
-  const role = roleOf(lane, story);
+  const role = replicaRole(lane, story);
   const isUp = lane.state === "running" || lane.state === "paused";
   const can = (verb: string): boolean => base.verbs.includes(verb) && !isPast;
   return (
@@ -159,7 +159,7 @@ function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: 
       className={`lane is-${story.isUp(lane) ? "up" : "down"} ${isSelected ? "is-selected" : ""}`}
       data-lane={lane.id}
       data-state={lane.state}
-      style={{ "--broker": colourOf(lane.id) } as React.CSSProperties}
+      style={{ "--broker": brokerColour(lane.id) } as React.CSSProperties}
     >
       <div className="lane-head">
         <button type="button" className="lane-name" aria-pressed={isSelected} onClick={onSelect}>
@@ -169,7 +169,7 @@ function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: 
         <span className={`role is-${role} ${story.isUp(lane) ? "" : "is-past"}`}>
           {role === "leader" ? `${story.isUp(lane) ? "leader" : "last leader"} · epoch ${story.epoch}` : role}
         </span>
-        <span className={`state is-${lane.state}`}>{stateOf(lane)}</span>
+        <span className={`state is-${lane.state}`}>{describeBrokerState(lane)}</span>
         {lane.faultLabel === "" ? null : <span className="state is-paused">{lane.faultLabel}</span>}
         {lane.pid === null || base.inProcess ? null : <Copy text={`kill -9 ${lane.pid}`} />}
       </div>
@@ -234,7 +234,7 @@ function LaneCard({ lane, story, base, isSelected, isPast, onSelect, onFault }: 
 
 type Role = "leader" | "follower" | "eligible" | "out of sync" | "no replica" | "no replica yet" | "not known";
 
-function roleOf(lane: Lane, story: Story): Role {
+function replicaRole(lane: Lane, story: Story): Role {
   if (lane.id === story.leader) return "leader";
   // Either the topic does not exist, or no broker is running that could return its metadata.
   if (story.replicas.length === 0) return story.isUp(lane) ? "no replica yet" : "not known";
@@ -243,7 +243,7 @@ function roleOf(lane: Lane, story: Story): Role {
   return story.elr.includes(lane.id) ? "eligible" : "out of sync";
 }
 
-function stateOf(lane: Lane): string {
+function describeBrokerState(lane: Lane): string {
   const fenced = lane.fenced && lane.state === "running" ? "fenced" : lane.state;
   return { died: "process ended", killed: "killed", unknown: "by protocol" }[fenced] ?? fenced;
 }

@@ -5,7 +5,7 @@ import { formatCrc } from "../../story/parts";
 import type { Story } from "../../story/story";
 import { type Acks, type ReplicaReadResult, read, readFromEach } from "./actions";
 import { Guess, type Predictions } from "./predictions";
-import type { Place, StoryStore } from "./store";
+import type { PartitionLocation, StoryStore } from "./store";
 import { TopicPicker } from "./topic-picker";
 
 /** Maximum size of a message's value that the console's server accepts, in bytes. */
@@ -22,7 +22,7 @@ interface ProducerProps {
   store: StoryStore;
   story: Story;
   readOnly: boolean;
-  onPlace(place: Place): void;
+  onPlace(place: PartitionLocation): void;
   onMinInsync(value: number): void;
   predictions: Predictions;
   /** Error of the last send; null if it succeeded. */

@@ -50,7 +50,7 @@ export function usePredictions(store: StoryStore, story: Story | null, isOn: boo
   const outcomes = new Map<Prediction, PredictionResult>();
   if (story !== null) {
     for (const each of all) {
-      const graded = resultOf(each, store.events, story);
+      const graded = evaluatePrediction(each, store.events, story);
       if (graded !== null) outcomes.set(each, graded);
     }
   }
@@ -130,7 +130,7 @@ export function Outcome({ graded }: { graded: PredictionResult }) {
   );
 }
 
-function resultOf(
+function evaluatePrediction(
   { kind, guess, after }: Prediction,
   events: readonly ConsoleEvent[],
   story: Story,

@@ -5,11 +5,11 @@ import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { REPLICATED_TOPIC } from "./actions";
-import type { Place } from "./store";
+import type { PartitionLocation } from "./store";
 
 interface Props {
   base: StoryBase;
-  onPlace(place: Place): void;
+  onPlace(place: PartitionLocation): void;
 }
 
 /**

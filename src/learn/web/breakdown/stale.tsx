@@ -5,7 +5,7 @@ import { ErrorNote } from "../../../console/web/ui/parts";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
 import { injectFault, send } from "./actions";
-import type { Place, StoryStore } from "./store";
+import type { PartitionLocation, StoryStore } from "./store";
 
 const STALE_TOPIC = "breakdown-stale";
 const FIRST_MESSAGE = "Both replicas have this.";
@@ -22,7 +22,7 @@ interface Props {
   story: Story;
   base: StoryBase;
   isPast: boolean;
-  onPlace(place: Place): void;
+  onPlace(place: PartitionLocation): void;
 }
 
 /**
@@ -34,7 +34,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
   const { busy, error, act } = useAct();
   const isHere = story.topic === STALE_TOPIC;
   const [holder = 1, stale = 2] = isHere ? story.replicas : [];
-  const done = isHere ? progressOf(story, { holder, stale }) : 0;
+  const done = isHere ? countCompletedSteps(story, { holder, stale }) : 0;
   const container = useRef<HTMLDivElement>(null);
   const keepPlace = useFocusOnNext(container, done, busy);
   const runStep = (step: () => Promise<unknown>): void => {
@@ -162,7 +162,7 @@ function useFocusOnNext(whole: RefObject<HTMLDivElement | null>, done: number, b
 }
 
 /** Returns the number of steps whose events have arrived. */
-function progressOf(story: Story, { holder, stale }: Roles): number {
+function countCompletedSteps(story: Story, { holder, stale }: Roles): number {
   const { run } = story;
   const isUp = (id: number): boolean => {
     const lane = story.lanes.get(id);

@@ -2,13 +2,13 @@ import type { ConsoleEvent, StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import type { ChapterRun } from "../../chapters/chapter";
-import { sceneEndAfter, slowdownOf } from "../../story/pace";
+import { sceneEndAfter, slowdownFactor } from "../../story/pace";
 import { Play } from "../../story/play";
 import type { SavedRun } from "../../story/run-file";
 import { Story } from "../../story/story";
 
 /** A partition that the page shows. It is either in the main cluster or in the scratch cluster. */
-export interface Place {
+export interface PartitionLocation {
   readonly topic: string;
   readonly partition: number;
   readonly isScratch: boolean;
@@ -31,7 +31,7 @@ const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/ch
  * subscribe are notified when `version` changes.
  */
 export class StoryStore {
-  place: Place = { topic: "", partition: 0, isScratch: false };
+  place: PartitionLocation = { topic: "", partition: 0, isScratch: false };
   base: StoryBase | null = null;
   story: Story | null = null;
   /** Chapter that is being played; null if the page shows its own story. */
@@ -114,7 +114,7 @@ export class StoryStore {
    * Shows a partition. Loads its current state through the Kafka protocol, and then applies each
    * event to it.
    */
-  async open(place: Place): Promise<void> {
+  async open(place: PartitionLocation): Promise<void> {
     this.close();
     const turn = ++this.openCount;
     const { topic, partition } = place;
@@ -259,7 +259,7 @@ export class StoryStore {
   private showDueEvents(): void {
     while (this.pendingEvents.length > 0 && !this.isPaused && this.timer === null) {
       const [next] = this.pendingEvents;
-      const delayMs = this.delayOf(next);
+      const delayMs = this.delayUntilShown(next);
       if (delayMs > 0) {
         this.timer = setTimeout(() => {
           this.timer = null;
@@ -280,7 +280,7 @@ export class StoryStore {
    * Returns the time until the next event may be shown, in ms. In slow motion, all events of a
    * scene are delayed by the same factor.
    */
-  private delayOf(next: ConsoleEvent): number {
+  private delayUntilShown(next: ConsoleEvent): number {
     const { scene, story } = this;
     const now = performance.now();
     if (scene !== null) {
@@ -303,7 +303,7 @@ export class StoryStore {
     // Do not slow down a rejected message, because a producer that retries may be rejected many
     // times in a row.
     if (end === undefined || end.kind === "refused") return 0;
-    const factor = slowdownOf((end.tNs - next.tNs) / 1e6);
+    const factor = slowdownFactor((end.tNs - next.tNs) / 1e6);
     if (factor > 1) this.scene = { factor, beginNs: next.tNs, endNs: end.tNs, beginMs: now };
     return 0;
   }

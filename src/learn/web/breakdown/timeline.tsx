@@ -1,5 +1,5 @@
 import type { ConsoleEvent } from "../../../console/event";
-import { colourOf } from "../../../console/web/ui/theme";
+import { brokerColour } from "../../../console/web/ui/theme";
 import { formatMs } from "../../story/parts";
 import type { Story } from "../../story/story";
 import type { StoryStore } from "./store";
@@ -60,12 +60,12 @@ export function Timeline({ store, story }: { store: StoryStore; story: Story }) 
         {events.map((event, index) => (
           <rect
             key={event.seq}
-            x={xOf(index, events.length)}
+            x={xPosition(index, events.length)}
             y={isMajor(event) ? 5 : 14}
             width={Math.max(2, Math.min(6, WIDTH / events.length - 1))}
             height={isMajor(event) ? 32 : 14}
             rx="1"
-            fill={event.broker < 0 ? "currentColor" : colourOf(event.broker)}
+            fill={event.broker < 0 ? "currentColor" : brokerColour(event.broker)}
             opacity={index <= at ? 1 : 0.25}
           />
         ))}
@@ -118,6 +118,6 @@ function isMajor(event: ConsoleEvent): boolean {
   return /^(process|fenced|unfenced|leader|isr|run|acknowledged|read|truncated|caught-up)$/.test(event.kind);
 }
 
-function xOf(index: number, total: number): number {
+function xPosition(index: number, total: number): number {
   return total < 2 ? 4 : 4 + (index / (total - 1)) * (WIDTH - 14);
 }

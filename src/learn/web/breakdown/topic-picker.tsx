@@ -1,13 +1,13 @@
 import { useQuery } from "@tanstack/react-query";
 import type { Topic } from "../../../console/shapes";
 import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "./actions";
-import type { Place, StoryStore } from "./store";
+import type { PartitionLocation, StoryStore } from "./store";
 
 /**
  * Lets the learner choose the partition to show, either in one of the page's own topics or in any
  * other topic.
  */
-export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(place: Place): void }) {
+export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(place: PartitionLocation): void }) {
   const { place } = store;
   const topics = useQuery({
     queryKey: ["breakdown-topics", place.isScratch],

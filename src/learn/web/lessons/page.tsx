@@ -4,17 +4,17 @@ import { Loading } from "../../../console/web/ui/parts";
 import { CHAPTERS } from "../../chapters/chapters";
 import { ChapterList } from "../lessons/chapter-list";
 import { WayList } from "../lessons/way-list";
-import { addressElsewhere, wayOf } from "../lessons/ways";
+import { findLearningPath, simulatedPageUrl } from "../lessons/ways";
 import "../styles/lessons.css";
 
 /** Shows the lesson that the URL names, or the list of all lessons. */
 export function Page() {
   const { way: id } = useSearch({ from: "/learn" });
-  const way = id === undefined ? null : wayOf(id);
+  const way = id === undefined ? null : findLearningPath(id);
   if (way === null)
     return <Ways title={id === undefined ? "What do you want to do?" : `There is no way to learn called “${id}”.`} />;
   const { name, minutes, opens } = way;
-  const address = addressElsewhere(way);
+  const address = simulatedPageUrl(way);
   if (address !== null)
     return (
       <Ways title={`“${name}” needs brokers within the page.`}>

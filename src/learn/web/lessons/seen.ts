@@ -1,4 +1,4 @@
-import { keep, kept } from "../../../console/web/ui/keep";
+import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 
 /**
  * Ids of the scenes that were completed since the page was opened, in case the browser cannot store
@@ -8,11 +8,11 @@ const seen = new Set<string>();
 
 /** Returns the ids of all scenes that the learner has completed. */
 export function scenesSeen(): ReadonlySet<string> {
-  return new Set([...seen, ...(kept("seen") ?? "").split(" ")]);
+  return new Set([...seen, ...(loadPreference("seen") ?? "").split(" ")]);
 }
 
 export function markSceneSeen(id: string): void {
   if (scenesSeen().has(id)) return;
   seen.add(id);
-  keep("seen", [...scenesSeen()].filter((each) => each !== "").join(" "));
+  savePreference("seen", [...scenesSeen()].filter((each) => each !== "").join(" "));
 }

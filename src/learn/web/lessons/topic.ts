@@ -40,7 +40,7 @@ export function useTopic(topic: string): StoryStore {
 }
 
 /** Returns an `Account` of what producers and consumers have done since event number `after`. */
-export function accountOf({ topic, base, events }: StoryStore, after = 0): Account {
+export function buildAccount({ topic, base, events }: StoryStore, after = 0): Account {
   const account = new Account(topic, base?.view ?? null);
   let isBegun = after === 0;
   for (const event of events) {

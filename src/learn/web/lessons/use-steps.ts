@@ -2,7 +2,7 @@ import { useEffect, useState } from "react";
 import type { Account } from "../../lessons/account";
 import type { StepResult } from "../../lessons/code-steps";
 import type { StoryStore } from "../breakdown/store";
-import { accountOf } from "./topic";
+import { buildAccount } from "./topic";
 
 interface Steps {
   readonly at: number;
@@ -28,7 +28,7 @@ export function useSteps(
   const [after, setAfter] = useState(0);
   const [done, setDone] = useState<(StepResult & { readonly at: number }) | null>(null);
   const isOver = at === steps.length;
-  const account = accountOf(store, after);
+  const account = buildAccount(store, after);
   const now = isOver ? { isDone: true, says: "" } : steps[at].check(account);
   const { isDone, says } = now;
   useEffect(() => {

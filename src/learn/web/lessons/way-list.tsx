@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import { addressElsewhere, WAYS, type Way } from "./ways";
+import { type LearningPath, simulatedPageUrl, WAYS } from "./ways";
 
 /**
  * Lists the ways to learn, each with the goal that it suits. `except` is the id of the entry that
@@ -21,12 +21,12 @@ export function WayList({ except }: { except?: string }) {
   );
 }
 
-function WayLink({ way, children }: { way: Way; children: ReactNode }) {
-  const address = addressElsewhere(way);
-  return address === null ? <Link {...addressOf(way)}>{children}</Link> : <a href={address}>{children}</a>;
+function WayLink({ way, children }: { way: LearningPath; children: ReactNode }) {
+  const address = simulatedPageUrl(way);
+  return address === null ? <Link {...linkTarget(way)}>{children}</Link> : <a href={address}>{children}</a>;
 }
 
-function addressOf({ id, opens }: Way) {
+function linkTarget({ id, opens }: LearningPath) {
   return "chapter" in opens
     ? ({ to: "/", search: { chapter: opens.chapter } } as const)
     : ({ to: "/learn", search: { way: id } } as const);

@@ -4,7 +4,7 @@ import { backend } from "../../../console/web/ui/backend";
 import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** A way to learn what the first page shows, such as a lesson or a chapter. */
-export interface Way {
+export interface LearningPath {
   /** Id in the page's URL. */
   readonly id: string;
   readonly name: string;
@@ -21,7 +21,7 @@ export interface Way {
 }
 
 /** All ways to learn, in the order in which they are offered. */
-export const WAYS: readonly Way[] = [
+export const WAYS: readonly LearningPath[] = [
   {
     id: "see",
     name: "See it",
@@ -92,10 +92,10 @@ export const WAYS: readonly Way[] = [
  * Returns the URL of the page with simulated brokers if the lesson needs them but this page has
  * none. Otherwise returns null.
  */
-export function addressElsewhere({ id, isTabOnly }: Way): string | null {
+export function simulatedPageUrl({ id, isTabOnly }: LearningPath): string | null {
   return isTabOnly === true && !backend.isInPage ? `/tab/#/learn?way=${id}` : null;
 }
 
-export function wayOf(id: string): Way | null {
+export function findLearningPath(id: string): LearningPath | null {
   return [...WAYS, PROTOCOLS_WAY].find((way) => way.id === id) ?? null;
 }

@@ -4,7 +4,7 @@ import {
   type LogView,
   logViewOf,
   newestOf,
-  nextOffsetOf,
+  nextMessageOffset,
   type Watermark,
   watermarkIn,
 } from "../../story/log-cells";
@@ -13,7 +13,7 @@ import type { Play, SentMessage } from "../../story/play";
 import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
 import { timeText } from "./clock";
-import { Icon, shapeOf } from "./icons";
+import { brokerShape, Icon } from "./icons";
 
 /**
  * Maximum number of messages that a log shows on the stage. One more fits if the messages are
@@ -58,9 +58,9 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
   const isLed = leaderRow > 0 && story.isUp(lanes[leaderRow - 1]);
   const alignedRow = isWriting || leaderRow === 0 ? middle : leaderRow;
   const { last } = play;
-  const order = isStill && telling.scene === "break" ? orderOf(play) : [];
+  const order = isStill && telling.scene === "break" ? arrivalOrder(play) : [];
   const watermark = isWriting ? null : watermarkIn(story, messages);
-  const next = nextOffsetOf(story);
+  const next = nextMessageOffset(story);
   const columns = Math.max(MESSAGES_MAX, messages.length);
   const mayKill = telling.scene === "break" && telling.next?.do === "kill";
   return (
@@ -82,7 +82,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
             <tr key={lane.id}>
               <td>{lane.id}</td>
               <td>{isWriting && story.isReady(lane) ? "ready" : views[index].role}</td>
-              <td>{contentsOf(views[index])}</td>
+              <td>{describeLog(views[index])}</td>
             </tr>
           ))}
         </tbody>
@@ -139,7 +139,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
             onAct={onAct}
           />
         ))}
-        <Cables play={play} story={story} lanes={lanes} />
+        <FetchLines play={play} story={story} lanes={lanes} />
         {play.program === null ? (
           <Reader message={play.lastRead} line={alignedRow} />
         ) : (
@@ -154,7 +154,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
  * Describes a log for screen readers, with the messages that it contains and those that it has
  * lost.
  */
-function contentsOf({ cells }: LogView): string {
+function describeLog({ cells }: LogView): string {
   const texts = cells.flatMap(({ message, state, replaced }) => {
     const { offset, value } = message;
     const lost = (state === "lost" ? [...replaced, message] : replaced).map(
@@ -243,7 +243,7 @@ function Broker({ lane, place, story, telling, view, next: nextOffset, watermark
       data-is={kind}
       data-thing={isLeader ? "leader" : "broker"}
     >
-      <Icon name={lane.state === "paused" ? "pause" : shapeOf(lane.id)} />
+      <Icon name={lane.state === "paused" ? "pause" : brokerShape(lane.id)} />
       <div className="id" aria-hidden="true">
         <div className="who">
           Broker {lane.id} {order > 0 ? <span className="order">{order}</span> : null}
@@ -361,7 +361,7 @@ function Cell({ cell: { message, state, replaced }, at, offset, isDead, isFirst 
 }
 
 /** Draws a line from the leader to each broker that is fetching the message. */
-function Cables({ play, story, lanes }: { play: Play; story: Story; lanes: readonly Lane[] }) {
+function FetchLines({ play, story, lanes }: { play: Play; story: Story; lanes: readonly Lane[] }) {
   const from = lanes.findIndex((lane) => lane.id === story.leader) + 1;
   if (from === 0) return null;
   return lanes.map((lane, index) => {
@@ -430,6 +430,6 @@ function row(place: number): React.CSSProperties {
 }
 
 /** Returns the ids of the brokers in the order in which they received the last message. */
-function orderOf(play: Play): number[] {
+function arrivalOrder(play: Play): number[] {
   return (play.period?.marks ?? []).filter(({ kind }) => kind === "has").map(({ broker }) => broker);
 }

@@ -39,7 +39,7 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
 }
 
 /** Plays a move in the current chapter. Returns the first unexpected error, or null. */
-export async function takeMove(store: StoryStore, move: Move): Promise<unknown> {
+export async function playMove(store: StoryStore, move: Move): Promise<unknown> {
   const { chapter: run, lesson } = store;
   if (run === null) return null;
   if (store.cursor !== null) store.scrub(null);
@@ -58,7 +58,7 @@ export async function takeMove(store: StoryStore, move: Move): Promise<unknown> 
 async function playMoves(store: StoryStore, run: ChapterRun, moves: readonly Move[]): Promise<void> {
   for (const move of moves) {
     let failure: unknown = null;
-    void takeMove(store, move).then((problem) => {
+    void playMove(store, move).then((problem) => {
       failure = problem;
       store.setChapter(store.chapter);
     });

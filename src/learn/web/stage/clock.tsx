@@ -3,7 +3,7 @@ import { colourClass } from "../../../console/web/ui/theme";
 import type { Mark, Play } from "../../story/play";
 import type { Highlight } from "../../story/telling";
 import type { StoryStore } from "../breakdown/store";
-import { Icon, shapeOf } from "./icons";
+import { brokerShape, Icon } from "./icons";
 
 /** Formats a duration with a suitable number of digits, such as 0.04 ms, 3.5 ms, 53 ms or 0.8 s. */
 export function timeText(ns: number): string {
@@ -114,7 +114,7 @@ export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: bo
   if (period === null) return <div className="time" aria-hidden="true" />;
   const passed = elapsedNs(store, play);
   const whole = period.durationNs ?? Math.max(store.sceneNs ?? 0, passed * 1.25, 1);
-  const points = pointsOf(period.marks, whole);
+  const points = timeBarPoints(period.marks, whole);
   return (
     <div className="time" aria-hidden="true" data-thing="time">
       <span className="axis">
@@ -130,7 +130,7 @@ export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: bo
           style={{ "--at": `${point.at}%` } as React.CSSProperties}
         >
           <span className="k">
-            {point.icon === "broker" ? <Icon name={shapeOf(point.broker)} /> : <Icon name={point.icon} />}
+            {point.icon === "broker" ? <Icon name={brokerShape(point.broker)} /> : <Icon name={point.icon} />}
           </span>
           <span>
             <em>{point.says}</em> <span className="t num">{point.time}</span>
@@ -145,7 +145,7 @@ export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: bo
  * Returns the points on the time bar. Only the first point, the last point, and points with enough
  * space around them get a label.
  */
-function pointsOf(marks: readonly Mark[], whole: number): Point[] {
+function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
   const has = new Set(marks.filter(({ kind }) => kind === "has").map(({ broker }) => broker));
   const points = marks
     // Leave out a broker's fetch once the broker has the message.

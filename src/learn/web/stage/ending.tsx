@@ -3,13 +3,13 @@ import { useEffect } from "react";
 import { FIRST_SCENE } from "../../lessons/first-scene";
 import type { Play } from "../../story/play";
 import type { Story } from "../../story/story";
-import { termsOf } from "../../story/terms";
+import { explainTerms } from "../../story/terms";
 import { ChapterList } from "../lessons/chapter-list";
 import { markSceneSeen } from "../lessons/seen";
 import { WayList } from "../lessons/way-list";
 import { timeText } from "./clock";
-import { receiptOf } from "./receipt";
-import { Slip } from "./slip";
+import { buildReceipt } from "./receipt";
+import { ReceiptCard } from "./slip";
 
 interface EndingProps {
   readonly play: Play;
@@ -25,9 +25,9 @@ export function Ending({ play, story }: EndingProps) {
   return (
     <>
       <div className="end">
-        <Slip receipt={receiptOf(play)} />
+        <ReceiptCard receipt={buildReceipt(play)} />
         <dl className="terms">
-          {termsOf(play, story, timeText).map(({ id, name, means, here }) => (
+          {explainTerms(play, story, timeText).map(({ id, name, means, here }) => (
             <div key={id}>
               <dt>
                 <Link to="/glossary" search={{ term: id }}>

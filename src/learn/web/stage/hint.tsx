@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { hintOf, THINGS, type Thing } from "../../story/hints";
+import { ELEMENT_HINTS, type ExplainedElement, hintForAction } from "../../story/hints";
 import type { PageAction } from "../../story/telling";
 import type { TermNote } from "../../story/words";
 
@@ -15,7 +15,7 @@ const CONTROLS = "button, a, input, select, summary, label";
  * explanation of that part.
  */
 export function Hint({ act, word }: { act: PageAction | null; word: TermNote | null }) {
-  const hint = act === null ? "" : hintOf(act);
+  const hint = act === null ? "" : hintForAction(act);
   const [shown, setShown] = useState("");
   useEffect(() => {
     let timer = 0;
@@ -26,7 +26,7 @@ export function Hint({ act, word }: { act: PageAction | null; word: TermNote | n
     const explain = ({ target }: MouseEvent): void => {
       if (!(target instanceof Element) || target.closest(CONTROLS) !== null) return;
       const thing = target.closest<HTMLElement>("[data-thing]")?.dataset.thing;
-      if (thing !== undefined) setShown(THINGS[thing as Thing]);
+      if (thing !== undefined) setShown(ELEMENT_HINTS[thing as ExplainedElement]);
     };
     setShown("");
     wait();

@@ -31,7 +31,7 @@ const SHAPES = ["triangle", "square", "circle"] as const;
  * Returns the shape of a broker's symbol. Together with its colour and id, the symbol identifies
  * the broker.
  */
-export function shapeOf(broker: number): IconName {
+export function brokerShape(broker: number): IconName {
   return SHAPES[broker % SHAPES.length];
 }
 
@@ -39,7 +39,7 @@ export function shapeOf(broker: number): IconName {
 export function BrokerMark({ id, isUp = true }: { id: number; isUp?: boolean }) {
   return (
     <span className={isUp ? `${colourClass(id)} k` : "bad"}>
-      <Icon name={isUp ? shapeOf(id) : "cross"} />
+      <Icon name={isUp ? brokerShape(id) : "cross"} />
     </span>
   );
 }

@@ -1,5 +1,5 @@
 import { qrCode } from "../../story/qr-code";
-import { HEADING, REPLAY_TEXT, type Receipt, summaryOf } from "./receipt";
+import { HEADING, REPLAY_TEXT, type Receipt, summarizeReceipt } from "./receipt";
 
 const WIDTH = 560;
 const MARGIN = 32;
@@ -80,7 +80,7 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
   }
   rule();
   y += 6;
-  write(`${isSame ? "✓ " : ""}${summaryOf(receipt)}`, fonts.sum);
+  write(`${isSame ? "✓ " : ""}${summarizeReceipt(receipt)}`, fonts.sum);
   if (code !== null) {
     y += ROW + 12;
     write(REPLAY_TEXT, fonts.small);

@@ -24,7 +24,7 @@ export const HEADING = "Holdfast kept this:";
 /** Text before the link that replays the run. */
 export const REPLAY_TEXT = "See it happen again, event by event:";
 
-export function receiptOf(play: Play): Receipt {
+export function buildReceipt(play: Play): Receipt {
   const message = play.lastRead ?? play.last;
   const death = play.deaths.findLast((each) => each.wasLeader) ?? play.death;
   const lines: Line[] = [];
@@ -50,7 +50,7 @@ export function receiptOf(play: Play): Receipt {
 }
 
 /** Summarizes the receipt in a few words. */
-export function summaryOf({ isSame }: Receipt): string {
+export function summarizeReceipt({ isSame }: Receipt): string {
   return isSame ? "Survived" : "Came back changed";
 }
 
@@ -66,7 +66,7 @@ export async function receiptText(receipt: Receipt): Promise<string> {
     "",
     ...rows,
     "",
-    `${summaryOf(receipt)}${why === "" ? "" : `: ${why}`}.`,
+    `${summarizeReceipt(receipt)}${why === "" ? "" : `: ${why}`}.`,
     ...again,
     "",
   ].join("\n");

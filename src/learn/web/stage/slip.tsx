@@ -2,11 +2,11 @@ import { useRef, useState } from "react";
 import { useAct } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { saveFile } from "../../../console/web/ui/save-file";
-import { Icon, shapeOf } from "./icons";
-import { HEADING, type Receipt, receiptPicture, receiptText, summaryOf } from "./receipt";
+import { brokerShape, Icon } from "./icons";
+import { HEADING, type Receipt, receiptPicture, receiptText, summarizeReceipt } from "./receipt";
 
 /** The receipt, with buttons to save it as a picture or copy it as text. */
-export function Slip({ receipt }: { receipt: Receipt }) {
+export function ReceiptCard({ receipt }: { receipt: Receipt }) {
   const [copied, setCopied] = useState(false);
   const slip = useRef<HTMLDivElement>(null);
   const { busy, error, act } = useAct();
@@ -28,13 +28,13 @@ export function Slip({ receipt }: { receipt: Receipt }) {
             <div key={name}>
               <dt>{name}</dt>
               <dd>
-                {broker === undefined ? null : <Icon name={shapeOf(broker)} />} {text}
+                {broker === undefined ? null : <Icon name={brokerShape(broker)} />} {text}
               </dd>
             </div>
           ))}
         </dl>
         <div className="sum">
-          {receipt.isSame ? <Icon name="check" /> : null} {summaryOf(receipt)}
+          {receipt.isSame ? <Icon name="check" /> : null} {summarizeReceipt(receipt)}
         </div>
       </div>
       <div className="share">

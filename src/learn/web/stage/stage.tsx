@@ -14,7 +14,7 @@ import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
 import { Hint } from "./hint";
 import { BrokerMark, Icon } from "./icons";
-import { Witnesses } from "./witnesses";
+import { Indicators } from "./witnesses";
 
 interface StageProps {
   readonly store: StoryStore;
@@ -208,7 +208,7 @@ export function Stage(props: StageProps) {
             onAct={onAct}
           />
           {chapter?.step?.showsIndicators === true && chapter.move === null && !chapter.isTrapped ? (
-            <Witnesses store={store} story={story} />
+            <Indicators store={store} story={story} />
           ) : null}
           {scene === "write" ? (
             <nav className="ways" aria-labelledby="ways">

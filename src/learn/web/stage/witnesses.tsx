@@ -4,7 +4,7 @@ import { type ReplicaReadResult, readFromEach } from "../breakdown/actions";
 import type { StoryStore } from "../breakdown/store";
 import { Icon } from "./icons";
 
-interface Witness {
+interface Indicator {
   readonly name: string;
   readonly question: string;
   readonly answer: string;
@@ -12,7 +12,7 @@ interface Witness {
 }
 
 /** Shows four indicators of the cluster's state, each of which answers only one question. */
-export function Witnesses({ store, story }: { store: StoryStore; story: Story }) {
+export function Indicators({ store, story }: { store: StoryStore; story: Story }) {
   const [copies, setCopies] = useState<readonly ReplicaReadResult[]>([]);
   useEffect(() => {
     // If a broker cannot be read, its replica is not shown.
@@ -23,7 +23,7 @@ export function Witnesses({ store, story }: { store: StoryStore; story: Story })
   }, [store]);
   return (
     <ul className="witnesses" aria-label="Four indicators">
-      {witnessesOf(store, story, copies).map(({ name, question, answer, isGreen }) => (
+      {buildIndicators(store, story, copies).map(({ name, question, answer, isGreen }) => (
         <li key={name}>
           <span className={isGreen ? "good" : "muted"}>
             <Icon name={isGreen ? "check" : "next"} />
@@ -35,11 +35,11 @@ export function Witnesses({ store, story }: { store: StoryStore; story: Story })
   );
 }
 
-function witnessesOf(
+function buildIndicators(
   { events, play }: StoryStore,
   story: Story,
   copies: readonly ReplicaReadResult[],
-): readonly Witness[] {
+): readonly Indicator[] {
   const count = story.replicas.length;
   const equal = copies.filter((copy) => copy.equal === true).length;
   const end = story.lanes.get(story.leader)?.end ?? -1;

@@ -3,13 +3,13 @@ import { useSyncExternalStore } from "react";
 import { draw, Pages } from "../../../console/web/app";
 import { replaceBackend } from "../../../console/web/ui/backend";
 import { restoreTheme } from "../../../console/web/ui/theme";
-import { type Link, LinkFailure, readLink, releaseOf } from "../../tab/link";
+import { type Link, LinkFailure, parseRelease, readLink } from "../../tab/link";
 import { SERVING_US } from "../../tab/protocol";
-import { showFrom } from "../../tab/script-actions";
+import { firstShownTime } from "../../tab/script-actions";
 import { WorkerBackend, type WorkerPort } from "../../tab/worker-backend";
 import type { StoryStore } from "../breakdown/store";
 import { handleLinkClicks } from "./clicks";
-import { folderOf, RELEASE, RELEASE_FOLDER, SITE } from "./place";
+import { RELEASE, RELEASE_FOLDER, releaseFolderUrl, SITE } from "./place";
 import { linkTo } from "./run-link";
 import { ErrorPage } from "./sorry";
 import { TimeTools } from "./time-tools";
@@ -47,7 +47,7 @@ function openPages(link: Link | null): void {
     backend.setSpeed(1);
   } else {
     const { seed, script, us } = link;
-    backend.open({ seed, script, from: showFrom(script, us), to: us });
+    backend.open({ seed, script, from: firstShownTime(script, us), to: us });
   }
   draw(<Tab backend={backend} link={link} history={createHashHistory()} />);
 }
@@ -82,9 +82,9 @@ async function start(): Promise<void> {
     return;
   }
   try {
-    const release = releaseOf(text);
+    const release = parseRelease(text);
     if (release !== RELEASE) {
-      const folder = folderOf(release);
+      const folder = releaseFolderUrl(release);
       const brokers = await fetch(new URL("tab-worker.js", folder), { method: "HEAD" }).catch(() => null);
       // Check the type, because some hosts return their home page instead of an error for a missing
       // file.

@@ -9,8 +9,8 @@ const aboveScripts = new URL("../", script);
 export const SITE = release === undefined ? new URL("../../", aboveScripts) : new URL("./", document.baseURI);
 export const RELEASE = release ?? decodeURIComponent(aboveScripts.pathname.split("/").at(-2) ?? "");
 /** URL of the folder with the files of this release. */
-export const RELEASE_FOLDER = folderOf(RELEASE);
+export const RELEASE_FOLDER = releaseFolderUrl(RELEASE);
 
-export function folderOf(release: string): URL {
+export function releaseFolderUrl(release: string): URL {
   return new URL(`releases/${encodeURIComponent(release)}/`, SITE);
 }

@@ -4,7 +4,7 @@ import { Dialog, ErrorNote } from "../../../console/web/ui/parts";
 import { ChapterRun } from "../../chapters/chapter";
 import { replayChapter } from "../../tab/chapter-replay";
 import { type Link, LinkFailure } from "../../tab/link";
-import { actionText, brokerOf, momentText, showFrom, withBroker } from "../../tab/script-actions";
+import { actionText, affectedBroker, firstShownTime, formatVirtualTime, withBroker } from "../../tab/script-actions";
 import type { WorkerBackend } from "../../tab/worker-backend";
 import type { StoryStore } from "../breakdown/store";
 import { Icon } from "../stage/icons";
@@ -68,7 +68,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
           </select>
         </label>
         <span className="time-now mono" data-moment={us} data-still={isStopped}>
-          {momentText(us)}
+          {formatVirtualTime(us)}
         </span>
         <button
           type="button"
@@ -96,7 +96,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
           <PastActions backend={backend} store={store} />
         ) : until !== null ? (
           <span className="time-late">
-            Playing the run up to {momentText(until)} … <progress max={until} value={us} />
+            Playing the run up to {formatVirtualTime(until)} … <progress max={until} value={us} />
           </span>
         ) : pendingCommands > 0 && isStopped ? (
           "Your last action is waiting, because time is stopped. Press “Continue” or “Next event”."
@@ -152,7 +152,7 @@ function LookBack({ backend, store }: { backend: WorkerBackend; store: StoryStor
     <input
       type="range"
       aria-label="Look back"
-      aria-valuetext={event === undefined ? "nothing yet" : momentText(backend.momentOf(event))}
+      aria-valuetext={event === undefined ? "nothing yet" : formatVirtualTime(backend.momentOf(event))}
       min={0}
       max={Math.max(0, events.length - 1)}
       value={Math.max(0, at)}
@@ -181,14 +181,14 @@ function PastActions({ backend, store }: { backend: WorkerBackend; store: StoryS
   return (
     <>
       {done === undefined
-        ? `This is the state at ${momentText(moment)}.`
-        : `At ${momentText(moment)} you ${actionText(done)}.`}
+        ? `This is the state at ${formatVirtualTime(moment)}.`
+        : `At ${formatVirtualTime(moment)} you ${actionText(done)}.`}
       <button
         type="button"
         className="quiet"
         onClick={() => {
           const before = script.filter(({ at }) => at <= to);
-          backend.open({ seed, script: before, from: showFrom(before, to), to });
+          backend.open({ seed, script: before, from: firstShownTime(before, to), to });
         }}
       >
         {done === undefined ? "Continue differently from here" : "Do something else instead"}
@@ -211,19 +211,19 @@ function ActionList({ backend, onClose }: { backend: WorkerBackend; onClose(): v
         {script.map((action, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: executed actions never move
           <li key={index}>
-            <span className="mono muted">{momentText(action.at)}</span> you {actionText(action)}
-            {brokerOf(action) === null ? null : (
+            <span className="mono muted">{formatVirtualTime(action.at)}</span> you {actionText(action)}
+            {affectedBroker(action) === null ? null : (
               <span className="time-instead">
                 And if it had been
                 {[1, 2, 3]
-                  .filter((broker) => broker !== brokerOf(action))
+                  .filter((broker) => broker !== affectedBroker(action))
                   .map((broker) => (
                     <button
                       key={broker}
                       type="button"
                       onClick={() => {
                         const other = withBroker(script, index, broker);
-                        backend.open({ seed, script: other, from: showFrom(other, us), to: us });
+                        backend.open({ seed, script: other, from: firstShownTime(other, us), to: us });
                       }}
                     >
                       broker {broker}?

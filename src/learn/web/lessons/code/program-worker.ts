@@ -95,11 +95,11 @@ function reportError(error: unknown): void {
   post({ type: "failed", line, text: errorText(message, lines[line - 1] ?? "") });
 }
 
-function endWhenOver(): void {
+function reportEndIfFinished(): void {
   if (isOver && pendingRequests.size === 0) post({ type: "ended", isReading: readers > 0 });
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   const text =
     typeof value === "object" && value !== null && !(value instanceof Bytes) ? JSON.stringify(value) : String(value);
   return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
@@ -107,7 +107,7 @@ function textOf(value: unknown): string {
 
 const print = (...values: unknown[]): void => {
   const line = currentLine();
-  if (++printed <= PRINTED_MAX) post({ type: "print", line, text: values.map(textOf).join(" ") });
+  if (++printed <= PRINTED_MAX) post({ type: "print", line, text: values.map(formatValue).join(" ") });
   else if (printed === PRINTED_MAX + 1) post({ type: "print", line, text: "… and more" });
 };
 
@@ -184,7 +184,7 @@ async function deliverMessages(
   for (let offset = from; ; ) {
     const value = await ask<string | null>({ do: "read", topic, group, offset }, line);
     if (value === null) {
-      endWhenOver();
+      reportEndIfFinished();
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       continue;
     }
@@ -233,7 +233,7 @@ addEventListener("message", ({ data }: MessageEvent<ToProgram>) => {
         .catch(reportError)
         .finally(() => {
           isOver = true;
-          endWhenOver();
+          reportEndIfFinished();
         });
       break;
     default: {
@@ -242,7 +242,7 @@ addEventListener("message", ({ data }: MessageEvent<ToProgram>) => {
       if (data.type === "result") request?.resolve(data.value);
       else request?.reject(new CodeError(data.why, request.line));
       // If the code was awaiting this result, let it continue before checking whether it has ended.
-      setTimeout(endWhenOver);
+      setTimeout(reportEndIfFinished);
     }
   }
 });

@@ -1,5 +1,5 @@
 import type { Group } from "../../../../console/web/groups/group";
-import { ApiError, ask, command, sentenceOf } from "../../../../console/web/ui/api";
+import { ApiError, ask, command, describeError } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
 import { guessLoopLine, type Remark } from "../../../lessons/code-lines";
 import type { ClusterRequest, FromProgram, ToProgram } from "./program-worker";
@@ -76,7 +76,7 @@ export class Program {
           .then(() => (this.worker === worker ? this.execute(clusterRequest) : null))
           .then(
             (value) => post({ type: "result", id, value }),
-            (error: unknown) => post({ type: "error", id, why: sentenceOf(error) }),
+            (error: unknown) => post({ type: "error", id, why: describeError(error) }),
           );
       }
     });
@@ -132,7 +132,9 @@ export class Program {
       case "begin": {
         if (topic !== this.log.topic) throw new Error(`In this lesson, consumers can only read “${this.log.topic}”.`);
         const { start, end } = this.log.bounds();
-        return (await committedOffsetOf(clusterRequest.group, topic)) ?? (clusterRequest.fromBeginning ? start : end);
+        return (
+          (await fetchCommittedOffset(clusterRequest.group, topic)) ?? (clusterRequest.fromBeginning ? start : end)
+        );
       }
       default: {
         const { group, offset } = clusterRequest;
@@ -153,7 +155,7 @@ export class Program {
 }
 
 /** Returns the committed offset of a group, or null if the group has none. */
-async function committedOffsetOf(group: string, topic: string): Promise<number | null> {
+async function fetchCommittedOffset(group: string, topic: string): Promise<number | null> {
   try {
     const { partitions } = await ask<Group>(`/api/groups/${encodeURIComponent(group)}`);
     const at = partitions.find((each) => each.topic === topic && each.partition === 0)?.committed ?? -1;

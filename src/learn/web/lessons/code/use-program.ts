@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "react";
 import type { StoryStore } from "../../breakdown/store";
-import { accountOf } from "../topic";
+import { buildAccount } from "../topic";
 import { Program } from "./program";
 
 /**
@@ -19,7 +19,7 @@ export function useProgram(store: StoryStore): Program {
         const { detail = {} } = store.events.findLast((each) => each.kind === "answer" && each.offset === offset) ?? {};
         return { run: String(detail.run ?? ""), sentCrc: detail.crc === undefined ? null : Number(detail.crc) };
       },
-      bounds: () => ({ start: store.base?.view?.start ?? 0, end: accountOf(store).end }),
+      bounds: () => ({ start: store.base?.view?.start ?? 0, end: buildAccount(store).end }),
     },
     () => setVersion((old) => old + 1),
   );

@@ -3,15 +3,15 @@ import { useAct } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
-import { ackTimes, workOf } from "../../../lessons/cost";
+import { ackTimes, countWork } from "../../../lessons/cost";
 import { CHOICES, COST_STEPS, type CostStep } from "../../../lessons/cost-steps";
 import type { StoryStore } from "../../breakdown/store";
 import { Ask } from "../ask";
 import { PrimaryButton } from "../go";
-import { accountOf, useTopic } from "../topic";
+import { buildAccount, useTopic } from "../topic";
 import { DEFAULT_DELAY, type Delay, Delays } from "./delays";
 import { Leaders, Times, Work } from "./tables";
-import { loseLeaders, sendInTurns, sendPastSlowDisk, sendToEach } from "./trials";
+import { killAndPauseLeaders, sendAlternately, sendToEach, sendWithSlowFollower } from "./trials";
 
 const REPLICATION_FACTORS = [1, 2, 3] as const;
 /**
@@ -79,9 +79,9 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         );
       setSince(store.events.at(-1)?.seq ?? 0);
       if (id === "work") await sendToEach(stores);
-      else if (id === "yes") await sendInTurns(store);
-      else if (id === "slow") await sendPastSlowDisk(store);
-      else await loseLeaders(store);
+      else if (id === "yes") await sendAlternately(store);
+      else if (id === "slow") await sendWithSlowFollower(store);
+      else await killAndPauseLeaders(store);
       setDone(true);
     });
   const events = since === null ? [] : store.events.filter(({ seq }) => seq > since);
@@ -130,11 +130,11 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         <Work
           rows={stores.map(({ events: all, topic }, index) => ({
             copies: REPLICATION_FACTORS[index],
-            work: workOf(all, topic),
+            work: countWork(all, topic),
           }))}
         />
       ) : id === "dead" ? (
-        <Leaders elections={accountOf(store, since).elections} />
+        <Leaders elections={buildAccount(store, since).elections} />
       ) : (
         <Times times={ackTimes(events, store.topic)} />
       )}

@@ -1,7 +1,7 @@
 import { backend } from "../../../../console/web/ui/backend";
 import { bytesText } from "../../../../console/web/ui/parts";
 import type { Election } from "../../../lessons/account";
-import { spreadOf, type Work as WorkDone } from "../../../lessons/cost";
+import { computeSpread, type Work as WorkDone } from "../../../lessons/cost";
 import { timeText } from "../../stage/clock";
 
 interface WorkProps {
@@ -65,7 +65,7 @@ export function Times({ times }: { times: ReadonlyMap<number, readonly number[]>
       </thead>
       <tbody>
         {ACKS_LABELS.map(([acks, name]) => {
-          const spread = spreadOf(times.get(acks) ?? []);
+          const spread = computeSpread(times.get(acks) ?? []);
           return (
             <tr key={acks}>
               <th scope="row">{name}</th>

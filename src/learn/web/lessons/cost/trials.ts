@@ -1,6 +1,6 @@
 import { backend } from "../../../../console/web/ui/backend";
 import type { StoryStore } from "../../breakdown/store";
-import { accountOf } from "../topic";
+import { buildAccount } from "../topic";
 
 const VALUE = "0123456789".repeat(10);
 const WORK_SENDS = 10;
@@ -22,16 +22,16 @@ export async function sendToEach(stores: readonly StoryStore[]): Promise<void> {
  * Sends messages alternately with acks=1 and acks=all, so that other load on the machine affects
  * both equally.
  */
-export async function sendInTurns(store: StoryStore, count = ACK_SENDS): Promise<void> {
+export async function sendAlternately(store: StoryStore, count = ACK_SENDS): Promise<void> {
   for (let n = 0; n < count; n++) for (const acks of [1, -1] as const) await sendTo(store, acks);
 }
 
-export async function sendPastSlowDisk(store: StoryStore): Promise<void> {
+export async function sendWithSlowFollower(store: StoryStore): Promise<void> {
   const { leader, replicaBrokers } = store.story ?? { leader: -1, replicaBrokers: [] };
   const broker = replicaBrokers.find(({ id }) => id !== leader)?.id ?? -1;
   await store.command("/api/fault", { verb: "slow-disk", broker });
   try {
-    await sendInTurns(store, SLOW_SENDS);
+    await sendAlternately(store, SLOW_SENDS);
   } finally {
     await store.command("/api/fault", { verb: "heal", broker });
   }
@@ -41,12 +41,12 @@ export async function sendPastSlowDisk(store: StoryStore): Promise<void> {
  * Kills the leader and then pauses its successor. Each broker is restored as soon as another broker
  * has become leader.
  */
-export async function loseLeaders(store: StoryStore): Promise<void> {
+export async function killAndPauseLeaders(store: StoryStore): Promise<void> {
   for (const verb of ["kill", "pause"]) {
-    const { leader, elections } = accountOf(store);
+    const { leader, elections } = buildAccount(store);
     const before = elections.length;
     await store.command("/api/fault", { verb, broker: leader });
-    await store.waitUntil(() => accountOf(store).elections.length > before);
+    await store.waitUntil(() => buildAccount(store).elections.length > before);
     await store.command("/api/fault", { verb: "heal", broker: leader });
     await store.waitUntil(() => store.story?.isr.length === 3);
   }

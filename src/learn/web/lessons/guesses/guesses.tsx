@@ -2,7 +2,7 @@ import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { Copy } from "../../../../console/web/ui/parts";
 import { chapterOf } from "../../../chapters/chapters";
-import { type Guessed, guessesText } from "../../../lessons/guesses";
+import { guessesText, type StoredGuess } from "../../../lessons/guesses";
 import { deleteGuesses, storedGuesses } from "./kept";
 
 /**
@@ -15,7 +15,7 @@ export function Page() {
   const right = guesses.length - wrong.length;
   return (
     <>
-      <h1>{headingOf(right, guesses.length)}</h1>
+      <h1>{scoreHeading(right, guesses.length)}</h1>
       <p className="lede">
         {guesses.length === 0
           ? "Guessing costs nothing, and every answer comes with an explanation."
@@ -54,12 +54,12 @@ export function Page() {
   );
 }
 
-function headingOf(right: number, all: number): string {
+function scoreHeading(right: number, all: number): string {
   if (all === 0) return "You have not guessed yet.";
   return right === all ? `All ${all} right on the first try.` : `${right} of ${all} right on the first try.`;
 }
 
-function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { guess: Guessed }) {
+function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { guess: StoredGuess }) {
   const title = chapterOf(chapter)?.title;
   return (
     <li>

@@ -1,5 +1,5 @@
 import type { Answer, ChapterRun } from "../../../chapters/chapter";
-import { createGuess, type Guessed, readGuesses, withGuess } from "../../../lessons/guesses";
+import { createGuess, readGuesses, type StoredGuess, withGuess } from "../../../lessons/guesses";
 import { readProgress, storeProgress } from "../progress";
 
 const STORAGE_KEY = "guesses";
@@ -8,9 +8,9 @@ const STORAGE_KEY = "guesses";
  * Answers given since the page was opened, in case the browser cannot store them; null if there are
  * none.
  */
-let sessionGuesses: readonly Guessed[] | null = null;
+let sessionGuesses: readonly StoredGuess[] | null = null;
 
-export function storedGuesses(): { readonly guesses: readonly Guessed[]; readonly problem: string } {
+export function storedGuesses(): { readonly guesses: readonly StoredGuess[]; readonly problem: string } {
   const { text, problem } = readProgress(STORAGE_KEY);
   const read = text === null ? [] : readGuesses(text);
   if (read === null && sessionGuesses === null)

@@ -4,7 +4,7 @@ import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
 import type { StoryStore } from "../../breakdown/store";
-import { openChapter, takeMove } from "../../stage/chapter-play";
+import { openChapter, playMove } from "../../stage/chapter-play";
 import { BrokerMark } from "../../stage/icons";
 import { Ask } from "../ask";
 import { PrimaryButton } from "../go";
@@ -37,7 +37,7 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   const take = (next: Move): void => {
     setGuess(null);
     void act(async () => {
-      const problem = await takeMove(store, next);
+      const problem = await playMove(store, next);
       if (problem !== null) throw problem;
     });
   };

@@ -8,7 +8,7 @@ import {
   partDurations,
   STOPS_QUESTION,
   type Stop,
-  stopsOf,
+  toStops,
   WRONG_GUESS_REPLIES,
 } from "../../../lessons/inside";
 import { explainBounds } from "../../../story/journey";
@@ -35,7 +35,7 @@ export function Stops({ store, onNext }: StepProps) {
   const [guess, setGuess] = useState<PathPart | null>(null);
   const { busy, error, act } = useAct();
   const journey = store.story?.journey.stops ?? [];
-  const stops = stopsOf(journey);
+  const stops = toStops(journey);
   const durations = partDurations(stops);
   const isFollowed = durations !== null && stops.some(({ part }) => part === "read");
   const follow = (): Promise<void> =>

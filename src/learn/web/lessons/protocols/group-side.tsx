@@ -1,11 +1,11 @@
-import { ownersOf, type Side, VICTIM } from "../../../lessons/protocols";
+import { type GroupState, ownersOf, VICTIM } from "../../../lessons/protocols";
 
 const TITLES = { classic: "Classic protocol", consumer: "Consumer protocol" } as const;
 
 /**
  * Shows the owner of each partition in one group, and what happened after a consumer was killed.
  */
-export function GroupSide({ side, nowNs }: { side: Side; nowNs: number }) {
+export function GroupSide({ side, nowNs }: { side: GroupState; nowNs: number }) {
   const { protocol, killedNs, takeoverNs, givenUp, lines } = side;
   const partitions = ownersOf(side).map((owner, partition) => ({ owner, partition }));
   const unownedClass = killedNs === null ? "is-free" : "is-orphan";

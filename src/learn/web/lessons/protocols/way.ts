@@ -1,8 +1,8 @@
 import { lazyRouteComponent } from "@tanstack/react-router";
-import type { Way } from "../ways";
+import type { LearningPath } from "../ways";
 
 /** The lesson about the group protocols. It is listed with the chapters, but has its own page. */
-export const PROTOCOLS_WAY: Way = {
+export const PROTOCOLS_WAY: LearningPath = {
   id: "protocols",
   name: "One death, two protocols",
   minutes: 3,

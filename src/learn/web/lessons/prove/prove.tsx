@@ -2,7 +2,7 @@ import { useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
 import { Copy, Loading } from "../../../../console/web/ui/parts";
 import { PROOF_TOPIC, proofLines, proofSteps } from "../../../lessons/proof-steps";
-import { Slip } from "../../stage/slip";
+import { ReceiptCard } from "../../stage/slip";
 import { Brokers } from "../brokers";
 import { Lines } from "../code/lines";
 import { PrimaryButton } from "../go";
@@ -28,7 +28,7 @@ export function Page() {
           <h1>Nothing is missing: each message was replicated before it was acknowledged.</h1>
           <p className="lede">Your program, your reader, a dead leader. Keep the receipt.</p>
         </div>
-        <Slip
+        <ReceiptCard
           receipt={{
             value: `${account.end} lines of my own`,
             lines: proofLines(account),

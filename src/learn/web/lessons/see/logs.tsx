@@ -1,5 +1,5 @@
 import { colourClass } from "../../../../console/web/ui/theme";
-import { Icon, shapeOf } from "../../stage/icons";
+import { brokerShape, Icon } from "../../stage/icons";
 
 interface LogsProps {
   readonly brokers: readonly number[];
@@ -20,7 +20,7 @@ export function Logs({ brokers, had, leader, dead }: LogsProps) {
         return (
           <li key={id} className={`${colourClass(id)} ${isDead ? "dead" : id === leader ? "leads" : ""}`}>
             <span className="k">
-              <Icon name={isDead ? "cross" : shapeOf(id)} />
+              <Icon name={isDead ? "cross" : brokerShape(id)} />
             </span>
             <b>Broker {id}</b>
             <span className="job">{isDead ? "killed" : id === leader ? (dead < 0 ? "leads" : "leads now") : ""}</span>

@@ -25,7 +25,7 @@ export function Page() {
   return moments === null ? null : <See moments={moments} />;
 }
 
-interface Chosen {
+interface SelectedEvent {
   readonly row: RowId;
   readonly index: number;
 }
@@ -35,7 +35,7 @@ function See({ moments }: { moments: MomentRuns }) {
   const [trials] = useState(() => new Trials(moments, SEED));
   const results = useSyncExternalStore(trials.subscribe, trials.getResults);
   const [step, setStep] = useState(0);
-  const [chosen, setChosen] = useState<Chosen>({ row: "whole", index: 0 });
+  const [chosen, setChosen] = useState<SelectedEvent>({ row: "whole", index: 0 });
   const [isPlaying, setPlaying] = useState(false);
   const { way, deaths, runningRow, problem } = results;
   const last = (way?.marks.length ?? 1) - 1;
@@ -79,7 +79,7 @@ function See({ moments }: { moments: MomentRuns }) {
     const lost = trials.results.deaths[row].findIndex((each) => each?.fate === "lost");
     setChosen(({ index }) => ({ row, index: lost < 0 ? index : lost }));
   };
-  const next = nextOf({ step, results, chosen, isPlaying, last });
+  const next = nextAction({ step, results, chosen, isPlaying, last });
   const act = (): void => {
     switch (next.do) {
       case "play":
@@ -120,7 +120,7 @@ function See({ moments }: { moments: MomentRuns }) {
               : withLeader(currentStep.heading)}
           </h1>
           <p className="lede">
-            {currentStep === undefined ? summaryOf(results, leader) : withLeader(currentStep.text)}
+            {currentStep === undefined ? summarizeTrials(results, leader) : withLeader(currentStep.text)}
           </p>
         </div>
         <div className="act">
@@ -197,10 +197,10 @@ interface NextAction {
 }
 
 /** Returns the next action, so that pressing Enter repeatedly advances through the whole lesson. */
-function nextOf(at: {
+function nextAction(at: {
   step: number;
   results: TrialResults;
-  chosen: Chosen;
+  chosen: SelectedEvent;
   isPlaying: boolean;
   last: number;
 }): NextAction {
@@ -221,7 +221,7 @@ function nextOf(at: {
 }
 
 /** Summarizes what the learner has tried and what has happened. */
-function summaryOf({ deaths, runs }: TrialResults, leader: number): string {
+function summarizeTrials({ deaths, runs }: TrialResults, leader: number): string {
   const lost = Object.values(deaths)
     .flat()
     .filter((death) => death?.fate === "lost").length;
