@@ -1,4 +1,4 @@
-// Formats the timestamps of records for people, in the time zone of the user's machine.
+// Formats record timestamps for display, in the user's time zone.
 
 const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
@@ -11,7 +11,7 @@ export function zoneName(): string {
  * Formats ms since 1970 as local date and time. Clients may write any number as a timestamp, so a
  * number outside the range of dates is returned unchanged.
  */
-export function momentText(ms: number): string {
+export function formatTimestamp(ms: number): string {
   return localIso(ms)?.replace("T", " ") ?? String(ms);
 }
 
@@ -19,7 +19,7 @@ export function momentText(ms: number): string {
  * Formats ms since 1970 for a date-and-time input, to the minute. Returns "" if the time is outside
  * the range of dates.
  */
-export function momentField(ms: number): string {
+export function formatTimestampInput(ms: number): string {
   return localIso(ms)?.slice(0, 16) ?? "";
 }
 
@@ -29,7 +29,7 @@ function localIso(ms: number): string | null {
   return Number.isNaN(local.getTime()) ? null : local.toISOString().replace("Z", "");
 }
 
-/** Formats ms since 1970 in UTC, for use by programs. */
+/** Formats ms since 1970 as an ISO timestamp in UTC. */
 export function momentIso(ms: number): string {
   const moment = new Date(ms);
   return Number.isNaN(moment.getTime()) ? String(ms) : moment.toISOString();

@@ -13,16 +13,18 @@ import { ProtocolWatch } from "./protocol-watch.js";
 import type { Target } from "./target.js";
 
 export type ReportedEvent = Omit<ConsoleEvent, "seq" | "tNs"> & { readonly tNs?: number };
-type Timed = Omit<ConsoleEvent, "seq">;
+type TimedEvent = Omit<ConsoleEvent, "seq">;
 
 const STORED_EVENTS_MAX = 8192;
 /** Maximum time between a request and a config change that is attributed to it, in ns. */
 const CAUSE_WINDOW_NS = 10e9;
-/** Maximum number of stored rebalances, and of stored clients that requested config changes. */
+/**
+ * Maximum number of stored rebalances, and also of stored clients that requested a config change.
+ */
 const STORED_CAUSES_MAX = 2000;
 /**
  * Time for which the console keeps receiving the brokers' events after the last watcher has left,
- * in ms. Brokers do no work for events that nobody receives.
+ * in ms. Disconnecting saves the brokers the work of publishing events.
  */
 const IDLE_CLOSE_MS = 30_000;
 
@@ -60,7 +62,7 @@ export class ConsoleFeed {
     },
   };
   private openSince = 0;
-  private readonly order: EventOrder<Timed>;
+  private readonly order: EventOrder<TimedEvent>;
   private kept: ConsoleEvent[] = [];
   private lastSeq = 0;
   private idle: ScheduledCall | null = null;
@@ -69,8 +71,9 @@ export class ConsoleFeed {
   private unsubscribe: (() => void) | null = null;
 
   /**
-   * With `followsAll`, the feed receives the events of all topics from the start. This is for
-   * simulated brokers, whose events are never late and whose run must not depend on watchers.
+   * Creates the feed. With `followsAll`, the feed receives the events of all topics from the start.
+   * This option is for simulated brokers, whose events are never late and whose run must not depend
+   * on watchers.
    */
   constructor(target: Target, followsAll = false) {
     this.target = target;
@@ -143,7 +146,7 @@ export class ConsoleFeed {
    * sorted into the order in which they happened.
    */
   add(event: ReportedEvent): void {
-    // Drop record events of topics that nobody watches. Most events are record events, because
+    // Drop record events of topics that no page is watching. Most events are record events, because
     // brokers report every batch.
     if (!this.followsAll && RECORD_KINDS.has(event.kind) && !this.topics.has(event.topic ?? "")) return;
     // A producer may commit a hundred transactions per second, so keep only aborts.
@@ -153,7 +156,7 @@ export class ConsoleFeed {
     else this.order.add(timed);
   }
 
-  private publish(event: Timed): void {
+  private publish(event: TimedEvent): void {
     if (this.changes.wasReported(event)) return;
     if (event.kind === "group") this.recordRebalance(event);
     const known = event.kind === "config" ? this.withRequester(event) : event;
@@ -163,7 +166,7 @@ export class ConsoleFeed {
     for (const watcher of [...this.watchers]) if (concerns(watcher, numbered)) watcher.onEvent(numbered);
   }
 
-  private recordRebalance({ cause = "", detail = {}, tNs }: Timed): void {
+  private recordRebalance({ cause = "", detail = {}, tNs }: TimedEvent): void {
     const hasNewEpoch = detail.rebalance === true;
     if (detail.state !== "PreparingRebalance" && !hasNewEpoch) return;
     // A classic group keeps its generation until the rebalance ends, but a consumer group begins
@@ -180,7 +183,7 @@ export class ConsoleFeed {
    * Adds the client that requested a config change to its event. All brokers report the change, but
    * only the broker that received the request knows the client.
    */
-  private withRequester(event: Timed): Timed {
+  private withRequester(event: TimedEvent): TimedEvent {
     const { type, name, proposed, client, principal, host } = event.detail ?? {};
     const key = `${type}/${name}`;
     const at = event.tNs;
@@ -282,7 +285,7 @@ export class ConsoleFeed {
     for (const stream of this.streams) stream.close();
     this.streams.length = 0;
     this.topics.clear();
-    // Rebalances are no longer observed, so the stored rebalances may become outdated.
+    // Rebalances are no longer observed, so clear the stored ones before they become outdated.
     this.rebalances.clear();
   }
 

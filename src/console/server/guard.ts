@@ -1,7 +1,7 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { MiddlewareHandler } from "hono";
 
-const LOOPBACK = new Set(["localhost", "127.0.0.1", "[::1]"]);
+const CANONICAL_LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 
 /**
  * Content security policy that forbids inline scripts and styles, connections to other hosts, and
@@ -20,7 +20,8 @@ const POLICY = [
 ].join("; ");
 
 /**
- * Returns the content security policy of a page with an inline style. It allows exactly this style.
+ * Returns the content security policy of a page with an inline style. The policy allows only that
+ * style.
  */
 export function pagePolicy(html: string): string {
   const [, style] = /<style>(.*?)<\/style>/s.exec(html) ?? [];
@@ -45,8 +46,12 @@ export interface GuardOptions {
   readonly token: string | null;
 }
 
-export function isLoopback(host: string): boolean {
-  return LOOPBACK.has(host) || host === "::1";
+/**
+ * Returns whether `host` is exactly localhost, 127.0.0.1 or ::1. This is deliberately stricter than
+ * `isLoopback` in src/core/base/network-address.ts, which accepts all of 127.0.0.0/8.
+ */
+export function isCanonicalLoopbackHost(host: string): boolean {
+  return CANONICAL_LOOPBACK_HOSTS.has(host) || host === "::1";
 }
 
 /**
@@ -57,7 +62,7 @@ export function isLoopback(host: string): boolean {
 export function guard({ host, token }: GuardOptions): MiddlewareHandler {
   return async (context, next) => {
     const authority = context.req.header("host") ?? "";
-    if (isLoopback(host) && !LOOPBACK.has(authority.replace(/:\d+$/, "")))
+    if (isCanonicalLoopbackHost(host) && !CANONICAL_LOOPBACK_HOSTS.has(authority.replace(/:\d+$/, "")))
       return context.text("The console accepts only requests to localhost, 127.0.0.1 or [::1].\n", 403);
     const origin = context.req.header("origin");
     if (origin !== undefined && origin !== `http://${authority}` && origin !== `https://${authority}`)
@@ -77,7 +82,7 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
       return context.text("A token is required: open the address that the console printed at startup.\n", 401);
     }
     if (context.req.method === "POST" && !(context.req.header("content-type") ?? "").startsWith("application/json"))
-      return context.text("The request must be JSON.\n", 415);
+      return context.text("The request's Content-Type must be application/json.\n", 415);
     context.header("Content-Security-Policy", THREAD_FILE.test(context.req.path) ? THREAD_POLICY : POLICY);
     context.header("X-Content-Type-Options", "nosniff");
     context.header("Referrer-Policy", "no-referrer");

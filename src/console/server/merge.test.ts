@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Limits, type Mergeable, mergeBackward, mergeForward, type Part, type ReadRound } from "./merge.js";
+import {
+  type Limits,
+  type Mergeable,
+  mergeBackward,
+  mergeForward,
+  type PartitionRead,
+  type ReadRound,
+} from "./merge.js";
 
 type Log = readonly Mergeable[];
 
@@ -26,7 +33,7 @@ function rounds(logs: readonly Log[], ends: readonly number[], give = 3, served 
     sizes,
     read: async (wanted) => {
       sizes.push(wanted.length);
-      const parts = new Map<number, Part<Mergeable>>();
+      const parts = new Map<number, PartitionRead<Mergeable>>();
       wanted.forEach(({ partition, offset, records }, index) => {
         const last = index < served ? Math.min(ends[partition], offset + give) : offset;
         const all = logs[partition].filter((each) => each.offset >= offset && each.offset < last);
@@ -108,7 +115,7 @@ for (const [direction, merge] of [
   });
 }
 
-test("all partitions are requested in one round, and not again while they have unmerged records", async () => {
+test("all partitions are requested together, and only when they have no unmerged records", async () => {
   const logs = Array.from({ length: 100 }, (_, partition) => log(partition, partition, 1000 + partition));
   const lengths = logs.map(() => 2);
   const { sizes, read } = rounds(logs, lengths, 10);

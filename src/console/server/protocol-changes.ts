@@ -24,8 +24,8 @@ const FROM_PROTOCOL = { via: "protocol" };
 
 /**
  * Returns events for the changes between two states of a partition. `count` returns the number of
- * the next metadata change. It replaces the partition epoch, which the protocol does not report to
- * clients.
+ * the next metadata change. This number is a substitute for the partition epoch, which the protocol
+ * does not report to clients.
  */
 export function partitionChanges(before: PartitionView, after: PartitionView, count: () => number): ReportedEvent[] {
   const changes: ReportedEvent[] = [];
@@ -84,8 +84,8 @@ function estimatePreviousEnd(before: PartitionView, after: PartitionView): numbe
 }
 
 /**
- * Keeps the last known end offsets of replicas that do not respond. They show how many records a
- * replica lost or gained when it returns.
+ * Keeps the last known end offsets of replicas that do not respond. These offsets show how many
+ * records a replica lost or gained when it returns.
  */
 export function withKnownEnds(before: PartitionView | undefined, after: PartitionView): PartitionView {
   return before === undefined ? after : { ...after, ends: { ...before.ends, ...after.ends } };
@@ -103,10 +103,10 @@ export function clusterChanges(before: ClusterView, after: ClusterView, watched:
       changes.push({ ...common, kind: "fenced", peer, cause: "the cluster's metadata no longer lists it" });
   for (const peer of after.brokers)
     if (!before.brokers.includes(peer)) changes.push({ ...common, kind: "unfenced", peer });
-  for (const topic of topicsOf(before))
-    if (!topicsOf(after).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
-  for (const topic of topicsOf(after))
-    if (!topicsOf(before).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
+  for (const topic of topicNames(before))
+    if (!topicNames(after).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
+  for (const topic of topicNames(after))
+    if (!topicNames(before).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
   for (const [name, place] of after.partitions) {
     const old = before.partitions.get(name);
     if (old === undefined || watched.has(name)) continue;
@@ -118,6 +118,6 @@ export function clusterChanges(before: ClusterView, after: ClusterView, watched:
   return changes;
 }
 
-function topicsOf(view: ClusterView): Set<string> {
+function topicNames(view: ClusterView): Set<string> {
   return new Set([...view.partitions.values()].map(({ topic }) => topic));
 }

@@ -4,8 +4,8 @@ import { Failure } from "../../admin/failure.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
 import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
-import { isLoopback } from "./guard.js";
-import { addressesOf, Target } from "./target.js";
+import { isCanonicalLoopbackHost } from "./guard.js";
+import { brokerAddresses, Target } from "./target.js";
 
 export interface ConsoleServer {
   readonly url: string;
@@ -20,7 +20,7 @@ export interface ConsoleOptions extends ClusterOptions {
 /** One of several clusters of a console. */
 export interface NamedCluster extends ClusterOptions {
   /**
-   * Name of the cluster in the header and in addresses. It may contain letters, digits, "-" and
+   * Name of the cluster in the page header and in URLs. It may contain letters, digits, "-" and
    * "_".
    */
   readonly name: string;
@@ -30,8 +30,8 @@ export interface NamedCluster extends ClusterOptions {
 }
 
 /**
- * Serves the console of a cluster that this program runs, either as processes or within itself. The
- * console can inject faults into its brokers.
+ * Serves the console of a cluster that this program runs, either as child processes or in-process.
+ * The console can inject faults into its brokers.
  */
 export function serveConsole(
   cluster: RunningCluster,
@@ -39,7 +39,7 @@ export function serveConsole(
   port: number,
   options: Omit<ConsoleOptions, "host" | "port"> = {},
 ): Promise<ConsoleServer> {
-  const target = new Target(addressesOf(cluster), cluster, options.readOnly ?? false, [], cluster.runtime);
+  const target = new Target(brokerAddresses(cluster), cluster, options.readOnly ?? false, [], cluster.runtime);
   return serveTargets([{ ...options, name: "", target }], host, port);
 }
 
@@ -48,7 +48,7 @@ export function serveConsoleOf(bootstrapServers: string, options: ConsoleOptions
   return serveConsoleOfAll([{ ...options, name: "", bootstrapServers }], options.host, options.port);
 }
 
-/** Serves one console for several clusters. The console opens with the first one. */
+/** Serves one console for several clusters. The console opens with the first cluster. */
 export function serveConsoleOfAll(
   clusters: readonly NamedCluster[],
   host: string,
@@ -67,7 +67,7 @@ interface ClusterTarget extends ClusterOptions {
 }
 
 function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
-  const token = isLoopback(host) ? null : randomBytes(18).toString("base64url");
+  const token = isCanonicalLoopbackHost(host) ? null : randomBytes(18).toString("base64url");
   const clusters = served.length === 1 ? [] : served.map(({ name }) => name);
   const common = { clusters, guard: { host, token } };
   const others = served.slice(1).map((each) => new ClusterPages(each.target, { ...each, ...common }));

@@ -1,6 +1,6 @@
 import type { ConsoleEvent, StoryBase } from "../../console/event.js";
 
-/** A broker, named by its role at the start of the chapter. `all` means every broker. */
+/** A broker, identified by its role at the start of the chapter. `all` means every broker. */
 export type Role = "leader" | "copy" | "third" | "all";
 
 /**
@@ -61,13 +61,13 @@ export type ChapterAction =
   | { readonly do: GroupStep; readonly member: string };
 
 /** An event that a move waits for. Fields that are absent match any value. */
-export interface Expected {
+export interface ExpectedEvent {
   readonly kind: ConsoleEvent["kind"];
   /** Name of another topic of the chapter; the chapter's own topic if omitted. */
   readonly topic?: string;
   readonly offset?: number;
   readonly cause?: string;
-  /** Broker to which the event belongs. */
+  /** Broker on which the event occurs. */
   readonly broker?: Exclude<Role, "all">;
   /** State of the process, program, group or transaction that the event is about. */
   readonly state?: string;
@@ -96,13 +96,13 @@ export interface Move {
   readonly id?: string;
   readonly button: string;
   readonly do: readonly ChapterAction[];
-  readonly expect: readonly Expected[];
+  readonly expect: readonly ExpectedEvent[];
   /** Events that must not occur before the next move. */
-  readonly never?: readonly Expected[];
+  readonly never?: readonly ExpectedEvent[];
   readonly say: string;
   /** Whether the move loses data. */
   readonly danger?: boolean;
-  /** Whether the move does not solve the problem. The chapter then starts over. */
+  /** Whether the move fails to solve the problem, in which case the chapter starts over. */
   readonly isTrap?: boolean;
 }
 
@@ -197,7 +197,7 @@ export function withBrokerIds(text: string, cast: Cast): string {
 
 const DETAIL_FIELDS = ["state", "name", "members", "equal"] as const;
 
-export function matches(event: ConsoleEvent, expected: Expected, cast: Cast): boolean {
+export function matches(event: ConsoleEvent, expected: ExpectedEvent, cast: Cast): boolean {
   const { detail = {} } = event;
   const { kind, offset, cause, broker, leader, notLeader, peer, isr, failed, unclean } = expected;
   // Skip proposals, because the controller may still reject them.
@@ -242,7 +242,10 @@ export function movesTo({ steps }: Chapter, id: string | null = null): readonly 
   return way;
 }
 
-/** The demonstration of a wrong answer, in another chapter where this answer is right. */
+/**
+ * The demonstration of a wrong answer. It plays another chapter, in which the answer would be
+ * right.
+ */
 export interface WhatIf {
   readonly answer: Answer;
   /** The chapter in which the learner gave the answer. */
@@ -290,7 +293,10 @@ export class ChapterRun {
     return this.move === null && this.completedMoves.at(-1)?.isTrap === true;
   }
 
-  /** Whether the learner has copied the message to another topic, whose events the page lacks. */
+  /**
+   * Whether the learner has copied the message to another topic, whose events the page does not
+   * receive.
+   */
   get isMoved(): boolean {
     return this.completedMoves.some((move) => move.do.some((action) => action.do === "make"));
   }
@@ -320,7 +326,7 @@ export class ChapterRun {
    * Returns whether every event that the move expects before the first event of this kind has
    * arrived.
    */
-  isReadyFor(kind: Expected["kind"]): boolean {
+  isReadyFor(kind: ExpectedEvent["kind"]): boolean {
     const at = this.move?.expect.findIndex((each) => each.kind === kind) ?? -1;
     return this.metEvents >= at;
   }
@@ -339,7 +345,7 @@ export class ChapterRun {
   }
 
   /** Returns whether the event matches the expected event. Events of other topics do not match. */
-  private isMet(expected: Expected, event: ConsoleEvent): boolean {
+  private isMet(expected: ExpectedEvent, event: ConsoleEvent): boolean {
     const topic = topicOf(expected.topic ?? this.chapter.id);
     // The chapter's consumer group has the same name as its topic.
     const about = event.kind === "group" ? event.detail?.group : event.topic;

@@ -16,17 +16,19 @@ export type ConsumerReport = {
   readonly group: string;
   readonly name: string;
   readonly state: "assigned" | "killed" | "failed";
-  /** Partitions that the coordinator's last response left the consumer, separated by commas. */
+  /**
+   * Partitions that the consumer owns after the coordinator's last response, separated by commas.
+   */
   readonly partitions: string;
 };
 
-/** One group, as its consumers and its coordinator have reported it. */
-export interface Side {
+/** The state of one consumer group, as reported by its consumers and its coordinator. */
+export interface GroupState {
   readonly protocol: GroupProtocol;
   group: string;
-  /** Partitions of each living consumer, by name. */
+  /** Partitions of each live consumer, by name. */
   readonly owned: Map<string, readonly number[]>;
-  /** Time at which the victim was killed, in ns; null while it lives. */
+  /** Time at which the consumer was killed, in ns; null until then. */
   killedNs: number | null;
   /** Time from the kill until the survivors owned all partitions, in ns; null until then. */
   takeoverNs: number | null;
@@ -38,34 +40,34 @@ export interface Side {
   problem: string | null;
 }
 
-function newSide(protocol: GroupProtocol, group: string): Side {
+function newGroupState(protocol: GroupProtocol, group: string): GroupState {
   return { protocol, group, owned: new Map(), killedNs: null, takeoverNs: null, givenUp: 0, lines: [], problem: null };
 }
 
 /** Returns the latest group of each protocol according to the events. */
-export function sidesOf(events: readonly ConsoleEvent[]): Side[] {
+export function sidesOf(events: readonly ConsoleEvent[]): GroupState[] {
   return PROTOCOLS.map((protocol) => {
-    let side = newSide(protocol, "");
+    let side = newGroupState(protocol, "");
     for (const event of events) {
       const { kind, topic, detail } = event;
       if (kind === "group" && detail?.group === side.group) applyGroupEvent(side, event);
       if (kind !== "program" || topic !== PROTOCOLS_TOPIC || detail?.protocol !== protocol) continue;
       const report = detail as ConsumerReport;
-      if (report.group !== side.group) side = newSide(protocol, report.group);
+      if (report.group !== side.group) side = newGroupState(protocol, report.group);
       applyReport(side, event, report);
     }
     return side;
   });
 }
 
-function applyGroupEvent(side: Side, event: ConsoleEvent): void {
+function applyGroupEvent(side: GroupState, event: ConsoleEvent): void {
   const { state, rebalance, members } = event.detail ?? {};
   if (state === "PreparingRebalance" || rebalance === true)
     addLine(side, event, `The coordinator starts a rebalance with ${members} members.`);
 }
 
-function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
-  // The result stays as it is, even if the consumers end afterwards.
+function applyReport(side: GroupState, event: ConsoleEvent, { name, state, partitions }: ConsumerReport): void {
+  // Keep the final result, even if the consumers stop afterwards.
   if (side.takeoverNs !== null) return;
   if (state === "failed") {
     side.problem = `${name} failed: ${event.cause}`;
@@ -91,12 +93,12 @@ function applyReport(side: Side, event: ConsoleEvent, { name, state, partitions 
   if (ownersOf(side).every((owner) => owner !== null)) side.takeoverNs = event.tNs - side.killedNs;
 }
 
-function addLine({ killedNs, takeoverNs, lines }: Side, { seq, tNs }: ConsoleEvent, text: string): void {
+function addLine({ killedNs, takeoverNs, lines }: GroupState, { seq, tNs }: ConsoleEvent, text: string): void {
   if (killedNs !== null && takeoverNs === null) lines.push({ seq, afterNs: tNs - killedNs, text });
 }
 
-/** Returns the living consumer that owns each partition, or null if there is none. */
-export function ownersOf({ owned }: Side): (string | null)[] {
+/** Returns the live consumer that owns each partition, or null if there is none. */
+export function ownersOf({ owned }: GroupState): (string | null)[] {
   return Array.from(
     { length: PARTITION_COUNT },
     (_, partition) => CONSUMERS.find((name) => owned.get(name)?.includes(partition)) ?? null,
@@ -105,12 +107,12 @@ export function ownersOf({ owned }: Side): (string | null)[] {
 
 export type Phase = "before" | "joining" | "shared" | "waiting" | "over";
 
-/** Returns how far the lesson has come in both groups. */
-export function phaseOf(sides: readonly Side[]): Phase {
+/** Returns the phase that the lesson has reached in both groups. */
+export function phaseOf(sides: readonly GroupState[]): Phase {
   if (sides.every(({ group }) => group === "") || sides.some(({ problem }) => problem !== null)) return "before";
   if (sides.every(({ takeoverNs }) => takeoverNs !== null)) return "over";
   if (sides.some(({ killedNs }) => killedNs !== null)) return "waiting";
-  const isShared = (side: Side): boolean =>
+  const isShared = (side: GroupState): boolean =>
     CONSUMERS.every(
       (name) => ownersOf(side).filter((owner) => owner === name).length === PARTITION_COUNT / CONSUMERS.length,
     );
@@ -151,8 +153,8 @@ export const PROTOCOLS_QUESTION = {
   ],
 } as const;
 
-/** Returns the answer to `PROTOCOLS_QUESTION` that the groups have given. */
-export function observedAnswer(sides: readonly Side[]): string {
+/** Returns the answer to `PROTOCOLS_QUESTION` that follows from the groups' behaviour. */
+export function observedAnswer(sides: readonly GroupState[]): string {
   const keeping = sides.filter(({ givenUp }) => givenUp === 0);
   return keeping.length === sides.length ? "both" : (keeping[0]?.protocol ?? "neither");
 }

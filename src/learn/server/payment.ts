@@ -2,11 +2,11 @@ import { ProducerTransaction } from "../../admin/producer-transaction.js";
 import { RecordSender } from "../../admin/record-sender.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import type { Target } from "../../console/server/target.js";
-import { announceRun, clientOf } from "./story-actions.js";
+import { announceRun, clientIdForRun } from "./story-actions.js";
 
 /**
- * Transactional id of the program. It is always the same, so a restarted program aborts the
- * transaction that it left open.
+ * Transactional id of the program. It never changes, so a restarted program aborts the transaction
+ * that it left open.
  */
 const TRANSACTIONAL_ID = "breakdown-bank";
 
@@ -14,7 +14,7 @@ export interface PaymentRequest {
   readonly topic: string;
   /** Values of the messages in the transaction, in order. */
   readonly values: readonly string[];
-  /** Producer run id of each message. */
+  /** Id of the producer run for each message. */
   readonly runs: readonly string[];
   /**
    * Whether the program commits the transaction. Otherwise it crashes after sending the messages,
@@ -30,7 +30,7 @@ export interface PaymentRequest {
 export async function runPayment(target: Target, feed: ConsoleFeed, request: PaymentRequest): Promise<object> {
   const { topic, values, runs, commits } = request;
   const place = { topic, partition: 0 };
-  const client = clientOf(runs[0]);
+  const client = clientIdForRun(runs[0]);
   const ports = await target.recordPorts();
   return target.as(client, async (admin) => {
     const transaction = new ProducerTransaction(admin, TRANSACTIONAL_ID);

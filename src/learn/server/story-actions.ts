@@ -14,8 +14,8 @@ import { buildBatch } from "../../core/protocol/records/builder.js";
 
 const DELIVERY_TIMEOUT_MS = 15_000;
 /**
- * Time limit for retries after an error that rarely resolves by itself, in ms: too few in-sync
- * replicas, no leader, or no response from the brokers.
+ * Time limit for retries, in ms, after an error that rarely resolves by itself (too few in-sync
+ * replicas, no leader, or no response from the brokers).
  */
 const STANDSTILL_LIMIT_MS = 4_000;
 /**
@@ -61,7 +61,7 @@ export async function ensureTopic(target: Target, name: string, replicas: number
  * Returns the client id of the producer that sends a run's record. This id also appears in the
  * brokers' events.
  */
-export function clientOf(run: string): string {
+export function clientIdForRun(run: string): string {
   return `holdfast-breakdown-${run}`;
 }
 
@@ -105,7 +105,7 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
     );
   const key = request.key === null ? null : encoder.encode(request.key);
   const crc = ports.digest.crc32c(value, 0, value.length);
-  const client = clientOf(run);
+  const client = clientIdForRun(run);
   if (feed.source === "events") {
     await feed.whenConnected(3_000);
     await feed.compareClocks();
@@ -188,7 +188,7 @@ const TOO_FEW_REPLICAS_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
 ]);
 
-/** Values for a producer that is not idempotent. */
+/** Producer id and epoch of a producer that is not idempotent. */
 const NO_PRODUCER_ID = { producerId: -1, producerEpoch: -1 };
 
 /** Thrown if the record no longer exists. */

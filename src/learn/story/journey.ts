@@ -32,8 +32,8 @@ export class Journey {
   private readonly found = new Map<string, JourneyMark>();
 
   /**
-   * Events that arrived before the event in which the leader reports the record's offset. This
-   * happens because each broker has its own event stream.
+   * Events that arrived before the event in which the leader reports the record's offset. Events
+   * can arrive out of order because each broker has its own event stream.
    */
   private early: ConsoleEvent[] = [];
 
@@ -52,7 +52,7 @@ export class Journey {
       ...mark,
       clock: mark.clock || this.clocks.of(mark.broker),
     }));
-    marks.sort((a, b) => stageOf(a.key) - stageOf(b.key) || a.tNs - b.tNs || a.seq - b.seq);
+    marks.sort((a, b) => stageIndex(a.key) - stageIndex(b.key) || a.tNs - b.tNs || a.seq - b.seq);
     if (marks.length === 0) return [];
     const begin = marks[0];
     const all = this.computeBounds(begin, marks);
@@ -123,7 +123,7 @@ export class Journey {
       marks,
       (mark) => {
         const byCause = caused.get(mark.key) as Bounds;
-        // If the measured time contradicts the order of cause and effect, ignore it.
+        // If the measured time contradicts the order of cause and effect, ignore the measurement.
         return exact.get(mark.key) ?? intersection(byCause, this.clocks.between(begin, mark)) ?? byCause;
       },
       exact,
@@ -138,7 +138,7 @@ export class Journey {
 }
 
 /**
- * The events that must precede each event, whatever the clocks show. The follower's id is appended
+ * The events that must precede each event, regardless of the clocks. The follower's id is appended
  * to keys that end with "-".
  */
 const CAUSES: Readonly<Record<string, readonly string[]>> = {
@@ -155,12 +155,12 @@ const CAUSES: Readonly<Record<string, readonly string[]>> = {
 };
 const STAGES = Object.keys(CAUSES);
 
-function kindOf(key: string): string {
+function kindFromKey(key: string): string {
   return key.replace(/\d+$/, "");
 }
 
-function stageOf(key: string): number {
-  return STAGES.indexOf(kindOf(key));
+function stageIndex(key: string): number {
+  return STAGES.indexOf(kindFromKey(key));
 }
 
 /**
@@ -178,8 +178,8 @@ function narrowBounds(
     if (!exact.has(key)) bounds.set(key, { low: Math.max(current.low, low), high: Math.min(current.high, high) });
   };
   const causesOf = ({ key }: JourneyMark): string[] => {
-    const follower = key.slice(kindOf(key).length);
-    return CAUSES[kindOf(key)]
+    const follower = key.slice(kindFromKey(key).length);
+    return CAUSES[kindFromKey(key)]
       .map((each) => (each.endsWith("-") ? each + follower : each))
       .filter((each) => bounds.has(each));
   };
@@ -220,7 +220,7 @@ export interface Verdict {
   readonly text: string;
 }
 
-/** Describes which failures the record can survive with its current replicas. */
+/** Describes which failures the record can survive, given its current replicas. */
 export function verdict(holders: readonly number[], isCommitted: boolean, fsync: boolean): Verdict {
   if (holders.length === 0) return { light: "red", text: "No replica is known to have it." };
   if (!isCommitted) return { light: "amber", text: "Not committed yet: it could be lost if the leader changes." };

@@ -10,8 +10,8 @@ import type { Story } from "./story.js";
 export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "free";
 
 /**
- * An offset in a broker's log, with the message that the broker has there. If it has none, the cell
- * shows the newest message that got this offset.
+ * An offset in a broker's log, with the message stored there. If the broker has no message at this
+ * offset, the cell shows the newest message that was assigned the offset.
  */
 export interface LogCell {
   readonly message: SentMessage;
@@ -25,7 +25,7 @@ export interface LogView {
   readonly cells: readonly LogCell[];
   /** Short text about the broker's role and whether it is in sync. */
   readonly role: string;
-  /** Whether the broker is in the ISR, so that the high watermark waits for it. */
+  /** Whether the broker is in the ISR, in which case the high watermark waits for it. */
   readonly isInSync: boolean;
 }
 
@@ -43,14 +43,14 @@ export function watermarkIn(story: Story, messages: readonly SentMessage[]): Wat
   return { offset: hw, after: messages.filter(({ offset }) => offset !== null && offset < hw).length };
 }
 
-/** Returns the offset that the next message will get. */
-export function nextOffsetOf({ hw, lanes, leader }: Story): number {
+/** Returns the offset that the next message will be assigned. */
+export function nextMessageOffset({ hw, lanes, leader }: Story): number {
   return Math.max(0, hw, lanes.get(leader)?.end ?? 0);
 }
 
 /**
- * Returns the newest message at each offset. Of the messages without an offset, only the last one
- * is included, because the others were rejected.
+ * Returns the newest message at each offset. Of the messages without an offset, only the last is
+ * included, because the earlier messages were rejected.
  */
 export function newestOf(play: Play): readonly SentMessage[] {
   return play.messages.filter((message) =>
@@ -65,12 +65,12 @@ export function logViewOf(play: Play, story: Story, lane: Lane, messages: readon
     // A former leader keeps its own message at this offset until it truncates its log.
     const message = rivals.find((each) => play.isOn(lane, each)) ?? newest;
     const replaced = rivals.filter((other) => other !== message && play.hasEverHad(lane, other));
-    return { message, state: stateOf(play, story, lane, message), replaced };
+    return { message, state: cellState(play, story, lane, message), replaced };
   });
-  return { cells, role: roleOf(play, story, lane), isInSync: story.isr.includes(lane.id) };
+  return { cells, role: describeRole(play, story, lane), isInSync: story.isr.includes(lane.id) };
 }
 
-function stateOf(play: Play, story: Story, lane: Lane, message: SentMessage): CellState {
+function cellState(play: Play, story: Story, lane: Lane, message: SentMessage): CellState {
   if (message.offset === null) return "free";
   if (story.isDeleted) return "deleted";
   if (play.isOn(lane, message)) return "here";
@@ -87,7 +87,7 @@ function isFetchable(play: Play, story: Story, lane: Lane, message: SentMessage)
   return play.isOn(leader, message);
 }
 
-function roleOf(play: Play, story: Story, lane: Lane): string {
+function describeRole(play: Play, story: Story, lane: Lane): string {
   const { id, state, faultLabel } = lane;
   const newest = newestOf(play).filter(({ offset }) => offset !== null);
   const isBehind = newest.some((message) => !play.isOn(lane, message) && isFetchable(play, story, lane, message));

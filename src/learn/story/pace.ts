@@ -7,7 +7,7 @@ const LIVE_MS = 1_000;
 const FACTORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000];
 
 /** Returns the factor by which a scene of this duration is slowed down. */
-export function slowdownOf(ms: number): number {
+export function slowdownFactor(ms: number): number {
   if (ms >= LIVE_MS) return 1;
   return FACTORS.find((factor) => ms * factor >= SCENE_MS_MIN) ?? FACTORS[FACTORS.length - 1];
 }
@@ -22,9 +22,9 @@ export interface ShownPartition {
 }
 
 /**
- * Returns a function that recognizes the end of the scene that starts with `event`. A message's
- * scene ends when the message is acknowledged or rejected, and the scene of a leader's death ends
- * when another broker leads. Returns null if the event starts no such scene.
+ * Returns a predicate for the event that ends the scene started by `event`, or null if `event`
+ * starts no scene. A message's scene ends when the message is acknowledged or rejected. The scene
+ * of a leader's failure ends when another broker becomes leader.
  */
 export function sceneEndAfter(event: ConsoleEvent, shown: ShownPartition): ((later: ConsoleEvent) => boolean) | null {
   const isOwn = (each: ConsoleEvent): boolean => each.topic === shown.topic && each.partition === shown.partition;

@@ -11,7 +11,7 @@ export type Light = "dark" | "lit" | "amber" | "red";
 export interface Station {
   readonly title: string;
   light: Light;
-  /** Number of the event that last changed the light; 0 if there was none. */
+  /** Sequence number of the event that last changed the light; 0 if there was none. */
   seq: number;
   note: string;
 }
@@ -43,7 +43,7 @@ export interface Lane {
   faultLabel: string;
   /** Log end offset; −1 if unknown. */
   end: number;
-  /** High watermark as this replica knows it; −1 if unknown. */
+  /** High watermark as known to this replica; −1 if unknown. */
   hw: number;
   /** First offset of the latest append, which the page highlights. */
   appendedFrom: number;
@@ -125,16 +125,16 @@ export const TRACKER_STEPS = [
   ["Final", "Delivered", "All up", 0],
 ] as const;
 
-export function darkStations(): Station[] {
+export function initialStations(): Station[] {
   return STATIONS.map((title) => ({ title, light: "dark", seq: 0, note: "" }));
 }
 
-export function darkRows(): Row[] {
+export function initialRows(): Row[] {
   const nothing = { light: "dark", message: "", brokers: "", result: "", evidence: [], seq: 0 } as const;
   return ACTIONS.map((action, index) => ({ step: index + 1, action, ...nothing, evidence: [] }));
 }
 
-export function darkTracker(): TrackerStep[] {
+export function initialTracker(): TrackerStep[] {
   return TRACKER_STEPS.map(([when, expectedMessage, expectedBrokers]) => {
     const nothing = { message: "", brokers: "", light: "dark", brokersLight: "dark" } as const;
     return { when, expectedMessage, expectedBrokers, ...nothing };

@@ -5,7 +5,7 @@ import { Play } from "./play.js";
 import { Story } from "./story.js";
 import { BASE } from "./story.test.support.js";
 import { answersOf, pageTextsOf } from "./telling.js";
-import { termsOf } from "./terms.js";
+import { explainTerms } from "./terms.js";
 
 const MS = 1e6;
 const THREE_BROKERS: StoryBase = {
@@ -114,7 +114,7 @@ test("the story leads from the first message to the last scene, with one suggest
   assert.equal(pageTextsOf(page.play, page.story, page.base).heading, "Broker 3 is back. It missed one.");
   page.partition(4900, 1, 1, [1, 2, 3]);
   assert.equal(page.suggestion, "end: Try acks=1");
-  const terms = termsOf(page.play, page.story, (ns) => `${ns / MS} ms`);
+  const terms = explainTerms(page.play, page.story, (ns) => `${ns / MS} ms`);
   assert.deepEqual(
     terms.map(({ name, here }) => `${name}: ${here}`),
     [
@@ -155,7 +155,7 @@ test("if a death is reported after the election, the time without a leader is ze
   assert.deepEqual([page.story.outage?.leaderNs, page.story.outageText], [page.story.outage?.fromNs, "0.00 ms"]);
 });
 
-test("the story continues if a follower dies, and does not call a message lost while brokers are only down", () => {
+test("the story does not report a message as lost while brokers are merely down", () => {
   const page = new Page();
   page.request(0, 3, "hello", 0);
   page.copy(1, 3, 1, 0);
@@ -172,7 +172,7 @@ test("the story continues if a follower dies, and does not call a message lost w
   assert.match(pageTextsOf(page.play, page.story, page.base).why, /not lost/);
 });
 
-test("while a broker is missing, the page suggests its return instead of killing the leader", () => {
+test("while a broker is missing, the page suggests restoring it instead of killing the leader", () => {
   const processes = THREE_BROKERS.processes.map((each) => (each.broker === 1 ? { ...each, state: "killed" } : each));
   const view = THREE_BROKERS.view && { ...THREE_BROKERS.view, isr: [3, 2] };
   const page = new Page({ ...THREE_BROKERS, processes, view });
@@ -204,7 +204,7 @@ test("while a broker is missing, the page suggests its return instead of killing
   assert.equal(page.suggestion, "break: Resume broker 2");
 });
 
-test("in a cluster of two brokers, where nobody can take over, killing the leader is only an alternative", () => {
+test("in a cluster of two brokers, which cannot fail over, killing the leader is offered but not suggested", () => {
   const page = new Page(BASE);
   page.request(0, 1, "hello", 0);
   page.copy(1, 1, 2, 0);
@@ -217,7 +217,7 @@ test("in a cluster of two brokers, where nobody can take over, killing the leade
   assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, [kill]);
 });
 
-test("the return of a broker is over when it is in sync, even if another broker is still down", () => {
+test("a broker's recovery is complete when it is in sync, even if another broker is still down", () => {
   const page = new Page();
   page.request(0, 3, "hello", 0);
   page.copy(1, 3, 1, 0);

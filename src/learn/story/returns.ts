@@ -2,12 +2,9 @@ import type { ConsoleEvent } from "../../console/event.js";
 import { type Evidence, formatMs } from "./parts.js";
 
 /** The return of a failed broker, from the start of its process until it has caught up. */
-interface Return {
+interface BrokerReturn {
   readonly startedNs: number;
-  /**
-   * The event with which the return began, worded as the end of a sentence, such as "it was
-   * unfenced".
-   */
+  /** Description of the event that began the return, as a clause such as "it was unfenced". */
   readonly began: string;
   /** Log end offset when the broker failed; −1 if unknown. */
   readonly endBefore: number;
@@ -18,7 +15,7 @@ interface Return {
   from: number | null;
   bytes: number;
   records: number;
-  /** Time at which the broker had caught up with its leader; null until then. */
+  /** Time at which the broker caught up with its leader; null until then. */
   caughtUpNs: number | null;
   end: number;
 }
@@ -29,7 +26,7 @@ interface Return {
  */
 export class ReturnTracker {
   private readonly endsBefore = new Map<number, number>();
-  private readonly returns = new Map<number, Return>();
+  private readonly returns = new Map<number, BrokerReturn>();
 
   clear(): void {
     this.endsBefore.clear();
@@ -42,7 +39,7 @@ export class ReturnTracker {
   }
 
   /**
-   * Called when a broker is fenced. A restarted broker stays fenced until it is registered, which
+   * Called when a broker is fenced. A restarted broker is fenced until it has registered, but this
    * does not count as another failure.
    */
   onFenced(broker: number, end: number): void {
@@ -92,14 +89,15 @@ export class ReturnTracker {
   }
 
   /**
-   * Called when the broker is in the ISR again. The broker's own event about this may be missing.
+   * Called when the broker has rejoined the ISR. The broker's own event about catching up may be
+   * missing.
    */
   onInSync(broker: number, tNs: number): void {
     const known = this.returns.get(broker);
     if (known !== undefined) this.finish(known, tNs, known.end);
   }
 
-  private finish(known: Return, tNs: number, end: number): void {
+  private finish(known: BrokerReturn, tNs: number, end: number): void {
     known.caughtUpNs ??= tNs;
     known.end = Math.max(known.end, end);
   }
@@ -112,13 +110,13 @@ export class ReturnTracker {
   }
 }
 
-function describeLog({ from, endBefore }: Return): string {
+function describeLog({ from, endBefore }: BrokerReturn): string {
   if (from === null) return endBefore < 0 ? "missed nothing" : `ended at ${endBefore}: not truncated, nothing missed`;
   if (endBefore > from) return `ended at ${endBefore}, truncated to ${from}`;
   return endBefore < 0 ? `continues at ${from}` : `ended at ${endBefore}: not truncated`;
 }
 
-function describeCatchUp({ startedNs, began, caughtUpNs, bytes, records, end }: Return): string {
+function describeCatchUp({ startedNs, began, caughtUpNs, bytes, records, end }: BrokerReturn): string {
   if (caughtUpNs === null) return "not yet";
   const what = records === 1 ? "1 record" : `${records} records`;
   const size = bytes > 0 ? `${bytes} bytes, ` : "";

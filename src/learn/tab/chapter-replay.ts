@@ -15,20 +15,21 @@ interface TimedEvent {
 export function replayChapter(run: ChapterRun, script: Script, events: readonly TimedEvent[]): void {
   let applied = 0;
   const applyUpTo = (us: Moment): void => {
-    // An event at the moment of an action may be its effect, such as the exit of a killed process.
-    // Unless a move is in progress, the action's move must therefore begin first.
+    // An event with the same time as an action may be caused by that action, such as the exit of a
+    // killed process. So unless a move is in progress, begin the action's move before applying the
+    // event.
     while (applied < events.length && (events[applied].us < us || (events[applied].us === us && run.move !== null)))
       run.apply(events[applied++].event);
   };
   for (const action of script) {
     applyUpTo(action.at);
-    const move = run.move === null ? moveOf(run, action) : undefined;
+    const move = run.move === null ? findMove(run, action) : undefined;
     if (move !== undefined) run.begin(move);
   }
   applyUpTo(Number.POSITIVE_INFINITY);
 }
 
-function moveOf(run: ChapterRun, command: Command): Move | undefined {
+function findMove(run: ChapterRun, command: Command): Move | undefined {
   return run.step?.moves.find(
     ({ do: [action] }) => action.do !== "await" && isExpected(requestFor(action, run), command),
   );

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { crc32c } from "../../core/base/crc32c.js";
 import { SeededRandom } from "../../core/base/random.js";
 import { CHAPTERS } from "../chapters/chapters.js";
-import { type Link, LinkFailure, readLink, releaseOf, writeLink } from "./link.js";
+import { type Link, LinkFailure, parseRelease, readLink, writeLink } from "./link.js";
 import type { Action, Command } from "./protocol.js";
 
 const HALF_AN_HOUR = (1_800_000_001).toString(36);
@@ -58,7 +58,7 @@ test("a random run can be restored from its link", () => {
   }
 });
 
-test("a damaged link is rejected with a clear error, or is still a valid link within the limits", () => {
+test("a damaged link is either rejected with a clear error or parsed as a valid link within the limits", () => {
   for (let seed = 1; seed <= 600; seed++) {
     const random = new SeededRandom(seed);
     const letters = [...writeLink(randomLink(random))];
@@ -86,7 +86,7 @@ test("an invalid link is rejected with the reason", () => {
     ["hello", /does not begin with a release/],
     ["", /does not begin with a release/],
     [text.replace("/-/", "/nowhere/"), /unknown chapter "nowhere"/],
-    ["x".repeat(20_000), /too long: 20000 characters, of 16000 allowed/],
+    ["x".repeat(20_000), /too long: 20000 characters, but the limit is 16000/],
     ["0.1.0/1/-/0K1/zzzzzzz/00000000", /invalid number .*the maximum is 3600000000/],
     [`0.1.0/1/-/${HALF_AN_HOUR}K1/${HALF_AN_HOUR}/00000000`, /more than 60 minutes/],
     [`0.1.0/1/-/${Array.from({ length: 501 }, () => "0K1").join(".")}/0/00000000`, /more than 500 actions/],
@@ -96,7 +96,7 @@ test("an invalid link is rejected with the reason", () => {
 });
 
 test("the release can be read from any link, whatever the format of the rest", () => {
-  assert.equal(releaseOf("0.2.0-rc.1/whatever"), "0.2.0-rc.1");
+  assert.equal(parseRelease("0.2.0-rc.1/whatever"), "0.2.0-rc.1");
 });
 
 test("a run with a command that links do not support is rejected", () => {

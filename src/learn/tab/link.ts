@@ -14,10 +14,7 @@ import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } fr
  * base64url. The letters represent known commands, so a link never contains paths.
  */
 export interface Link {
-  /**
-   * Release whose brokers played the run. With the same seed, another release may behave
-   * differently.
-   */
+  /** Release that recorded the run. With the same seed, another release may behave differently. */
   readonly release: string;
   readonly seed: number;
   /** Id of the chapter that is being played; null for the first page's own story. */
@@ -30,8 +27,8 @@ export interface Link {
 }
 
 /**
- * Maximum length of a link. Browsers and messengers accept longer links, but no run made by hand
- * comes close to this length.
+ * Maximum length of a link. Browsers and messengers accept longer links, but no manually created
+ * run comes close to this length.
  */
 const LENGTH_MAX = 16_000;
 const SEED_MAX = 2 ** 32 - 1;
@@ -48,7 +45,7 @@ export function writeLink(link: Link): string {
   const actions: string[] = [];
   for (const { at, path, body } of script) {
     const command = { path, body };
-    const subject = topicOf(command);
+    const subject = commandPartition(command);
     if (subject !== null && !context.isAt(subject)) {
       actions.push(`0G${context.moveTo(subject)}`);
     }
@@ -61,15 +58,17 @@ export function writeLink(link: Link): string {
     "/",
   );
   if (text.length > LENGTH_MAX)
-    throw new LinkFailure(`This run is too long for a link: ${text.length} characters, of ${LENGTH_MAX} allowed.`);
+    throw new LinkFailure(
+      `This run is too long for a link: ${text.length} characters, but the limit is ${LENGTH_MAX}.`,
+    );
   return text;
 }
 
 /**
- * Returns the release in a link. It reads nothing else, because other releases may use a different
- * format for the rest.
+ * Returns the release in a link. The rest of the link is not parsed, because other releases may use
+ * a different format.
  */
-export function releaseOf(text: string): string {
+export function parseRelease(text: string): string {
   const [release] = text.split("/", 1);
   if (!/^\d+\.\d+\.\d+[\w.+-]*$/.test(release)) throw damagedLink("it does not begin with a release");
   return release;
@@ -77,8 +76,8 @@ export function releaseOf(text: string): string {
 
 export function readLink(text: string): Link {
   if (text.length > LENGTH_MAX)
-    throw new LinkFailure(`This link is too long: ${text.length} characters, of ${LENGTH_MAX} allowed.`);
-  const release = releaseOf(text);
+    throw new LinkFailure(`This link is too long: ${text.length} characters, but the limit is ${LENGTH_MAX}.`);
+  const release = parseRelease(text);
   const parts = text.split("/");
   if (parts.length !== 6) throw damagedLink(parts.length < 6 ? "its end is missing" : "it has extra data at its end");
   const [, seed, chapterId, actions, restUs, hash] = parts;
@@ -108,7 +107,7 @@ export function readLink(text: string): Link {
   return { release, seed: decodeNumber(seed, SEED_MAX), chapter, script, us, hash };
 }
 
-interface Subject {
+interface LinkPartition {
   readonly topic: string;
   readonly partition: number;
 }
@@ -117,7 +116,7 @@ interface Subject {
  * Values that actions in a link refer to: the current topic and partition, and the texts sent so
  * far.
  */
-class LinkContext implements Subject {
+class LinkContext implements LinkPartition {
   topic: string;
   partition = 0;
   /** Texts of the producer's runs, in the order of their numbers, which start at 1. */
@@ -127,7 +126,7 @@ class LinkContext implements Subject {
     this.topic = chapter === null ? "breakdown" : `lesson-${chapter}`;
   }
 
-  isAt({ topic, partition }: Subject): boolean {
+  isAt({ topic, partition }: LinkPartition): boolean {
     return this.topic === topic && this.partition === partition;
   }
 
@@ -135,7 +134,7 @@ class LinkContext implements Subject {
    * Changes the current topic and partition. Returns the fields that represent this change in a
    * link.
    */
-  moveTo({ topic, partition }: Subject): string {
+  moveTo({ topic, partition }: LinkPartition): string {
     this.topic = topic;
     this.partition = partition;
     return `${partition.toString(36)},${encodeText(topic)}`;
@@ -154,9 +153,12 @@ interface CommandFormat {
 
 const MIN_INSYNC = "min.insync.replicas";
 const RESET = /^\/api\/groups\/([^/]+)\/reset$/;
-/** Paths of commands without fields. They share a letter, because all letters are in use. */
+/**
+ * Paths of commands without fields. These commands share one letter in a link, because no other
+ * letters are free.
+ */
 const BODILESS_PATHS = ["/api/experiment/stale", "/api/protocols/start", "/api/protocols/kill"];
-/** Possible values of `saves` in a `cook` action, which a link contains as numbers. */
+/** Possible values of `saves` in a `cook` action, which a link encodes by their index. */
 const COMMIT_TIMES: readonly unknown[] = ["after", "before", "never"];
 
 const encodeNumber = (value: unknown): string => (typeof value === "number" ? value.toString(36) : "");
@@ -203,7 +205,7 @@ function readFormat(path: string): CommandFormat {
       const value = sent[Number(name) - 1];
       if (name !== "" && value === undefined)
         throw damagedLink(`it reads the message of run ${name}, which does not exist`);
-      const sentCrc = value === undefined ? null : crcOf(value);
+      const sentCrc = value === undefined ? null : computeCrc(value);
       const group = named === "" ? {} : { group: decodeText(named) };
       const isolation = isCommitted === undefined ? {} : { isolation: "read_committed" };
       return {
@@ -350,12 +352,12 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
 };
 
 /**
- * Returns the topic and partition of a command. Returns null if it has none, or if its own fields
- * contain them.
+ * Returns the topic and partition of a command. Returns null if the command has no topic, or
+ * encodes the topic in its own fields.
  */
-function topicOf({ path, body }: Command): Subject | null {
+function commandPartition({ path, body }: Command): LinkPartition | null {
   const { topic, partition = 0, only } = body as Fields;
-  if (RESET.test(path)) return (only ?? null) as Subject | null;
+  if (RESET.test(path)) return (only ?? null) as LinkPartition | null;
   if (
     /^\/api\/(run|read|read-each|story\/topic|chapter|kitchen|team|payment|experiment\/unclean)$/.test(path) &&
     typeof topic === "string"
@@ -405,7 +407,7 @@ function decodeNumber(text: string | undefined, max: number = Number.MAX_SAFE_IN
   return number;
 }
 
-function crcOf(text: string): number {
+function computeCrc(text: string): number {
   const bytes = new TextEncoder().encode(text);
   return crc32c(bytes, 0, bytes.length);
 }

@@ -7,7 +7,7 @@ import { bytesText, count, DialogForm, ErrorNote, errorOf, FieldError } from "..
 import { type Column, Table } from "../ui/table";
 import { refetchInterval } from "./refetch-interval";
 
-/** One limit of a client. */
+/** One quota limit of a client. */
 interface Limit {
   readonly clients: QuotaReport["clients"];
   readonly name: string;
@@ -28,7 +28,7 @@ export function Quotas({ readOnly }: { readOnly: boolean }) {
     all.map((limit): Limit => ({ clients, ...limit })),
   );
   const columns: readonly Column<Limit>[] = [
-    { title: "Client", cell: ({ clients }) => textOf(clients) },
+    { title: "Client", cell: ({ clients }) => describeClients(clients) },
     { title: "Limit", cell: ({ name }) => LIMITS[name]?.title ?? name },
     { title: "Value", isNumber: true, cell: valueText },
     {
@@ -73,13 +73,13 @@ const LIMITS: Readonly<Record<string, { readonly title: string; readonly unit: s
   connection_creation_rate: { title: "New connections", unit: "connections per second per broker" },
 };
 
-/** The only limit for IP addresses. It does not apply to users or client ids. */
+/** Name of the only quota for IP addresses. It does not apply to users or client ids. */
 const IP_LIMIT = "connection_creation_rate";
 
 const CLIENTS = { user: "User", "client-id": "Client id", ip: "IP address" } as const;
 const TYPES = Object.keys(CLIENTS) as QuotaClient["type"][];
 
-function textOf(clients: readonly QuotaClient[]): string {
+function describeClients(clients: readonly QuotaClient[]): string {
   return clients.map(({ type, name }) => `${CLIENTS[type]} ${name ?? "(default)"}`).join(", ");
 }
 
@@ -88,11 +88,13 @@ function valueText({ name, value }: Limit): string {
   return name === "request_percentage" ? `${value}%` : `${count(value)}/s`;
 }
 
-/** Name that means all clients without a quota of their own. */
+/**
+ * Wildcard name for the default quota, which applies to all clients without a quota of their own.
+ */
 const EVERY = "*";
 
-/** Returns the options with which commands name a client. */
-function optionsOf(clients: readonly QuotaClient[]): string[] {
+/** Returns the command-line options that identify a client. */
+function clientOptions(clients: readonly QuotaClient[]): string[] {
   return clients.flatMap(({ type, name }) => [`--${type}`, name ?? EVERY]);
 }
 
@@ -153,7 +155,7 @@ function SetQuota({ onClose }: { onClose(): void }) {
       <Equivalent
         words={[
           ...["quota", "set"],
-          ...(clients.length === 0 ? ["--user", "NAME"] : optionsOf(clients)),
+          ...(clients.length === 0 ? ["--user", "NAME"] : clientOptions(clients)),
           ...(limits.length === 0 ? [`${possible[0]}=N`] : limits.map(({ name, value }) => `${name}=${value}`)),
         ]}
       />
@@ -166,9 +168,10 @@ function RemoveQuota({ limit, onClose }: { limit: Limit; onClose(): void }) {
   return (
     <DialogForm title="Remove this quota" action="Remove it" isDanger work={work} onClose={onClose}>
       <p>
-        {textOf(limit.clients)} is no longer limited to {valueText(limit)} ({limit.name}), unless a default applies.
+        {describeClients(limit.clients)} is no longer limited to {valueText(limit)} ({limit.name}), unless a default
+        applies.
       </p>
-      <Equivalent words={["quota", "delete", ...optionsOf(limit.clients), limit.name]} />
+      <Equivalent words={["quota", "delete", ...clientOptions(limit.clients), limit.name]} />
     </DialogForm>
   );
 }

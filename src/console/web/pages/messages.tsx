@@ -1,14 +1,14 @@
 import { useQuery } from "@tanstack/react-query";
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useMemo, useState } from "react";
-import { momentField, zoneName } from "../../moment";
+import { formatTimestampInput, zoneName } from "../../moment";
 import type { MergedSlice, Message, Slice, Topic } from "../../shapes";
 import { CopyRows, MergedNotes, MergedPaging, mergedSentence, Problems } from "../messages/all-partitions";
 import { type Filter, useFilter } from "../messages/filter";
-import { ALL, fetchMerged, mergedFrom, mergedScan, useMergedTail } from "../messages/merged";
+import { ALL, fetchMerged, mergedScan, parseMergedFrom, useMergedTail } from "../messages/merged";
 import { Produce } from "../messages/produce";
 import { RecordList } from "../messages/record-list";
-import { countCut, partitionScan, type Scan, useScan } from "../messages/scan";
+import { countTruncated, partitionScan, type Scan, useScan } from "../messages/scan";
 import { messagesPath, type Tail, useTail } from "../messages/tail";
 import { TopicField } from "../messages/topic-field";
 import { type ApiError, ask } from "../ui/api";
@@ -41,13 +41,13 @@ export function Page() {
     queryKey: ["messages", topic, partition, from, isFiltered],
     queryFn: () => ask<Slice>(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isFiltered)),
     enabled: isReading && !isAll,
-    // Keep showing the records while the same records are loaded with longer fields for a filter.
+    // Keep showing the records while they are reloaded with longer fields for a filter.
     placeholderData: (old, query) =>
       query?.queryKey.slice(1, 4).join() === [topic, partition, from].join() ? old : undefined,
   });
   const merged = useQuery({
     queryKey: ["merged", topic, from, isFiltered],
-    queryFn: () => fetchMerged({ topic, ...mergedFrom(from), limit: RECORDS_PER_PAGE, whole: isFiltered }),
+    queryFn: () => fetchMerged({ topic, ...parseMergedFrom(from), limit: RECORDS_PER_PAGE, whole: isFiltered }),
     enabled: isReading && isAll,
     placeholderData: (old, query) => (query?.queryKey.slice(1, 3).join() === [topic, from].join() ? old : undefined),
   });
@@ -65,7 +65,7 @@ export function Page() {
   const records = tail ? live.records : read;
   const filtered = useFilter(filter, records);
   const shown = scan === null || tail ? filtered.shown : scan.found;
-  /** Changes the page's address. An undefined value restores the default. */
+  /** Changes the page's URL. An undefined value restores the default. */
   const set = (change: Record<string, string | undefined>) => {
     scanning.clear();
     void navigate({ search: (old) => ({ ...old, ...change }) });
@@ -94,7 +94,7 @@ export function Page() {
           <button
             type="button"
             disabled={shown.length === 0}
-            onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", linesOf(shown))}
+            onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", recordsToLines(shown))}
           >
             Export {count(shown.length)} as JSON lines
           </button>
@@ -177,10 +177,10 @@ export function Page() {
           {isAll && !tail && scan === null && merged.data !== undefined ? (
             <MergedNotes slice={merged.data} isPaged={isPositioned(from)} isReversed={isReversed} />
           ) : null}
-          <CutWarning
+          <TruncationWarning
             isFiltered={isFiltered}
             isTail={tail}
-            cut={scan?.cut ?? (reading.isPlaceholderData ? 0 : countCut(records))}
+            cut={scan?.cut ?? (reading.isPlaceholderData ? 0 : countTruncated(records))}
           />
           {shown.length > 0 ? (
             <RecordList
@@ -221,8 +221,8 @@ const NONE: readonly Message[] = [];
 const NO_TOPICS: readonly Topic[] = [];
 
 /**
- * Returns the partition that is shown first: all partitions if there are several. Returns "" while
- * their number is unknown.
+ * Returns the partition that is initially shown, which is "all" if the topic has several. Returns
+ * "" while the number of partitions is unknown.
  */
 function defaultPartition(topic: Topic | undefined, from: string, isPending: boolean): string {
   if (/^\d+$/.test(from)) return "0";
@@ -265,7 +265,7 @@ function mergedRange(slice: MergedSlice | undefined, from: string): SearchOption
  */
 function searchStart(from: string, slice: MergedSlice | undefined) {
   if (from.startsWith("after:")) return { from: "after", positions: slice?.low ?? [] } as const;
-  const requested = mergedFrom(from);
+  const requested = parseMergedFrom(from);
   return requested.from === "time" ? requested : ({ from: "oldest" } as const);
 }
 
@@ -276,7 +276,10 @@ interface PartitionFieldProps {
   onChange(partition: string): void;
 }
 
-/** Chooses one or all partitions. If there are too many for a list, the user types a number. */
+/**
+ * Lets the user choose one partition or all of them. If there are too many for a list, the user
+ * types a number.
+ */
 function PartitionField({ value, partitions, onChange }: PartitionFieldProps) {
   const numbers = useMemo(() => (partitions ?? [{ partition: 0 }]).map((each) => String(each.partition)), [partitions]);
   const names = useMemo(() => [ALL, ...numbers], [numbers]);
@@ -324,7 +327,7 @@ function Paging({ slice, onRead }: { slice: Slice; onRead(offset: number): void 
  * Warns that the filter may have missed text in long records, because only their first part was
  * loaded.
  */
-function CutWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: boolean; cut: number }) {
+function TruncationWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: boolean; cut: number }) {
   if (!isFiltered || cut === 0) return null;
   const limit = isTail ? "16 kB" : "1 MB";
   return (
@@ -335,7 +338,7 @@ function CutWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: 
   );
 }
 
-/** Keeps the filter in the page's address, so that a link finds the same records. */
+/** Keeps the filter in the page's URL, so that a link finds the same records. */
 function useFilterInAddress({ mode, text }: Filter): void {
   const navigate = useNavigate({ from: "/messages" });
   const search = useSearch({ from: "/messages" });
@@ -467,7 +470,7 @@ function emptyAdvice(read: number, isTail: boolean, partitions: number, partitio
   return `${place}end one below.`;
 }
 
-function linesOf(records: readonly Message[]): string {
+function recordsToLines(records: readonly Message[]): string {
   return records.map((record) => `${JSON.stringify(record)}\n`).join("");
 }
 
@@ -536,7 +539,7 @@ function From({ value, isAll, error, onChange }: FromProps) {
             <span>At or after ({zoneName()})</span>
             <input
               type="datetime-local"
-              defaultValue={mode === "time" ? momentField(Number(value.slice(5))) : ""}
+              defaultValue={mode === "time" ? formatTimestampInput(Number(value.slice(5))) : ""}
               aria-invalid={error !== null}
               aria-describedby="from-error"
               onChange={(event) => {

@@ -1,6 +1,6 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { ApiError } from "./api";
-import { colourOf } from "./theme";
+import { brokerColour } from "./theme";
 
 export function ErrorNote({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
@@ -57,7 +57,7 @@ export function BrokerTag({ id, children }: { id: number; children?: ReactNode }
 }
 
 export function Glyph({ id }: { id: number }) {
-  const fill = id < 0 ? "none" : colourOf(id);
+  const fill = id < 0 ? "none" : brokerColour(id);
   return (
     <svg viewBox="0 0 12 12" className="glyph" aria-hidden="true">
       {id % 3 === 1 ? <rect x="1.5" y="1.5" width="9" height="9" rx="1.5" fill={fill} /> : null}
@@ -86,8 +86,8 @@ export function Copy({ text, label }: { text: string; label?: string }) {
 }
 
 /**
- * A native modal dialog. It keeps the keyboard focus inside, first on its first field, and closes
- * with Escape. Afterwards the focus returns to where it was.
+ * A native modal dialog. It traps the keyboard focus, starting at its first field, and closes with
+ * Escape. The focus then returns to the previously focused element.
  */
 export function Dialog({ title, onClose, children }: { title: string; onClose(): void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -117,7 +117,7 @@ interface DialogFormProps {
   readonly title: string;
   readonly action: string;
   readonly isDanger?: boolean;
-  /** Whether the form is incomplete, so that its action is disabled. */
+  /** Whether the form is incomplete, in which case its action is disabled. */
   readonly isIncomplete?: boolean;
   /** Fields that show their own errors, so that the form does not repeat them. */
   readonly fields?: readonly string[];

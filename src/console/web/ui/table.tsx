@@ -32,13 +32,13 @@ interface TableProps<T> {
    */
   readonly sort?: Sort;
   onSort?(sort: Sort): void;
-  /** Called after each rendering with the rows that are in the document. */
+  /** Called after each render with the rows that are currently in the DOM. */
   onVisible?(rows: readonly T[]): void;
 }
 
 /**
- * Maximum number of rows of a table that is rendered completely. Longer tables contain only the
- * visible rows, so that they scroll as fast as short ones.
+ * Maximum number of rows for which a table is rendered in full. Longer tables render only the
+ * visible rows, so that they scroll as fast as short tables.
  */
 const FULL_TABLE_ROWS_MAX = 120;
 const ROW_PX = 40;
@@ -72,12 +72,12 @@ export function Table<T>(props: TableProps<T>) {
         <thead>
           <tr>
             {columns.map(({ title, isWideOnly, isNumber, sortKey }) => {
-              const order = orderOf(title, sort);
+              const order = ariaSort(title, sort);
               return (
                 <th
                   scope="col"
                   key={title}
-                  className={classesOf(isWideOnly && WIDE_ONLY, isNumber && NUMBER)}
+                  className={joinClasses(isWideOnly && WIDE_ONLY, isNumber && NUMBER)}
                   aria-sort={order}
                 >
                   {sortKey === undefined || onSort === undefined ? (
@@ -112,7 +112,7 @@ export function Table<T>(props: TableProps<T>) {
                 {columns.map((column) => (
                   <td
                     key={column.title}
-                    className={classOf(column, row)}
+                    className={cellClass(column, row)}
                     data-title={isStacked ? column.title : undefined}
                   >
                     {column.cell(row)}
@@ -128,7 +128,7 @@ export function Table<T>(props: TableProps<T>) {
   );
 }
 
-function orderOf(title: string, sort: Sort): "ascending" | "descending" | undefined {
+function ariaSort(title: string, sort: Sort): "ascending" | "descending" | undefined {
   if (sort === undefined || sort.replace(/^-/, "") !== title.toLowerCase()) return undefined;
   return sort.startsWith("-") ? "descending" : "ascending";
 }
@@ -137,16 +137,16 @@ const WIDE_ONLY = "is-wide-only";
 
 const NUMBER = "number";
 
-function classOf<T>({ className, isWideOnly, isNumber }: Column<T>, row: T): string | undefined {
+function cellClass<T>({ className, isWideOnly, isNumber }: Column<T>, row: T): string | undefined {
   const own = typeof className === "function" ? className(row) : className;
-  return classesOf(isWideOnly && WIDE_ONLY, isNumber && NUMBER, own);
+  return joinClasses(isWideOnly && WIDE_ONLY, isNumber && NUMBER, own);
 }
 
-function classesOf(...classes: readonly (string | false | undefined)[]): string | undefined {
+function joinClasses(...classes: readonly (string | false | undefined)[]): string | undefined {
   return classes.filter(Boolean).join(" ") || undefined;
 }
 
-/** Takes the place of the rows that are out of sight. */
+/** Fills the space of the rows that are scrolled out of view. */
 function Spacer({ height, columns }: { height: number; columns: number }) {
   return (
     // biome-ignore lint/a11y/noAriaHiddenOnFocusable: nothing in it can be focused

@@ -1,8 +1,8 @@
 export type Theme = "dark" | "light";
 
 /**
- * Returns the theme that the user has chosen, or else the system's theme. The server writes the
- * chosen theme into the page.
+ * Returns the theme that the user has chosen, falling back to the system's theme. The server writes
+ * the chosen theme into the page.
  */
 export function currentTheme(): Theme {
   const chosen = document.documentElement.dataset.theme;
@@ -43,7 +43,7 @@ export function styleColour(name: `--${string}`): string {
  * Returns a broker's colour in the current theme. Several brokers may have the same colour, so
  * always show the broker's number, too.
  */
-export function colourOf(broker: number): string {
+export function brokerColour(broker: number): string {
   return `var(--${colourClass(broker)})`;
 }
 

@@ -11,22 +11,22 @@ import {
   useState,
   useSyncExternalStore,
 } from "react";
-import { sentenceOf } from "../../../console/web/ui/api";
-import { keep, kept } from "../../../console/web/ui/keep";
+import { describeError } from "../../../console/web/ui/api";
+import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
 import { chapterOf } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
 import { markSceneSeen } from "../lessons/seen";
 import { beginLesson } from "../lessons/visit";
-import { demonstrateAnswer, openChapter, returnToChapter, takeMove } from "../stage/chapter-play";
+import { demonstrateAnswer, openChapter, playMove, returnToChapter } from "../stage/chapter-play";
 import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./action-errors";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "./actions";
 import { type Panel, panelWith as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
-import { type Place, StoryStore } from "./store";
+import { type PartitionLocation, StoryStore } from "./store";
 
 /**
  * Loads the code of the panels when the first one is opened, because most visitors see only the
@@ -41,7 +41,9 @@ const Detail = lazy(() =>
 );
 
 const NO_ERRORS: ActionErrors = { read: null, run: null, fault: null, all: null };
-/** Selector of the fields in which a letter is input rather than a keyboard shortcut. */
+/**
+ * Selector of the fields in which a letter key types text instead of acting as a keyboard shortcut.
+ */
 const TEXT_FIELDS = "input:not([type=radio], [type=checkbox]), textarea, select";
 const FIRST_VALUE = "Dear future me";
 
@@ -60,7 +62,7 @@ export function Breakdown() {
   const [answer, setAnswer] = useState("");
   const [errors, setErrors] = useState<ActionErrors>(NO_ERRORS);
   const [selected, setSelected] = useState<number | null>(null);
-  const [hasLetterKeys, setLetterKeys] = useState(() => kept("letters") !== "off");
+  const [hasLetterKeys, setLetterKeys] = useState(() => loadPreference("letters") !== "off");
   const [help, setHelp] = useState(false);
   const [isReading, setReading] = useState(false);
   const { panel, part, openPanel, openPart } = usePanel(needsLab(search));
@@ -83,7 +85,7 @@ export function Breakdown() {
     store.setChapter(null);
     const { place } = store;
     const isShown = place.topic === topic && place.partition === partition && place.isScratch === isScratch;
-    // If the address changed because of a click, the partition may already be open.
+    // If the URL changed because of a click, the partition may already be open.
     if (!isShown) void store.open({ topic, partition, isScratch });
     return undefined;
   }, [store, topic, partition, isScratch, chapter]);
@@ -93,7 +95,7 @@ export function Breakdown() {
     if (isPlayed && chapter !== null) markSceneSeen(chapter.id);
   }, [isPlayed, chapter]);
 
-  const go = (place: Place): void => {
+  const go = (place: PartitionLocation): void => {
     void navigate({
       to: "/",
       search: {
@@ -158,7 +160,7 @@ export function Breakdown() {
     const move = store.chapter?.step?.moves[index];
     if (move === undefined) return;
     setErrors(NO_ERRORS);
-    const problem = await takeMove(store, move);
+    const problem = await playMove(store, move);
     if (problem !== null) setErrors({ ...NO_ERRORS, run: problem });
   };
 
@@ -267,7 +269,7 @@ export function Breakdown() {
             hasLetterKeys={hasLetterKeys}
             onLetterKeys={(on) => {
               setLetterKeys(on);
-              keep("letters", on ? "on" : "off");
+              savePreference("letters", on ? "on" : "off");
             }}
             onHelp={() => setHelp(true)}
             panel={panel}
@@ -336,8 +338,8 @@ export function Breakdown() {
 }
 
 /**
- * Manages which panel is open instead of the stage, and the element to which it scrolls. If `isLab`
- * is true, the panel with all controls is open at first.
+ * Tracks which panel is open in place of the stage, and the element to scroll to. If `isLab` is
+ * true, the panel with all controls is initially open.
  */
 function usePanel(isLab: boolean) {
   const [shown, setShown] = useState<{ panel: Panel | null; part: string | null }>(() => {
@@ -365,8 +367,7 @@ function usePanel(isLab: boolean) {
 }
 
 /**
- * Returns whether the page's address refers to something that only the panel with all controls
- * shows.
+ * Returns whether the page's URL refers to something that only the panel with all controls shows.
  */
 function needsLab({ topic, partition, cluster, predict }: Record<string, string | undefined>): boolean {
   return [topic, partition, cluster, predict].some((each) => each !== undefined);
@@ -374,7 +375,7 @@ function needsLab({ topic, partition, cluster, predict }: Record<string, string 
 
 function firstProblemIn({ run, fault: broken, all, read: unread }: ActionErrors): string {
   const problem = run ?? broken ?? all ?? unread;
-  return problem === null ? "" : sentenceOf(problem);
+  return problem === null ? "" : describeError(problem);
 }
 
 const KEYS = [

@@ -11,14 +11,14 @@ import { Stepper } from "./stepper";
 interface DetailProps extends LabProps {
   readonly panel: Panel;
   onPanel(panel: Panel | null): void;
-  /** Element to scroll to, from the page's address or a clicked link; null if there is none. */
+  /** Element to scroll to, from the page's URL or a clicked link; null if there is none. */
   readonly part: string | null;
   /** Opens the panel that contains the element, and scrolls to it. */
   onPart(part: string): void;
 }
 
 /** A panel that is shown instead of the stage. */
-function WholeDetail(props: DetailProps) {
+function DetailPanel(props: DetailProps) {
   const { store, panel, onPanel, part, onPart } = props;
   const heading = useRef<HTMLHeadingElement>(null);
   const { story, base } = store;
@@ -70,11 +70,11 @@ function WholeDetail(props: DetailProps) {
           ))}
         </fieldset>
       )}
-      {isLab ? <Lab {...props} highlighted={rowIn(part)} /> : null}
+      {isLab ? <Lab {...props} highlighted={linkedRow(part)} /> : null}
       {!isLoaded || isLab ? null : panel === "steps" ? (
         <>
           <Stepper story={story} />
-          <ProcessTable story={story} highlighted={rowIn(part)} />
+          <ProcessTable story={story} highlighted={linkedRow(part)} />
           <div className="pair">
             <StatusTracker story={story} />
             <Sample story={story} />
@@ -101,13 +101,13 @@ function WholeDetail(props: DetailProps) {
   );
 }
 
-export const Detail = withQueryClient(WholeDetail);
+export const Detail = withQueryClient(DetailPanel);
 
 /**
- * Returns the number of the table's row to which a link leads, or null if it leads to something
- * else.
+ * Returns the number of the table row that a link points to, or null if the link points to
+ * something else.
  */
-function rowIn(part: string | null): number | null {
+function linkedRow(part: string | null): number | null {
   const [, row] = /^row-(\d)$/.exec(part ?? "") ?? [];
   return row === undefined ? null : Number(row);
 }

@@ -2,13 +2,13 @@ import type { ConsoleEvent, StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import type { ChapterRun } from "../../chapters/chapter";
-import { sceneEndAfter, slowdownOf } from "../../story/pace";
+import { sceneEndAfter, slowdownFactor } from "../../story/pace";
 import { Play } from "../../story/play";
 import type { SavedRun } from "../../story/run-file";
 import { Story } from "../../story/story";
 
 /** A partition that the page shows. It is either in the main cluster or in the scratch cluster. */
-export interface Place {
+export interface PartitionLocation {
   readonly topic: string;
   readonly partition: number;
   readonly isScratch: boolean;
@@ -17,7 +17,7 @@ export interface Place {
 export type FeedState = "connecting" | "live" | "lost" | "file";
 
 /**
- * Maximum time to wait for the end of a scene, in ms. Without its end, the scene cannot be slowed
+ * Maximum time to wait for the end of a scene, in ms. A scene whose end is unknown cannot be slowed
  * down, so it is shown live.
  */
 const UNTIL_LIVE_MS = 300;
@@ -31,7 +31,7 @@ const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/ch
  * subscribe are notified when `version` changes.
  */
 export class StoryStore {
-  place: Place = { topic: "", partition: 0, isScratch: false };
+  place: PartitionLocation = { topic: "", partition: 0, isScratch: false };
   base: StoryBase | null = null;
   story: Story | null = null;
   /** Chapter that is being played; null if the page shows its own story. */
@@ -43,7 +43,8 @@ export class StoryStore {
   events: ConsoleEvent[] = [];
   feed: FeedState = "connecting";
   /**
-   * Number of the last event that is included in the displayed state; null for the current state.
+   * Sequence number of the last event that is included in the displayed state; null for the current
+   * state.
    */
   cursor: number | null = null;
   isPaused = false;
@@ -71,11 +72,11 @@ export class StoryStore {
   private openCount = 0;
   private frame = 0;
   /**
-   * Number of the last event that the chapter has received. Events are applied again when the page
-   * shows an earlier state, but the chapter must get each event only once.
+   * Sequence number of the last event that the chapter has received. Events are applied again when
+   * the page shows an earlier state, but the chapter must get each event only once.
    */
   private lastChapterSeq = 0;
-  /** Number of the last event before the learner started the story over. */
+  /** Sequence number of the last event before the learner started the story over. */
   private startsAfterSeq = 0;
   private readonly listeners = new Set<() => void>();
 
@@ -113,7 +114,7 @@ export class StoryStore {
    * Shows a partition. Loads its current state through the Kafka protocol, and then applies each
    * event to it.
    */
-  async open(place: Place): Promise<void> {
+  async open(place: PartitionLocation): Promise<void> {
     this.close();
     const turn = ++this.openCount;
     const { topic, partition } = place;
@@ -182,7 +183,7 @@ export class StoryStore {
     this.notifyListeners();
   }
 
-  /** Shows the state after the event with this number; null returns to the current state. */
+  /** Shows the state after event `seq`, or the current state if `seq` is null. */
   scrub(seq: number | null): void {
     this.cursor = seq;
     const { base } = this;
@@ -230,7 +231,7 @@ export class StoryStore {
       onLost: (isFinal) => {
         this.feed = "lost";
         this.notifyListeners();
-        // Open the partition again after a while, because the server may be available again.
+        // Reopen the partition after a delay, because the server may be back by then.
         if (!isFinal || this.closeStream !== leave) return;
         setTimeout(() => {
           if (this.closeStream === leave) void this.open(this.place);
@@ -258,7 +259,7 @@ export class StoryStore {
   private showDueEvents(): void {
     while (this.pendingEvents.length > 0 && !this.isPaused && this.timer === null) {
       const [next] = this.pendingEvents;
-      const delayMs = this.delayOf(next);
+      const delayMs = this.delayUntilShown(next);
       if (delayMs > 0) {
         this.timer = setTimeout(() => {
           this.timer = null;
@@ -279,7 +280,7 @@ export class StoryStore {
    * Returns the time until the next event may be shown, in ms. In slow motion, all events of a
    * scene are delayed by the same factor.
    */
-  private delayOf(next: ConsoleEvent): number {
+  private delayUntilShown(next: ConsoleEvent): number {
     const { scene, story } = this;
     const now = performance.now();
     if (scene !== null) {
@@ -302,7 +303,7 @@ export class StoryStore {
     // Do not slow down a rejected message, because a producer that retries may be rejected many
     // times in a row.
     if (end === undefined || end.kind === "refused") return 0;
-    const factor = slowdownOf((end.tNs - next.tNs) / 1e6);
+    const factor = slowdownFactor((end.tNs - next.tNs) / 1e6);
     if (factor > 1) this.scene = { factor, beginNs: next.tNs, endNs: end.tNs, beginMs: now };
     return 0;
   }
@@ -322,7 +323,7 @@ export class StoryStore {
     return this.scene === null ? null : this.scene.endNs - this.scene.beginNs;
   }
 
-  /** Shows the last scene once more, with the same slow motion. */
+  /** Replays the last scene at the same slow-motion speed. */
   playAgain(): void {
     const { period } = this.play;
     const { base } = this;
@@ -369,8 +370,8 @@ export class StoryStore {
 
   private show(event: ConsoleEvent): void {
     this.lastShown = { ns: event.tNs, ms: backend.now() };
-    // If another user of a read-only page has recreated the topic, start again with its new
-    // contents.
+    // On a read-only page, another user may recreate the topic. In that case, start over with the
+    // new topic.
     if (event.kind === "topic" && event.cause === "created" && event.topic === this.topic && this.base?.readOnly)
       void this.open(this.place);
     this.events.push(event);

@@ -4,24 +4,24 @@ import { backend } from "../../../console/web/ui/backend";
 import { PROTOCOLS_WAY } from "./protocols/way";
 
 /** A way to learn what the first page shows, such as a lesson or a chapter. */
-export interface Way {
-  /** Id of the way in the page's address. */
+export interface LearningPath {
+  /** Id in the page's URL. */
   readonly id: string;
   readonly name: string;
   readonly minutes: number;
   /** A few words about the activity or its result, shown next to the name. */
   readonly what: string;
-  /** Whether the way needs simulated brokers. */
+  /** Whether this lesson needs simulated brokers. */
   readonly isTabOnly?: true;
   /**
-   * The page of the way, whose code `lazyRouteComponent` loads on demand, or a chapter on the first
+   * Page to open, which `lazyRouteComponent` loads on demand, or chapter to play on the first
    * page's stage.
    */
   readonly opens: ComponentType | { readonly chapter: string };
 }
 
 /** All ways to learn, in the order in which they are offered. */
-export const WAYS: readonly Way[] = [
+export const WAYS: readonly LearningPath[] = [
   {
     id: "see",
     name: "See it",
@@ -89,13 +89,13 @@ export const WAYS: readonly Way[] = [
 ];
 
 /**
- * Returns the address of the page with simulated brokers if this way needs them but this page has
+ * Returns the URL of the page with simulated brokers if the lesson needs them but this page has
  * none. Otherwise returns null.
  */
-export function addressElsewhere({ id, isTabOnly }: Way): string | null {
+export function simulatedPageUrl({ id, isTabOnly }: LearningPath): string | null {
   return isTabOnly === true && !backend.isInPage ? `/tab/#/learn?way=${id}` : null;
 }
 
-export function wayOf(id: string): Way | null {
+export function findLearningPath(id: string): LearningPath | null {
   return [...WAYS, PROTOCOLS_WAY].find((way) => way.id === id) ?? null;
 }

@@ -3,15 +3,15 @@ import { useAct } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
-import { ackTimes, workOf } from "../../../lessons/cost";
+import { ackTimes, countWork } from "../../../lessons/cost";
 import { CHOICES, COST_STEPS, type CostStep } from "../../../lessons/cost-steps";
 import type { StoryStore } from "../../breakdown/store";
 import { Ask } from "../ask";
 import { PrimaryButton } from "../go";
-import { accountOf, useTopic } from "../topic";
+import { buildAccount, useTopic } from "../topic";
 import { DEFAULT_DELAY, type Delay, Delays } from "./delays";
 import { Leaders, Times, Work } from "./tables";
-import { loseLeaders, sendInTurns, sendPastSlowDisk, sendToEach } from "./trials";
+import { killAndPauseLeaders, sendAlternately, sendToEach, sendWithSlowFollower } from "./trials";
 
 const REPLICATION_FACTORS = [1, 2, 3] as const;
 /**
@@ -57,7 +57,7 @@ interface TrialProps {
 function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   const { id, heading, text, question, right, button, conclusion } = step;
   const [guess, setGuess] = useState<string | null>(null);
-  /** Number of the last event before the current trial. */
+  /** Sequence number of the last event before the current trial. */
   const [since, setSince] = useState<number | null>(null);
   const [isDone, setDone] = useState(false);
   const { busy, error, act } = useAct();
@@ -66,7 +66,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   const start = (): Promise<void> =>
     act(async () => {
       setDone(false);
-      // Start all brokers first, because replication would cost nothing without followers.
+      // Start all brokers first, because replication cannot be measured without followers.
       const { base, story } = store;
       const needsHealing = base?.noFaults === null && story?.replicaBrokers.some((lane) => !story.isUp(lane)) === true;
       if (needsHealing) await command("/api/fault", { verb: "heal", broker: null });
@@ -79,9 +79,9 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         );
       setSince(store.events.at(-1)?.seq ?? 0);
       if (id === "work") await sendToEach(stores);
-      else if (id === "yes") await sendInTurns(store);
-      else if (id === "slow") await sendPastSlowDisk(store);
-      else await loseLeaders(store);
+      else if (id === "yes") await sendAlternately(store);
+      else if (id === "slow") await sendWithSlowFollower(store);
+      else await killAndPauseLeaders(store);
       setDone(true);
     });
   const events = since === null ? [] : store.events.filter(({ seq }) => seq > since);
@@ -108,7 +108,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         <Delays
           delay={delay}
           onDelay={(next) => {
-            // Drop the earlier results, because they were measured with other delays.
+            // Drop the earlier results, because they were measured with different delays.
             setSince(null);
             setDone(false);
             onDelay(next);
@@ -130,11 +130,11 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         <Work
           rows={stores.map(({ events: all, topic }, index) => ({
             copies: REPLICATION_FACTORS[index],
-            work: workOf(all, topic),
+            work: countWork(all, topic),
           }))}
         />
       ) : id === "dead" ? (
-        <Leaders elections={accountOf(store, since).elections} />
+        <Leaders elections={buildAccount(store, since).elections} />
       ) : (
         <Times times={ackTimes(events, store.topic)} />
       )}

@@ -20,11 +20,12 @@ const PLAY_MS = 600;
 
 export function Page() {
   const { moments } = backend;
-  // Without simulated brokers, the lesson cannot run here. The surrounding page says where it can.
+  // Without simulated brokers, the lesson cannot run here. The enclosing page says where to find
+  // them.
   return moments === null ? null : <See moments={moments} />;
 }
 
-interface Chosen {
+interface SelectedEvent {
   readonly row: RowId;
   readonly index: number;
 }
@@ -34,7 +35,7 @@ function See({ moments }: { moments: MomentRuns }) {
   const [trials] = useState(() => new Trials(moments, SEED));
   const results = useSyncExternalStore(trials.subscribe, trials.getResults);
   const [step, setStep] = useState(0);
-  const [chosen, setChosen] = useState<Chosen>({ row: "whole", index: 0 });
+  const [chosen, setChosen] = useState<SelectedEvent>({ row: "whole", index: 0 });
   const [isPlaying, setPlaying] = useState(false);
   const { way, deaths, runningRow, problem } = results;
   const last = (way?.marks.length ?? 1) - 1;
@@ -78,7 +79,7 @@ function See({ moments }: { moments: MomentRuns }) {
     const lost = trials.results.deaths[row].findIndex((each) => each?.fate === "lost");
     setChosen(({ index }) => ({ row, index: lost < 0 ? index : lost }));
   };
-  const next = nextOf({ step, results, chosen, isPlaying, last });
+  const next = nextAction({ step, results, chosen, isPlaying, last });
   const act = (): void => {
     switch (next.do) {
       case "play":
@@ -119,7 +120,7 @@ function See({ moments }: { moments: MomentRuns }) {
               : withLeader(currentStep.heading)}
           </h1>
           <p className="lede">
-            {currentStep === undefined ? summaryOf(results, leader) : withLeader(currentStep.text)}
+            {currentStep === undefined ? summarizeTrials(results, leader) : withLeader(currentStep.text)}
           </p>
         </div>
         <div className="act">
@@ -195,11 +196,11 @@ interface NextAction {
   readonly row: RowId;
 }
 
-/** Returns the next action, so that pressing Enter repeatedly leads through the whole lesson. */
-function nextOf(at: {
+/** Returns the next action, so that pressing Enter repeatedly advances through the whole lesson. */
+function nextAction(at: {
   step: number;
   results: TrialResults;
-  chosen: Chosen;
+  chosen: SelectedEvent;
   isPlaying: boolean;
   last: number;
 }): NextAction {
@@ -220,7 +221,7 @@ function nextOf(at: {
 }
 
 /** Summarizes what the learner has tried and what has happened. */
-function summaryOf({ deaths, runs }: TrialResults, leader: number): string {
+function summarizeTrials({ deaths, runs }: TrialResults, leader: number): string {
   const lost = Object.values(deaths)
     .flat()
     .filter((death) => death?.fate === "lost").length;
