@@ -6,8 +6,8 @@ import { CACHE } from "../test/support/tools.js";
 import type { BenchArguments } from "./arguments.js";
 
 /**
- * A build of Holdfast that runs its own benchmark. The build of a commit is compared with the build
- * of this tree in alternating rounds.
+ * A build of Holdfast that runs its own benchmark. A commit's build is compared with the working
+ * tree's build in alternating rounds.
  */
 export interface Build {
   readonly name: string;
@@ -19,8 +19,8 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 export const THIS_TREE: Build = { name: "this tree", root: ROOT };
 
 /**
- * Builds a commit in a clone, which later comparisons reuse. Throws errors with messages for the
- * user.
+ * Builds a commit in a clone, which later comparisons reuse. If that fails, throws an error whose
+ * message is meant for the user.
  */
 export async function buildCommit(commit: string): Promise<Build> {
   const found = spawnSync("git", ["rev-parse", "--verify", "--quiet", "--end-of-options", `${commit}^{commit}`], {
@@ -41,8 +41,8 @@ export async function buildCommit(commit: string): Promise<Build> {
 }
 
 /**
- * Runs one round of a row with the build's own benchmark. Returns no figures if the commit does not
- * have this row yet.
+ * Runs one round of a report row with the build's own benchmark. Returns no figures if the commit
+ * does not have this row yet.
  */
 export async function measureBuild(
   build: Build,

@@ -2,13 +2,13 @@ import type { EngineName } from "../src/cluster/engine.js";
 
 export interface BenchArguments {
   /**
-   * Number of rounds; even if two builds are compared, so that each build is first in half of the
-   * rounds.
+   * Number of rounds. It is an even number if two builds are compared, so that each build goes
+   * first in half of the rounds.
    */
   readonly rounds: number;
   readonly rows: readonly string[];
   readonly engines: readonly EngineName[];
-  /** Commit of Holdfast to compare with this tree; null to compare the engines. */
+  /** Commit of Holdfast to compare with the working tree; null to compare the engines. */
   readonly against: string | null;
   /** Number of records in each run of the producer test. */
   readonly records: number;

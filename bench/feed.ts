@@ -21,23 +21,23 @@ const RECORD_BYTES = 1000;
  */
 const BATCH_RECORDS = 16;
 /**
- * Number of pairs of turns per round. Other load on the machine usually lasts longer than one turn,
- * and so affects both turns of a pair.
+ * Number of pairs of measurements per round. Other load on the machine usually lasts longer than
+ * one measurement, so it affects both measurements of a pair.
  */
 const PAIRS_PER_ROUND = 160;
 const TURN_BYTES = 1.5e6;
 /**
- * Number of pairs to run before measuring starts, so that the code is compiled and the buffers have
- * grown. These pairs also turn the checks on and off, as the measured ones do.
+ * Number of unmeasured warm-up pairs, during which the code is compiled and the buffers grow. Like
+ * the measured pairs, they turn the subscriber checks on and off.
  */
 const WARM_UP_PAIRS = 240;
 /**
- * Number of ratios to discard at each end, the smallest and the largest. In those pairs, other
- * programs probably ran during only one of the turns.
+ * Number of smallest and of largest ratios to discard. In such pairs, other programs probably ran
+ * during only one of the two measurements.
  */
 const OUTLIERS = 40;
 /**
- * Short check interval for retention, so that the test's data (three times ten gigabytes) does not
+ * Short check interval for retention, so that the test's data (three replicas of 10 GB) does not
  * fill the disk.
  */
 const PROPERTIES = { "log.retention.check.interval.ms": "2000" };
@@ -53,9 +53,9 @@ const MEMORY_FOLDER = "/dev/shm";
  * Measures the cost of the brokers' event feed without subscribers: CPU time per byte with the
  * checks for a subscriber, relative to the same brokers without these checks. Two processes of the
  * same program differ by more than this cost, because of compilation and memory layout. So the test
- * uses a single cluster, and a signal turns the checks in its program off and on. Short turns with
- * and without the checks alternate, in changing order. Each turn is compared with its neighbour,
- * and a round's result is the mean of the middle half of these ratios.
+ * uses a single cluster, and a signal turns the checks in its program off and on. Short
+ * measurements with and without the checks alternate, in changing order. Each measurement is
+ * compared with its neighbour, and a round's result is the mean of the middle half of these ratios.
  */
 export async function feedCost(): Promise<{ percent: number; halfInterval: number }> {
   const program = await programWithSwitch();
@@ -80,8 +80,8 @@ export async function feedCost(): Promise<{ percent: number; halfInterval: numbe
       return load.cpuNs();
     };
     /**
-     * Runs two turns, one with the checks and one without. Returns the logarithm of the ratio of
-     * their CPU times.
+     * Runs two measurements, one with the subscriber checks and one without. Returns the logarithm
+     * of the ratio of their CPU times.
      */
     const pair = async (isOffFirst: boolean): Promise<number> => {
       const first = await turn(isOffFirst);
@@ -110,7 +110,7 @@ export async function feedCost(): Promise<{ percent: number; halfInterval: numbe
   }
 }
 
-/** A load that sends the same requests in each turn. */
+/** A workload that sends the same requests in each measurement. */
 class Load {
   readonly cluster: LocalCluster;
   private readonly senders: readonly RecordSender[];
@@ -139,7 +139,7 @@ class Load {
     return new Load(cluster, senders, () => admin.close());
   }
 
-  /** Runs one turn. Returns the CPU time that all brokers used for it, in ns. */
+  /** Runs one measurement. Returns the CPU time that all brokers used for it, in ns. */
   async cpuNs(): Promise<number> {
     const record = { key: null, value: new Uint8Array(RECORD_BYTES) };
     const batch = new Array<typeof record>(BATCH_RECORDS).fill(record);

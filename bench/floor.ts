@@ -8,18 +8,14 @@ import type { FloorTask } from "./floor-process.js";
 import { cpuSeconds } from "./instruments.js";
 
 const PROGRAM = fileURLToPath(new URL("floor-process.js", import.meta.url));
-/**
- * Size of a full batch of Kafka's producer with default settings, and the number of batches in one
- * request for 12 partitions on three brokers.
- */
+/** Size of a full batch from Kafka's producer with default settings, in bytes. */
 const BATCH_BYTES = 16_200;
+/** Number of batches per request, for 12 partitions on three brokers. */
 const BATCHES = 4;
 const FRAME_BYTES = BATCHES * BATCH_BYTES;
-/**
- * Size of a batch header, and number of bytes that the format adds to the value of a record without
- * a key.
- */
+/** Size of a batch header, in bytes. */
 const HEADER_BYTES = 61;
+/** Bytes that the record format adds to the value of a record without a key. */
 const RECORD_OVERHEAD_BYTES = 9;
 const RESPONSE_BYTES = 60;
 /** Maximum number of requests in flight from Kafka's producer to one broker. */

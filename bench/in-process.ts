@@ -8,8 +8,8 @@ import { noteTurn } from "./longest-turns.js";
 export const LIBRARY = new URL("../lib/index.js", import.meta.url).href;
 
 /**
- * Code that measures the event loop. The program does this itself, because the brokers run in its
- * event loop.
+ * Code that measures event loop turns. It is part of each measured program, because the brokers run
+ * in that program's event loop.
  */
 export const WATCH_EVENT_LOOP = `
   import { monitorEventLoopDelay } from "node:perf_hooks";
@@ -18,8 +18,8 @@ export const WATCH_EVENT_LOOP = `
 `;
 
 /**
- * Program that measures the startup times of a first cluster and of four more. It runs in a new
- * process with the package's own files.
+ * Program that measures the startup time of the first cluster and of four later ones. It runs in a
+ * new process and uses the packaged files.
  */
 const STARTS_PROGRAM = `${WATCH_EVENT_LOOP}
   import { Holdfast } from ${JSON.stringify(LIBRARY)};
@@ -80,7 +80,7 @@ const MANY_CLUSTERS_PROGRAM = `${WATCH_EVENT_LOOP}
  * that they did not release.
  */
 export interface ManyClusters {
-  /** Time until the first cluster is ready, with its topic, in ms. */
+  /** Time until the first cluster and its topic are ready, in ms. */
   readonly first: number;
   readonly others: readonly number[];
   /**
@@ -91,7 +91,7 @@ export interface ManyClusters {
   readonly memoryAfter: number;
   /** Number of handles that keep the program running. */
   readonly handles: number;
-  /** Number of additional open file descriptors. */
+  /** Increase in the number of open file descriptors. */
   readonly descriptors: number;
   readonly files: number;
 }

@@ -16,7 +16,7 @@ const LATENCY_RATE = 500;
 const LATENCY_WARM_SECONDS = 5;
 const LATENCY_SECONDS = 20;
 /**
- * Time to ignore at the start, in s. During this time, more than 1 % of the records are delayed,
+ * Warm-up time to ignore, in s. During the warm-up, more than 1 % of the records are delayed,
  * because the producer is still connecting and its code is still being compiled.
  */
 const LATENCY_FIRST_SECONDS = 5;

@@ -27,7 +27,7 @@ export async function rateBySize(cluster: LocalCluster): Promise<Record<string, 
   return rates;
 }
 
-/** Measures an engine that syncs each batch before acknowledging it. */
+/** Measures an engine that is configured to sync each batch before acknowledging it. */
 export function syncedFigures(engine: EngineName, records: number): Promise<Record<string, number>> {
   const properties: Record<string, string> =
     engine === "kafka" ? { "log.flush.interval.messages": "1" } : { "holdfast.ack.after": "fsync" };
@@ -46,8 +46,8 @@ export function syncedFigures(engine: EngineName, records: number): Promise<Reco
 }
 
 /**
- * Measures the usual load on a cluster while many connections to one broker fetch all of a large
- * topic but never read the responses.
+ * Measures the standard load while many connections to one broker fetch a whole large topic but
+ * never read the responses.
  */
 export async function idleReaderFigures(cluster: LocalCluster, records: number): Promise<Record<string, number>> {
   const [topic, large] = ["usual", "large"];

@@ -12,7 +12,7 @@ export interface LongestTurn {
 
 let longest: LongestTurn | null = null;
 
-/** Records a turn if it is the longest one since the last call to `takeLongestTurn`. */
+/** Records an event loop turn if it is the longest since the last call to `takeLongestTurn`. */
 export function noteTurn({ ms, cpuMs }: LongestTurn): void {
   longest = {
     ms: Math.max(ms, longest?.ms ?? 0),
@@ -20,7 +20,7 @@ export function noteTurn({ ms, cpuMs }: LongestTurn): void {
   };
 }
 
-/** Returns the longest turn recorded since the last call; null if there was none. */
+/** Returns the longest event loop turn recorded since the last call; null if there was none. */
 export function takeLongestTurn(): LongestTurn | null {
   const turn = longest;
   longest = null;
@@ -28,8 +28,8 @@ export function takeLongestTurn(): LongestTurn | null {
 }
 
 /**
- * Records the longest turn of each running broker since its start. Does nothing for Apache Kafka,
- * which has no event loop.
+ * Records the longest event loop turn of each running broker since it started. Does nothing for
+ * Apache Kafka, which has no event loop.
  */
 export async function noteTurnsOf(cluster: LocalCluster): Promise<void> {
   const { host } = cluster.plan;
@@ -47,7 +47,10 @@ export async function noteTurnsAt(
   }
 }
 
-/** Returns the longest turn in a broker's metrics; null if its release does not measure turns. */
+/**
+ * Returns the longest event loop turn in a broker's metrics; null if the broker's release does not
+ * report it.
+ */
 export function turnIn(metrics: string): LongestTurn | null {
   const [, wall] = /^holdfast_eventloop_turn_max_seconds (\S+)$/m.exec(metrics) ?? [];
   const [, cpu] = /^holdfast_eventloop_turn_cpu_max_seconds (\S+)$/m.exec(metrics) ?? [];

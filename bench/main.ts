@@ -46,8 +46,8 @@ async function contendersOf(parsed: BenchArguments): Promise<readonly Contender[
     }));
   }
   const { buildCommit, measureBuild, THIS_TREE } = await import("./against.js");
-  // This tree's build also runs in a separate process, so that both builds are measured in the same
-  // way.
+  // The working tree's build also runs in a separate process, so that both builds are measured in
+  // the same way.
   return [THIS_TREE, await buildCommit(parsed.against)].map((build) => ({
     name: build.name,
     measure: (row) => measureBuild(build, row, parsed),

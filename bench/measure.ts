@@ -11,7 +11,7 @@ export interface Contender {
 
 const TURN = { unit: "ms", better: "lower", bound: "" } as const;
 
-/** Returns the names of the figures about event loop turns, which every row with brokers has. */
+/** Returns the names of the event loop figures, which every row that starts brokers reports. */
 export function turnFigures(row: string): { readonly wall: string; readonly cpu: string } {
   return { wall: `${row}: longest turn of a broker's event loop`, cpu: `${row}: most processor time of one turn` };
 }
@@ -49,7 +49,7 @@ export async function measureRows(
           continue;
         }
         for (const [figure, value] of Object.entries(values)) {
-          // A figure that only the other commit has cannot be compared.
+          // Skip figures that only the other commit reports, because they cannot be compared.
           if (figures[figure] === undefined) continue;
           units.set(figure, figures[figure]);
           const key = `${figure}\n${name}`;

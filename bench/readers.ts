@@ -114,8 +114,7 @@ export async function readersFigures(cluster: LocalCluster, records: number): Pr
 }
 
 /**
- * Returns the time between sending a record and its arrival, in ms, for each record and each
- * reader.
+ * Returns the delay from sending a record to its arrival, in ms, for each record and each reader.
  */
 async function delaysAtTheEnd(cluster: LocalCluster): Promise<number[]> {
   const topic = "tail";

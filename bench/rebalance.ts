@@ -16,7 +16,7 @@ const PARTITIONS = 1000;
 /** Number of members that leave, one after the other. */
 const LEAVING_MEMBERS = 5;
 /**
- * Pause between two departures, in ms. It exceeds the coordinator's minimum time between
+ * Pause between two members leaving, in ms. It exceeds the coordinator's minimum time between
  * assignments, so the next assignment is not delayed.
  */
 const PAUSE_MS = 1500;
@@ -41,11 +41,14 @@ export async function rebalanceFigures(cluster: LocalCluster): Promise<Record<st
   };
 }
 
-/** Returns the median time from a member's departure until the others own all partitions, in ms. */
+/**
+ * Returns the median time from a member leaving until the remaining members own all partitions, in
+ * ms.
+ */
 async function reassignedMs(cluster: LocalCluster, name: string): Promise<number> {
   const group = new Group(name);
   try {
-    // The topic that stores groups is created first, which takes a while on a busy machine.
+    // The first join creates `__consumer_offsets`, which takes a while on a busy machine.
     await until(`group ${name} has a member`, 120_000, async () => {
       const address = await withAdmin(cluster, async (admin) => (await coordinatorOf(admin, name)).link.address);
       await group.join(address, 0);
@@ -83,8 +86,8 @@ class Group {
   }
 
   /**
-   * Adds a member. `phase` is the point within each interval at which it sends its heartbeat, from
-   * 0 to 1.
+   * Adds a member. `phase` (from 0 to 1) is the point in each heartbeat interval at which the
+   * member sends its heartbeat.
    */
   async join(address: BrokerLink["address"], phase: number): Promise<void> {
     const member = new Member(this, await BrokerLink.open(address, REQUEST_TIMEOUT_MS), phase);

@@ -10,7 +10,7 @@ export interface ReportLine {
   readonly samples: readonly (readonly number[])[];
 }
 
-/** A row that failed for a contender. */
+/** A report row whose measurement failed for one contender. */
 export interface RowFailure {
   readonly row: string;
   readonly contender: string;

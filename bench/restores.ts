@@ -1,8 +1,9 @@
 import { LIBRARY, runProgram, WATCH_EVENT_LOOP } from "./in-process.js";
 
 /**
- * Program that runs 100 tests on a seeded cluster of three brokers. Each restores the cluster,
- * writes a record and reads all 1001. It then restores a cluster with 100 MB on each broker.
+ * Program that runs 100 tests on a seeded cluster of three brokers. Each test restores the cluster,
+ * writes a record and reads all 1001 records. The program then restores a cluster with 100 MB on
+ * each broker.
  */
 const RESTORES_PROGRAM = `${WATCH_EVENT_LOOP}
   import assert from "node:assert/strict";
@@ -32,7 +33,10 @@ const RESTORES_PROGRAM = `${WATCH_EVENT_LOOP}
   console.log(JSON.stringify({ hundredTestsMs, largeMs, turnMs: delay.max / 1e6 }));
 `;
 
-/** Returns the time of 100 tests that each restore a cluster, and of each restore of 100 MB. */
+/**
+ * Returns the total duration of 100 tests that each restore a cluster, and the duration of each
+ * restore of 100 MB.
+ */
 export function restoreTimes(): Promise<{ hundredTestsMs: number; largeMs: number[] }> {
   return runProgram(RESTORES_PROGRAM);
 }

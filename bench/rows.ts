@@ -26,7 +26,7 @@ import { median } from "./statistics.js";
  */
 export interface Row {
   readonly figures: Readonly<Record<string, { unit: string; better: "lower" | "higher"; bound: string }>>;
-  /** Whether the row is only measured if it is requested by name. */
+  /** Whether the row is measured only when it is requested by name. */
   readonly isOnDemand?: boolean;
   measure(engine: EngineName, settings: BenchArguments): Promise<Record<string, number>>;
 }
@@ -194,7 +194,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => {
-        // With small records, a run of similar length needs more of them.
+        // Small records are sent faster, so a run of similar length needs more records.
         const records = settings.records * SMALL_RECORDS_FACTOR;
         const { rate, cpuSecondsPerGigabyte } = await producerRate(cluster, records, SMALL_RECORD_BYTES);
         return {
@@ -424,18 +424,18 @@ export const ROWS: Readonly<Record<string, Row>> = {
 
 /**
  * Environment of the processes whose start is timed. Additional certificate authorities would make
- * `node -e 0` several times as slow, and the cluster's start look short next to it.
+ * `node -e 0` several times as slow, so the cluster's startup would look short by comparison.
  */
 const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
 
-/** Returns the time that Node needs to start and exit without a program, in s. */
+/** Returns the time that Node takes to start and exit with an empty program, in s. */
 function bareNodeSeconds(): number {
   const begin = performance.now();
   spawnSync(process.execPath, ["-e", "0"], { env: START_ENVIRONMENT });
   return (performance.now() - begin) / 1000;
 }
 
-/** Returns the time from the start of the command to its ready line, in s, as a user sees it. */
+/** Returns the time from starting the command until it prints its ready line, in s. */
 async function startupSeconds(engine: EngineName): Promise<number> {
   const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
   const begin = performance.now();
@@ -528,7 +528,7 @@ async function producerRate(
 ): Promise<{ rate: number; cpuSecondsPerGigabyte: number }> {
   const topic = "rate";
   await makeTopic(cluster, topic, PARTITIONS);
-  // This warms up the brokers and the client, as in a cluster that has been running for a while.
+  // Warm up the brokers and the client, to match a cluster that has been running for a while.
   await runPerformanceTest(cluster, topic, Math.ceil(records / 4), { recordBytes });
   const before = cpuSeconds(cluster);
   const { rate } = await runPerformanceTest(cluster, topic, records, { recordBytes });

@@ -10,14 +10,11 @@ import { median } from "./statistics.js";
 const FIRST_PARTITIONS = 2000;
 const MORE_PARTITIONS = 8000;
 const IDLE_MS = 10_000;
-/** Time in which V8 collects the garbage from the creation of partitions, in ms. */
+/** Time to wait for V8 to collect the garbage left by creating the partitions, in ms. */
 const SETTLED_MS = 60_000;
 const RETRY_MS = 20;
 const CONNECTIONS = 5000;
-/**
- * Number of simultaneous connection attempts. On every system, the queue of a listening socket
- * accepts this many.
- */
+/** Number of simultaneous connection attempts. It fits into the listen backlog on every system. */
 const CONCURRENT_CONNECTS = 100;
 const REQUEST_TIMEOUT_MS = 60_000;
 

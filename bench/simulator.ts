@@ -3,9 +3,9 @@ import { productionParts, runBatch } from "../src/sim/index.js";
 const SEEDS = 100;
 
 /**
- * Returns the number of simulator seeds per minute of CPU time. Seeds whose runs are too short,
- * idle or without faults are not counted, but the CPU time includes them and the second runs of some
- * seeds.
+ * Returns the number of simulator seeds per minute of CPU time. Runs that are too short, idle or
+ * free of faults do not count as seeds, and neither do repeated runs, but their CPU time is
+ * included.
  */
 export function simulatorRate(): number {
   const before = process.cpuUsage();

@@ -6,10 +6,7 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
 }
 
-/**
- * Returns the value that a given share of all values (from 0 to 1) does not exceed; NaN if there
- * are no values.
- */
+/** Returns the quantile for `share` (from 0 to 1); NaN if there are no values. */
 export function quantile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b);
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
@@ -27,8 +24,8 @@ export function meanWithConfidence(values: readonly number[]): { mean: number; h
 }
 
 /**
- * Returns the two-sided factor for 95 % in Student's t-distribution. From nine degrees of freedom
- * on, it is within 0.1 % of the published tables (Cornish–Fisher expansion).
+ * Returns the two-sided 95 % critical value of Student's t-distribution, using the Cornish–Fisher
+ * expansion. For nine or more degrees of freedom, it is within 0.1 % of the published tables.
  */
 function studentFactor(freedom: number): number {
   const z = 1.959964;

@@ -15,7 +15,7 @@ import { quantile } from "./statistics.js";
  * if each batch is sent alone.
  */
 const BATCHES_PER_SECOND = 1300;
-/** Records in a batch of 16 KB, which is Kafka's default size. */
+/** Number of records in a batch of 16 KB, which is Kafka's default batch size. */
 const RECORDS_PER_BATCH = 16;
 const WARM_SECONDS = 20;
 const SECONDS = 600;

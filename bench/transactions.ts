@@ -3,7 +3,9 @@ import { cpuSeconds, makeTopic, runToolAtFullSpeed } from "./instruments.js";
 
 const TOPIC = "transactions";
 const PARTITIONS = 12;
-/** Warm-up time before measuring, in s, during which code is compiled on both sides. */
+/**
+ * Warm-up time before measuring, in s, during which code is compiled in the client and the brokers.
+ */
 const WARM_SECONDS = 5;
 const SECONDS = 10;
 

@@ -13,7 +13,7 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const BUILD_STAMP = join(root, "dist", ".holdfast-build");
 const WEB_STAMP = join(root, "dist", "web", ".holdfast-build");
 const COMPILED = ["src", "test", "bench"];
-/** Files that the console's pages import from outside the console and the course. */
+/** Files that the console's pages import from outside the console and course folders. */
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
   "src/admin/group-rebalance-report.ts",

@@ -6,7 +6,7 @@ import { writeCommonJs } from "./commonjs.mjs";
 import { withConstants } from "./constants.mjs";
 import { writeTypes } from "./types.mjs";
 
-/** Exports of the package: names of files in dist/lib, with the modules that they bundle. */
+/** The package's exports: file names in dist/lib, mapped to the modules that they bundle. */
 export const ENTRIES = {
   index: "index",
   vitest: "embedded/vitest",
@@ -17,8 +17,8 @@ export const ENTRIES = {
 };
 
 /**
- * Libraries that become part of the bundles, so that users need not install them. Only a small part
- * of each is used.
+ * Libraries that are bundled, so that users need not install them. Only a small part of each
+ * library is used.
  */
 const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "avsc"];
 
@@ -77,9 +77,9 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
       minify: false,
       sourcemap: true,
       rolldownOptions: {
-        // These messages would appear in the first build of a clone. One is about the duration of
-        // our plugin, the other about dynamic imports of modules that `chunkGroups` puts into the
-        // same file.
+        // Disable two warnings that the first build of a clone would print. One is about the
+        // duration of our plugin, the other about dynamic imports of modules that `chunkGroups`
+        // puts into the same file.
         checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
         input,
         external,
@@ -112,7 +112,7 @@ function withSourceMap(path) {
 /**
  * Turns dynamic imports of our own modules into static ones. Otherwise, the bundler would wrap the
  * modules behind such an import in functions, and their variables would become reassignable. V8
- * could then not treat these variables as constants, which costs a fifth of the processor time of
+ * could then no longer treat these variables as constants, which costs a fifth of the CPU time of
  * reads.
  */
 function withStaticImports(path) {
@@ -124,7 +124,7 @@ function withStaticImports(path) {
     imports.push(`import * as ${name} from ${module};`);
     return `Promise.resolve(${name})`;
   });
-  // Put the imports in the first line, so that the source map stays valid.
+  // Put the imports on the first line, so that the source map stays valid.
   return { ...loaded, code: imports.join("") + code };
 }
 

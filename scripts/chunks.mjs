@@ -1,18 +1,18 @@
-// Decides which modules of the package share a file.
+// Decides which modules of the package are bundled into the same file.
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 /**
- * Modules that are loaded together. Left to itself, the bundler writes hundreds of small files, and
- * Node needs a millisecond for each. Only modules with the same uses share a file, so that no
- * program loads code that it does not need.
+ * Root modules of each use case. By default, the bundler writes hundreds of small files, and Node
+ * takes a millisecond to load each. Modules share a file only if the same use cases need them, so
+ * that no program loads unnecessary code.
  */
 const USES = {
-  // What `holdfast up` needs before it starts its brokers.
+  // Modules that `holdfast up` needs before it starts its brokers.
   up: ["cli/main", "cli/up", "cli/up-run", "cluster/engines/holdfast"],
   console: ["admin/readiness", "console/server/serve"],
   library: ["index"],
-  // What a cluster within the user's process needs.
+  // Modules that an in-process cluster needs.
   embedded: ["cluster/in-process/in-process-cluster"],
   protocol: ["core/protocol/index"],
 };
@@ -29,24 +29,25 @@ export function chunkGroups(root, entries) {
     .filter((name) => /^[a-z-]+\.js$/.test(name))
     .map((name) => `cli/${name.slice(0, -3)}`)
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
-  /** Names of the uses by module. */
+  /** Names of the use cases that need each module. */
   const usesOf = new Map();
   for (const [use, modules] of Object.entries({ ...USES, commands }))
     for (const module of closure(modules.map(path))) usesOf.set(module, [...(usesOf.get(module) ?? []), use]);
-  // An entry has its own file, because other files would add exports to it, or run it.
+  // Each entry point gets its own file. In a shared file, it would gain extra exports or be run by
+  // other importers.
   for (const entry of entries) usesOf.delete(path(entry));
   const names = new Map([...usesOf].map(([module, found]) => [module, found.join("-")]));
   return [...new Set(names.values())].map((name) => ({
     name,
     test: (id) => names.get(id) === name,
-    // Modules with more uses are dependencies of those with fewer, so they must be grouped first.
+    // Widely used modules are dependencies of less widely used ones, so they must be grouped first.
     priority: name.split("-").length,
   }));
 }
 
 /**
- * Returns a function that returns modules with everything that they import statically. It reads each
- * file only once.
+ * Returns a function that expands a list of modules with all their static imports, recursively.
+ * Each file is read only once.
  */
 function closures() {
   const imports = new Map();

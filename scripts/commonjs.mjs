@@ -1,6 +1,6 @@
 // Writes dist/cjs, which contains the files for `require`. Jest runs test files in a sandbox that
-// cannot load ES modules. So these files let Node itself load the package outside of the sandbox,
-// where only one copy of it exists.
+// cannot load ES modules. These files therefore make Node load a single copy of the package outside
+// the sandbox.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -18,8 +18,8 @@ export async function writeCommonJs(root, entries) {
   mkdirSync(target, { recursive: true });
   for (const [name, module] of Object.entries(entries)) {
     const library = join(root, "dist", "lib", `${name}.js`);
-    // A new build has the same file names, so the query ensures that no older module is returned
-    // from Node's cache.
+    // A new build has the same file names, so the query string keeps Node from returning an older
+    // module from its cache.
     const names = Object.keys(await import(`${pathToFileURL(library).href}?${Date.now()}`));
     const declarations = join(root, "dist", "types", `${module}.d.ts`);
     writeFileSync(join(target, `${name}.d.cts`), typesText(module, names, typesAmong(declarations, names)));
@@ -52,8 +52,8 @@ function typesText(module, names, types) {
 }
 
 /**
- * Returns those of `names` that are also types: classes, and values that share their name with a
- * type.
+ * Returns the subset of `names` that are also types: classes, and values that share their name with
+ * a type.
  */
 function typesAmong(path, names) {
   const found = new Set();

@@ -1,4 +1,5 @@
-// Restores constants in a bundle; see docs/decisions/0007-bundle-the-broker-into-one-file.md.
+// Restores `const` declarations in a bundle; see
+// docs/decisions/0007-bundle-the-broker-into-one-file.md.
 
 /**
  * Declares module variables of a bundle with `const` if nothing assigns to them. The bundler turns

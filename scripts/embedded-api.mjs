@@ -35,7 +35,9 @@ await cluster.stop();
 const SHARED =
   "In test files, `sharedBootstrapServers()` returns the addresses of the cluster that the global setup started. If it is secured, `sharedClientSettings()` returns its [`ClientSettings`](#clientsettings).";
 
-/** Sections of the page. Each lists types and functions of one module, in this order. */
+/**
+ * Sections of the page. Each section lists types and functions of one module, in the order given.
+ */
 const SECTIONS = [
   { title: "Clusters", module: "holdfast", names: ["Holdfast", "WhyQuestion"] },
   { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec"] },
@@ -164,10 +166,7 @@ const STATEMENT = new RegExp(
 );
 const MEMBER = new RegExp(`^ {4}(?:${COMMENT} {4})?([^\\s/][\\s\\S]*?;)$(?!\\n {4}[\\s})])`, "gm");
 
-/**
- * Returns the declarations in a file, by name. Only those of classes and interfaces contain
- * members.
- */
+/** Returns the declarations in a file, by name. Only classes and interfaces have members. */
 function parse(text) {
   const found = new Map();
   for (const [whole, comment = "", name, heritage, body, other] of text.matchAll(STATEMENT)) {

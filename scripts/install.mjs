@@ -22,7 +22,7 @@ const RECORD = join(root, "node_modules", ".package-lock.json");
 const LOCK = join(root, "package-lock.json");
 /**
  * Options for npm. The last three reset options that commands such as `npm pack --dry-run` and `npm
- * install --global` would pass on to this npm.
+ * install --global` would pass on to the nested npm process.
  */
 const OPTIONS = [
   ...["--include=dev", "--no-audit", "--no-fund", "--ignore-scripts"],
@@ -43,8 +43,8 @@ export async function install() {
 }
 
 /**
- * Returns whether `prepack` or `preprepare` has to build. npm and pnpm run the first one before
- * packing, and the second one when installing from git and after installing a clone's dependencies.
+ * Returns whether `prepack` or `preprepare` has to build. npm and pnpm run `prepack` before
+ * packing, and `preprepare` when installing from git and after installing a clone's dependencies.
  * (The script is not called `prepare`, because npm would warn about that when it installs the
  * archive.) `npm ci` in a clone and installations without development tools do not build, because
  * `npm start` and `npm test` build what they need.
@@ -57,8 +57,8 @@ export function isBuildNeeded() {
 function isInstalling() {
   const { npm_lifecycle_event: event, npm_command: command, npm_config_local_prefix: project } = process.env;
   if (event !== "preprepare") return false;
-  // pnpm does not report the folder, so assume that it is this folder if all development tools are
-  // installed.
+  // pnpm does not report where it installs, so assume this folder if all development tools are
+  // present.
   if (!process.env.npm_config_user_agent?.startsWith("npm/")) return hasTools();
   return (command === "install" || command === "ci") && project !== undefined && realpathSync(project) === root;
 }

@@ -8,7 +8,7 @@ const cleanUps = [];
 let watch = null;
 let isEnding = false;
 
-/** Returns whether the script is ending, so that nothing new may be started. */
+/** Returns whether the script is exiting, in which case no new work may start. */
 export const isInterrupted = () => isEnding;
 
 /**
@@ -24,7 +24,7 @@ export function onInterruption(cleanUp) {
   };
 }
 
-/** Ends a child process. Resolves when the process has ended. */
+/** Terminates a child process. Resolves when the process has exited. */
 export function endChild(child) {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve();
   return new Promise((resolve) => {
@@ -36,8 +36,8 @@ export function endChild(child) {
 function startListening() {
   for (const signal of Object.keys(SIGNALS)) process.on(signal, interrupt);
   if (process.env.npm_lifecycle_event === undefined) return;
-  // npm only signals its shell, which ends without forwarding the signal. So this checks whether
-  // the parent process has changed.
+  // npm signals only its shell, which exits without forwarding the signal, so poll for a change of
+  // the parent process.
   watch = setInterval(() => {
     if (process.ppid !== parent) void interrupt("SIGTERM");
   }, POLL_MS);

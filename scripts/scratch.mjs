@@ -2,16 +2,14 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 
-/**
- * Time that clusters have to stop cleanly, in ms. After that, the remaining processes are killed.
- */
+/** Time allowed for clusters to stop cleanly, in ms. Any remaining processes are then killed. */
 const STOP_MS = 5000;
 const POLL_MS = 50;
 
 /**
- * Ends all processes whose environment contains the folder, and removes the folder. On systems
- * without /proc, it only ends `child`. Clusters then end by themselves, because the test that
- * started them has ended.
+ * Terminates all processes whose environment mentions the folder, and removes the folder. On
+ * systems without /proc, only `child` is terminated. Clusters then stop by themselves, because the
+ * test that started them has exited.
  */
 export async function clearScratch(folder, child) {
   child.kill("SIGTERM");
@@ -38,8 +36,8 @@ function processesWith(folder) {
 }
 
 /**
- * Returns the small disks that are mounted below the folder. An interrupted test does not unmount
- * its disk.
+ * Returns the small test file systems that are mounted below the folder. An interrupted test does
+ * not unmount its file system.
  */
 function mountsBelow(folder) {
   const mounts = textsOf("/proc", /^self$/, "mounts")[0]?.text ?? "";
@@ -61,7 +59,7 @@ function textsOf(folder, pattern, file) {
     try {
       return [{ name, text: readFileSync(`${folder}/${name}/${file}`, "utf8") }];
     } catch {
-      // The process has just ended, or belongs to another user.
+      // The process has just exited, or belongs to another user.
       return [];
     }
   });

@@ -82,8 +82,8 @@ async function captureMessages() {
 }
 
 /**
- * Takes screenshots of the first page after the message has been read, one in each theme, and one
- * of the section below.
+ * Takes a screenshot of the first page in each theme after the message has been read, and another
+ * of the section below it.
  */
 async function captureBreakdown() {
   const page = await openPlayedBreakdown("dark");

@@ -82,7 +82,7 @@ async function writeRelease(folder) {
 
 /**
  * Throws if the simulated brokers of an existing release have changed. Otherwise, existing links to
- * its runs would silently play something else.
+ * its runs would silently replay different runs.
  */
 function expectSameBrokers(release, built, version) {
   const old = join(release, WORKER);
@@ -101,7 +101,7 @@ function writeFirstPage(site, version) {
   writeFileSync(join(site, ".nojekyll"), "");
 }
 
-/** Writes a service worker that keeps the newest release for offline use. */
+/** Writes a service worker that caches the newest release for offline use. */
 function writeServiceWorker(site, version) {
   const folder = join(site, "releases", version);
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })

@@ -10,7 +10,7 @@ import { clearScratch, removeScratch } from "./scratch.mjs";
 
 /**
  * Time limit for each test file, in ms. It is several times the duration of the longest file, but
- * less than the time limits in CI, so that a file that hangs is reported by name.
+ * less than the time limits in CI, so that a hanging file is reported by name.
  */
 const FILE_MS_MAX = 420_000;
 
@@ -20,23 +20,23 @@ const FILE_MS_MAX = 420_000;
  */
 const SLOW_FILE_MS = 20_000;
 
-/** Returns the environment in which Linux applies another system's rules. */
+/** Returns the environment variables that make Linux emulate another operating system. */
 export function emulationEnvironment(system) {
   const emulator = join(root, "test", "platform", "emulator.cjs");
   return { EMULATE: system, NODE_OPTIONS: `--require ${JSON.stringify(emulator)}` };
 }
 
-/** Tests of the command line that continuous integration also runs on macOS and Windows. */
+/** Command-line tests that CI also runs on macOS and Windows. */
 const COMMAND_LINE = /^test\/e2e\/(command-line|data-directory|serve|up)\.test\.js$/;
-/** Other tests that continuous integration runs on Linux under the rules of these systems. */
+/** Other tests that CI runs on Linux while emulating macOS and Windows. */
 const EMULATED = /^(src\/runtime\/disk\/disk|test\/embedded\/(cluster|options|secure))\.test\.js$/;
 const LONG_SIMULATIONS = /^test\/sim\/(planted|production|raft|raft-voters|silence|tab-[a-z]+)\.test\.js$/;
 
 /**
- * The suites. `npm test` runs those that are `quick`. `needs` names the tools that a suite
- * requires. If one is missing, the suite fails in CI (CI=true). Elsewhere, it is reported as
- * skipped with the reason, or runs without the tool if `optionalNeeds` is set. `concurrency` is the
- * number of test files that run in parallel, and `fileMsMax` is the time limit for each.
+ * The test suites. `npm test` runs those that are `quick`. `needs` names the tools that a suite
+ * requires. If a tool is missing, the suite fails in CI (CI=true). Elsewhere, the suite is reported
+ * as skipped with the reason, or runs without the tool if `optionalNeeds` is set. `concurrency` is
+ * the number of test files that run in parallel, and `fileMsMax` is the time limit for each file.
  * `environment` is added to the environment of this process.
  */
 const SUITES = [
@@ -81,7 +81,7 @@ const SUITES = [
   {
     name: "platform",
     quick: false,
-    // On Linux, the suite `e2e` runs the command line's tests.
+    // On Linux, the `e2e` suite runs the command-line tests.
     files: (path) => path.startsWith("test/platform/") || (process.platform !== "linux" && COMMAND_LINE.test(path)),
   },
   ...[
@@ -124,8 +124,8 @@ const SUITES = [
     files: (path) => path.startsWith("test/interop/go-client."),
   },
   {
-    // Runs some of the client tests on Apache Kafka's brokers. With `--engine kafka`, all of them
-    // run there.
+    // Runs some of the client tests against Apache Kafka's brokers. `--engine kafka` runs all of
+    // them against those brokers.
     name: "interop-on-kafka",
     quick: false,
     concurrency: 1,
@@ -184,7 +184,7 @@ function hasJars(folder) {
   return existsSync(folder) && readdirSync(folder).some((name) => name.endsWith(".jar"));
 }
 
-/** Runs the suites. Returns the exit code, which is 0 if everything that had to run has passed. */
+/** Runs the suites. Returns the exit code, which is 0 if all required suites passed. */
 export async function runSuites(words) {
   const all = words.includes("--all");
   const named = words.filter((word) => !word.startsWith("--"));
@@ -256,9 +256,9 @@ async function runSuite(suite, files) {
 
 /**
  * Runs test files (paths from the root), and adds the results of their tests to `result`. A file
- * that takes longer than `fileMsMax`, because a test or a handle hangs, is ended and reported as
- * failed, and the other files continue. Since Node 24, the limit applies to each test instead, so a
- * handle that keeps a file from ending is not detected.
+ * that takes longer than `fileMsMax`, because a test or a handle hangs, is terminated and reported
+ * as failed, and the other files continue. Since Node 24, the limit applies to each test instead,
+ * so a handle that keeps a file from ending is not detected.
  */
 export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
@@ -276,8 +276,8 @@ export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
     ...files,
   ];
   const code = await new Promise((resolve) => {
-    // If a test calls this function, this variable would make the test files report to the outer
-    // test runner.
+    // When a test calls this function, NODE_TEST_CONTEXT would make the test files report to the
+    // outer test runner.
     const { NODE_TEST_CONTEXT: _, NODE_EXTRA_CA_CERTS: authorities, ...inherited } = process.env;
     // Additional certificate authorities make each start of Node several times as expensive, and
     // tests start thousands of processes. `withRegistryAccess` restores them for npm.

@@ -3,7 +3,7 @@
 import { join, relative, sep } from "node:path";
 
 /**
- * Modules that only work in a process, and their replacements in a page. The simulated cluster
+ * Modules that work only in Node, and their replacements for the browser. The simulated cluster
  * never uses them.
  */
 const REPLACEMENTS = {

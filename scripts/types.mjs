@@ -1,4 +1,5 @@
-// Writes dist/types, the declarations that the package's exports refer to. tsc has generated them.
+// Writes dist/types from the declarations that tsc generated. The package's exports refer to these
+// files.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 

@@ -10,7 +10,7 @@ export class BatchSummary {
   faults: number;
   events: number;
   readonly counters: Map<string, number>;
-  /** Number of seeds in which each event occurred. */
+  /** Number of seeds in which each kind of event occurred. */
   readonly seedsMet: Map<string, number>;
   readonly failures: SeedResult[];
   readonly notDeterministic: number[];
@@ -61,8 +61,8 @@ export class BatchSummary {
 }
 
 /**
- * Events that must occur in a large batch. A batch that lacks one of them tests less than it
- * claims.
+ * Events that must occur in a large batch of seeds. If one is missing, the batch has less coverage
+ * than intended.
  */
 export const REQUIRED_EVENTS: readonly string[] = [
   "leader change",
@@ -110,7 +110,7 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "cluster restored",
 ];
 
-/** One seed in this many runs twice, to find runs that are not deterministic. */
+/** Seeds that are multiples of this number run twice, to detect nondeterminism. */
 const REPEATED_SEEDS = 5;
 
 /** Runs `count` seeds, starting with `from`, until `onSeed` returns false. */

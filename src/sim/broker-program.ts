@@ -73,7 +73,7 @@ export class BrokerProgram implements Program {
     try {
       broker.start();
     } catch (error) {
-      // A real broker process would end with this message.
+      // A real broker process would exit with this error message.
       if (!(error instanceof StorageError)) throw error;
       cluster.onProgramStopped(node, process, error.message, false);
     }

@@ -8,7 +8,7 @@ import type { Scenario } from "./scenario.js";
 import { Workload } from "./workload/workload.js";
 import type { WorldParts } from "./world.js";
 
-/** Returns the parts of a world that runs the production broker on simulated ports. */
+/** Returns the `WorldParts` that run the production broker on simulated ports. */
 export function productionParts(recorder?: Recorder): WorldParts {
   return {
     recorder,
@@ -51,9 +51,10 @@ const AUTHORIZER = {
 };
 
 /**
- * Replicas forget idle producers at different times, and then accept any sequence number, as in
- * Apache Kafka. The checkers allow for neither, so runs that skip days keep their producers. They
- * also keep the records of topics without a retention time of their own, which are read at the end.
+ * Properties for runs that skip days. As in Apache Kafka, replicas expire idle producers at
+ * different times and then accept any sequence number. The checkers do not allow for that, so
+ * producers never expire. Topics without their own retention time also keep their records, because
+ * they are read at the end of the run.
  */
 const LONG_LIVED = { "producer.id.expiration.ms": String(2 ** 31 - 1), "log.retention.ms": "-1" };
 

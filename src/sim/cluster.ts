@@ -13,7 +13,7 @@ import { type Program, SimNode } from "./sim-node.js";
 export interface ClusterPlan {
   readonly seed: number;
   readonly nodeCount: number;
-  /** Number of machines for clients. They have no disk. */
+  /** Number of client machines, which have no disk. */
   readonly clientCount: number;
   readonly network: NetworkBehaviour;
   readonly disk: DiskPlan;
@@ -70,7 +70,7 @@ export abstract class SimCluster {
     return machine;
   }
 
-  /** Starts all nodes for the first time, on empty disks. */
+  /** Starts all nodes for the first time, with empty disks. */
   startAll(): void {
     for (const node of this.nodes) {
       this.program.format(node);
@@ -96,7 +96,7 @@ export abstract class SimCluster {
     });
   }
 
-  /** Ends the node's process. If `powerLost`, the disk also loses unsynced data. */
+  /** Kills the node's process. If `powerLost`, the disk also loses unsynced data. */
   stopNode(node: SimNode, reason: string, powerLost: boolean): void {
     const process = node.process;
     node.stopReason = reason;
@@ -117,7 +117,7 @@ export abstract class SimCluster {
     for (const watcher of watchers ?? []) watcher();
   }
 
-  /** Ends the node's process and wipes its disk. */
+  /** Kills the node's process and wipes its disk. */
   wipeNode(node: SimNode, reason: string): void {
     this.stopNode(node, reason, false);
     node.disk.wipe();
@@ -125,7 +125,7 @@ export abstract class SimCluster {
     this.program.format(node);
   }
 
-  /** Called when a node's program has ended on its own, after a shutdown or a fatal error. */
+  /** Called when a node's program has exited on its own, after a shutdown or a fatal error. */
   onProgramStopped(node: SimNode, process: SimProcess, reason: string, clean: boolean): void {
     // Wait for the end of the current turn, so that no handler is interrupted.
     this.later(1, () => {
@@ -161,8 +161,8 @@ export abstract class SimCluster {
   protected onWiped(_node: SimNode): void {}
 
   /**
-   * Called after `onStopped` if the node's program ended on its own. `watched` means that a watcher
-   * added by `onceStopped` was notified.
+   * Called after `onStopped` if the node's program exited on its own. `watched` means that a
+   * watcher added by `onceStopped` was notified.
    */
   protected onStoppedOnItsOwn(_node: SimNode, _clean: boolean, _watched: boolean): void {}
 }

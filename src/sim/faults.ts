@@ -9,15 +9,15 @@ import type { World } from "./world.js";
 const SHUTDOWN_MS = 15_000;
 /** Time limit for a shutdown that is in progress when all faults are healed, in ms. */
 const HEALED_SHUTDOWN_MS = 3000;
-/** Maximum pause of one follower while the other one is elected leader, in ms. */
+/**
+ * Maximum time for which one follower is paused while the other follower is elected leader, in ms.
+ */
 const SUCCESSION_MS = 6000;
 const POLL_INTERVAL_MS = 20;
 /** Time limit for the work that becomes due when time is skipped, in ms. */
 const DUE_WORK_TIMEOUT_MS = 15_000;
 
-/**
- * Injects a scenario's faults, except those that would exceed what Holdfast promises to survive.
- */
+/** Injects a scenario's faults, except those that go beyond what Holdfast guarantees to survive. */
 export class FaultInjector {
   private readonly world: World;
   applied: number;
@@ -234,8 +234,8 @@ export class FaultInjector {
   }
 
   /**
-   * Skips time on the clocks of all brokers, as `cluster.advance` does, and lets them do the work
-   * that became due.
+   * Skips time on the clocks of all brokers, as `cluster.advance` does, and lets the brokers do the
+   * work that became due.
    */
   private skipTime(ms: number): boolean {
     const { world } = this;
@@ -334,8 +334,8 @@ export class FaultInjector {
   }
 
   /**
-   * Returns whether the node may lose data. Only one node at a time may, because an acknowledged
-   * record is only guaranteed to be on a majority of the replicas.
+   * Returns whether the node may lose data. Only one node may be damaged at a time, because an
+   * acknowledged record is only guaranteed to be on a majority of the replicas.
    */
   private mayDamage(node: SimNode): boolean {
     return this.world.nodes.every((each) => each === node || !each.damaged);

@@ -25,13 +25,13 @@ let currentChecker: ClusterChecker | null = null;
 /** Segment size of the current world, in bytes. It may be below Kafka's minimum for topics. */
 let segmentBytes = Number.MAX_SAFE_INTEGER;
 /**
- * Segment size, in bytes, from which brokers keep only a little of each log in memory. They then
- * reuse that memory often, which exposes code that reads it after its release.
+ * Minimum segment size, in bytes, at which brokers keep only a small part of each log in memory.
+ * They then reuse that memory often, which exposes code that reads it after it was released.
  */
 const SMALL_SLABS_MIN_SEGMENT_BYTES = 1 << 20;
 const SMALL_SLAB_BYTES = 2048;
 let isInstalled = false;
-/** Whether the append in progress is a leader's, which assigns the offsets. */
+/** Whether the current append is made by a leader, which assigns the offsets. */
 let appendsAsLeader = false;
 
 /** Reports appends and truncations of all logs to `checker` from now on. */
@@ -108,8 +108,9 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
       currentChecker?.onHighWatermarkMoved(this);
     };
   });
-  // In production, the broker closes the connection and continues. Here the run must fail, because
-  // the error is either a bug in the broker or a violation that a checker found during the request.
+  // In production, the broker closes the connection and continues. In the simulator, the run must
+  // fail, because the error is either a bug in the broker or a violation that a checker found
+  // during the request.
   replaceMethod(Dispatcher, "onHandlerFailed", () => {
     return function onHandlerFailed(_request: unknown, error: unknown): void {
       throw error;

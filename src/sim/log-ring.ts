@@ -9,7 +9,7 @@ export interface LogLine {
   readonly fields: LogFields | null;
 }
 
-/** The last log lines of all nodes. They are formatted only when a transcript needs them. */
+/** The most recent log lines of all nodes. They are formatted only when a transcript needs them. */
 export class LogRing {
   private readonly simulation: Simulation;
   private readonly capacity: number;

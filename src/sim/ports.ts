@@ -63,7 +63,10 @@ export const SIM_COMPRESSION: Compression = {
   },
 };
 
-/** Checksums and compression of the simulated processes, also for use outside of them. */
+/**
+ * Checksum and compression implementations of simulated processes. They can also be used outside a
+ * process.
+ */
 export const SIM_CODECS: { readonly digest: Digest; readonly compression: Compression } = {
   digest: { crc32c, crc32cUpdate },
   compression: SIM_COMPRESSION,

@@ -2,8 +2,8 @@ import type { BrokerEvent } from "../core/base/events.js";
 import type { SimNode } from "./sim-node.js";
 
 /**
- * Receives the events that brokers publish during a run, and their starts and stops. Recording does
- * not affect the run.
+ * Receives the events that brokers publish during a run, and is notified when brokers start and
+ * stop. Recording does not affect the run.
  */
 export interface Recorder {
   /** Called when a broker publishes an event. `nowUs` is virtual time. */

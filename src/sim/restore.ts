@@ -11,10 +11,10 @@ import type { History } from "./workload/history.js";
 import type { World } from "./world.js";
 
 const DATA_DIRECTORY = "/data";
-/** Interval between the checks for the first metadata after a restore, in µs. */
+/** Polling interval while waiting for the first metadata after a restore, in µs. */
 const POLL_INTERVAL_US = 20_000;
 
-/** The state of a simulated cluster at one moment, and what its clients knew then. */
+/** The state of a simulated cluster and of its clients at one moment. */
 interface WorldSnapshot {
   readonly image: MetadataImage;
   readonly disks: readonly Directory[];
@@ -23,8 +23,8 @@ interface WorldSnapshot {
 }
 
 /**
- * Resets a world to an earlier moment, as `cluster.restore` does. Checkers and clients start again,
- * with what they knew at that moment.
+ * Resets a world to an earlier moment, as `cluster.restore` does. Checkers and clients restart with
+ * their state from that moment.
  */
 export class Restorer {
   private readonly world: World;
@@ -77,7 +77,7 @@ export class Restorer {
 
   /**
    * Checks the leader epochs of the first metadata after the restore. Clients that stayed connected
-   * ignore lower epochs than those in `before`.
+   * ignore epochs lower than those in `before`.
    */
   private checkEpochs(before: MetadataImage): void {
     const { world } = this;

@@ -39,8 +39,8 @@ export function runScenario(scenario: Scenario, parts: WorldParts, options: RunO
 }
 
 /**
- * Runs the seed twice. `deterministic` is false if the runs differ, which makes their findings
- * useless. `repeats` decides after the first run whether a second one is needed.
+ * Runs the seed twice. `deterministic` is false if the runs differ, in which case their results
+ * cannot be trusted. `repeats` decides after the first run whether a second run is needed.
  */
 export function runSeed(
   seed: number,
@@ -64,8 +64,9 @@ export function meetsMinimum(result: SeedResult): boolean {
 }
 
 /**
- * Returns the result of the simplest scenario found that still breaks the same invariant. Removes
- * faults first, then groups, producers, consumers and topics. `budget` limits the number of runs.
+ * Shrinks a failing scenario, and returns the result of the simplest variant found that still
+ * breaks the same invariant. Removes faults first, then groups, producers, consumers and topics.
+ * `budget` limits the number of runs.
  */
 export function shrink(scenario: Scenario, parts: WorldParts, invariant: number, budget: number): SeedResult {
   const options = { verbose: true };
@@ -104,8 +105,8 @@ export function shrink(scenario: Scenario, parts: WorldParts, invariant: number,
 }
 
 /**
- * Returns simpler variants of the consumer groups: none, a single one, or all without member
- * faults.
+ * Returns simpler variants of the consumer groups: no groups, a single group, or all groups without
+ * member faults.
  */
 function simplerGroups(groups: Scenario["groups"]): Scenario["groups"][] {
   if (groups.length === 0) return [];

@@ -3,8 +3,8 @@ import type { NetworkBehaviour } from "./network/sim-network.js";
 import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
 
 /**
- * Everything that a seed determines before a run starts. `shrink` removes parts of it, but adds
- * nothing.
+ * All parameters that a seed determines before a run starts. `shrink` only removes parts of a
+ * scenario.
  */
 export interface Scenario {
   readonly seed: number;
@@ -12,11 +12,11 @@ export interface Scenario {
   readonly topics: readonly TopicPlan[];
   readonly ackAfter: "write" | "fsync";
   readonly segmentBytes: number;
-  /** Number of bytes in new metadata records after which a node writes a snapshot. */
+  /** Size of the new metadata records after which a node writes a snapshot, in bytes. */
   readonly snapshotBytes: number;
   /**
-   * Whether the brokers are configured with `heartbeatMs`, `sessionMs` and `replicaLagMs`. This
-   * disables the faster detection of failed brokers.
+   * Whether the brokers are configured with `heartbeatMs`, `sessionMs` and `replicaLagMs`. Setting
+   * them disables the faster detection of failed brokers.
    */
   readonly setsTimeouts: boolean;
   readonly heartbeatMs: number;
@@ -35,7 +35,10 @@ export interface Scenario {
   readonly batchesPerSecond: number;
   /** Maximum number of unacknowledged batches per producer and partition. */
   readonly inFlight: number;
-  /** Start of the period in which faults begin. At its end, `chaosToMs`, all faults are healed. */
+  /**
+   * Start of the period in which faults are injected. All faults are healed at its end,
+   * `chaosToMs`.
+   */
   readonly chaosFromMs: number;
   readonly chaosToMs: number;
   readonly endMs: number;
@@ -44,7 +47,7 @@ export interface Scenario {
   /** Plan of the transactional producers; null if there are none. */
   readonly transactions: TransactionPlan | null;
   /**
-   * Whether the brokers have an authorizer. Its access control entries then change during the run.
+   * Whether the brokers have an authorizer. If so, access control entries change during the run.
    */
   readonly hasAuthorizer: boolean;
   /** Whether client quotas change during the run. */
@@ -60,7 +63,7 @@ export interface TransactionPlan {
   readonly partitions: number;
   readonly timeoutMs: number;
   /**
-   * Producers by transactional id. Those with `isV2` get a new epoch for each transaction
+   * Producers by transactional id. Producers with `isV2` get a new epoch for each transaction
    * (KIP-890).
    */
   readonly producers: readonly { readonly name: string; readonly isV2: boolean }[];
@@ -71,7 +74,7 @@ export interface TransactionPlan {
 /** A consumer group that subscribes to some of the topics. */
 export interface GroupPlan {
   readonly name: string;
-  /** In a mixed group, every other member uses the classic protocol. */
+  /** Group protocol. In a mixed group, every second member uses the classic protocol. */
   readonly protocol: "classic" | "consumer" | "mixed";
   readonly topics: readonly string[];
   readonly members: number;
@@ -191,8 +194,8 @@ const RARE: readonly FaultKind[] = [
 ];
 
 /**
- * Half of the seeds process all batches on the event loop. In the others, some or all batches go to
- * the worker threads.
+ * Worker plans to choose from. Half of the seeds process all batches on the event loop. The other
+ * seeds send some or all batches to the worker threads.
  */
 const WORKERS: readonly WorkerPlan[] = [
   PLAIN_WORKER,
@@ -277,8 +280,8 @@ function baseScenario(seed: number): Scenario {
 }
 
 /**
- * Draws the classic groups. They have their own random source, so the rest of the scenario is the
- * same with and without them.
+ * Generates the classic groups. Uses a separate random source, so that the rest of the scenario is
+ * the same with and without them.
  */
 function drawGroups(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 1_000_003).fork();
@@ -305,7 +308,7 @@ function drawGroups(seed: number, topics: readonly TopicPlan[], fromMs: number, 
   return groups;
 }
 
-/** Draws a group that uses the consumer protocol, with its own random source like `drawGroups`. */
+/** Generates a group on the consumer protocol. Like `drawGroups`, uses a separate random source. */
 function drawConsumerGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 7_000_003).fork();
   if (!random.chance(0.4)) return [];
@@ -326,8 +329,8 @@ function drawConsumerGroup(seed: number, topics: readonly TopicPlan[], fromMs: n
 }
 
 /**
- * Draws a group in which members use both protocols, so its type changes with its members. Has its
- * own random source like `drawGroups`.
+ * Generates a group whose members use both protocols, so the group's type changes as members come
+ * and go. Like `drawGroups`, uses a separate random source.
  */
 function drawMixedGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 9_000_003).fork();
@@ -367,7 +370,7 @@ function drawMemberFaults(random: SeededRandom, members: number, fromMs: number,
   return faults.sort((x, y) => x.atMs - y.atMs);
 }
 
-/** Draws the transactional producers, with their own random source like `drawGroups`. */
+/** Generates the transactional producers. Like `drawGroups`, uses a separate random source. */
 function drawTransactions(seed: number, fromMs: number, toMs: number): TransactionPlan | null {
   const random = new SeededRandom(seed + 3_000_003).fork();
   if (!random.chance(0.4)) return null;
@@ -414,9 +417,9 @@ function drawFaults(random: SeededRandom, fromMs: number, toMs: number): Fault[]
 }
 
 /**
- * Draws faults in which two leaders fail in a row, the second one before any follower has fetched
- * its records. The rules for leader epochs exist for this case, but random faults rarely cause it.
- * Has its own random source like `drawGroups`.
+ * Generates faults in which two leaders fail in a row, the second one before any follower has
+ * fetched its records. The rules for leader epochs exist for this case, but random faults rarely
+ * cause it. Like `drawGroups`, uses a separate random source.
  */
 function drawSuccessions(seed: number, fromMs: number, toMs: number): Fault[] {
   const random = new SeededRandom(seed + 2_000_003).fork();
@@ -440,7 +443,7 @@ const DAMAGING: ReadonlySet<FaultKind> = new Set(["wipe", "rot", "disk-errors", 
 /**
  * Returns the scenario with a restore. Removes faults that lose data, because the new checkers
  * would not know of earlier losses. Removes groups and transactions, because their checkers cannot
- * return to an earlier moment.
+ * be reset to an earlier state.
  */
 export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number): Scenario {
   return {
@@ -458,9 +461,9 @@ export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number)
 const SHORT_RETENTION_MS = 3_600_000;
 
 /**
- * Draws faults that skip time on all brokers. `a` is the time to skip, in minutes. The total is
- * less than a day, after which brokers forget idle producers. Has its own random source like
- * `drawGroups`.
+ * Generates faults that skip time on all brokers. `a` is the time to skip, in minutes. The total is
+ * less than a day, because brokers expire idle producers after a day. Like `drawGroups`, uses a
+ * separate random source.
  */
 function drawSkips(seed: number, fromMs: number, toMs: number): Fault[] {
   const random = new SeededRandom(seed + 11_000_003).fork();

@@ -17,7 +17,8 @@ export interface Program {
 
 export interface RunningProgram {
   /**
-   * Requests a controlled shutdown. `SimCluster.onProgramStopped` is called when it is complete.
+   * Requests a controlled shutdown. `SimCluster.onProgramStopped` is called when the shutdown is
+   * complete.
    */
   shutdown(): void;
   /**
@@ -50,8 +51,8 @@ export class SimNode {
   hasLostPower: boolean;
   starts: number;
   /**
-   * Number that changes with each start and each planned restart, so that restarts planned earlier
-   * have no effect.
+   * Counter that each start and each scheduled restart increments, which cancels any restart
+   * scheduled earlier.
    */
   restartTicket: number;
 

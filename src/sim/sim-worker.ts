@@ -17,7 +17,7 @@ export interface WorkerPlan {
   readonly loopLoad: number;
   /** Maximum duration of a job in microseconds. */
   readonly jobUs: number;
-  /** One in this many jobs is lost; 0 if none is. */
+  /** Loss rate: one in this many jobs is lost; 0 for no losses. */
   readonly loseOneOf: number;
 }
 
@@ -28,7 +28,7 @@ export interface WorkerObserver {
 
 export const PLAIN_WORKER: WorkerPlan = { loopLoad: 1, jobUs: 100_000, loseOneOf: 0 };
 
-/** A worker thread in virtual time, with slow jobs and occasional losses. */
+/** A worker thread in virtual time. Its jobs are slow and are occasionally lost. */
 export class SimWorker implements Worker {
   private readonly simulation: Simulation;
   private readonly process: SimProcess;

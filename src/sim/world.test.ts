@@ -11,9 +11,9 @@ import type { Workload } from "./workload/workload.js";
 import { World, type WorldParts } from "./world.js";
 
 /**
- * A substitute for the broker. It increments a count in a file 20 times per second, and sends the
- * count to its peers after each sync. After a restart, the file must contain at least the last
- * synced count.
+ * A substitute for the broker. It increments a counter in a file 20 times per second, and sends the
+ * value to its peers after each sync. After a restart, the file must contain at least the last
+ * synced value.
  */
 class Counter implements ListenHandler, ConnectionHandler {
   private readonly ports: Ports;

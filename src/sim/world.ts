@@ -14,12 +14,15 @@ import type { History } from "./workload/history.js";
 import type { EarlierClients, Workload } from "./workload/workload.js";
 
 /**
- * The replaceable parts of a world. `productionParts` returns those that run the production broker.
+ * The replaceable components of a `World`. `productionParts` returns the ones for the production
+ * broker.
  */
 export interface WorldParts {
   readonly program: (world: World) => Program;
   readonly checker: (world: World) => ClusterChecker;
-  /** `earlier` is what the clients of a restored cluster know from before the restore. */
+  /**
+   * Creates the clients. After a restore, `earlier` is the client state from before the restore.
+   */
   readonly workload: (world: World, earlier?: EarlierClients) => Workload;
   readonly recorder?: Recorder;
 }
@@ -29,12 +32,12 @@ export class World extends SimCluster implements SimulationObserver {
   readonly scenario: Scenario;
   readonly faults: FaultInjector;
   readonly program: Program;
-  /** Replaced, like `workload`, when the cluster is restored. */
+  /** Checker of the invariants. Like `workload`, it is replaced when the cluster is restored. */
   checker: ClusterChecker;
   workload: Workload;
   /**
-   * Number of occurrences of each event. The summary of a batch prints these counts, and the batch
-   * fails if a required event never occurred.
+   * Number of occurrences of each kind of event. The summary of a batch of seeds prints these
+   * counts, and the batch fails if a required event never occurred.
    */
   readonly counters: Map<string, number>;
   violation: Violation | null;
@@ -89,7 +92,7 @@ export class World extends SimCluster implements SimulationObserver {
 
   /**
    * Starts all nodes on restored disks, with new checkers and clients. `partitions` and `history`
-   * are what they knew at the time of the snapshot.
+   * are their state at the time of the snapshot.
    */
   startAgain(partitions: ReadonlyMap<string, PartitionChecker>, history: History): void {
     const { parts, workload } = this;
@@ -121,7 +124,10 @@ export class World extends SimCluster implements SimulationObserver {
     this.checker.onWiped(node);
   }
 
-  /** Restarts the node after a while, as an operator would, unless a watcher takes care of it. */
+  /**
+   * Restarts the node after a while, as an operator would, unless a watcher from `onceStopped`
+   * handles the restart.
+   */
   protected override onStoppedOnItsOwn(node: SimNode, clean: boolean, watched: boolean): void {
     this.count(clean ? "clean shutdown" : "node stopped itself");
     if (watched) return;

@@ -24,7 +24,9 @@ before(() => {
 after(() => kafka?.close());
 
 for (const { artifact, folder, javaPackage, schemas } of SCHEMAS_BY_JAR) {
-  test(`Apache Kafka's classes read and write the messages of ${artifact} like Holdfast`, { skip }, async () => {
+  test(`Apache Kafka's classes and Holdfast encode and decode the messages of ${artifact} identically`, {
+    skip,
+  }, async () => {
     const messages = messagesInJar(artifact, folder);
     const random = new SeededRandom(7);
     const checks: Promise<void>[] = [];

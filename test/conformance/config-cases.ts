@@ -1,8 +1,8 @@
 // Configurations that Holdfast and Apache Kafka must both accept or both reject.
 
 /**
- * Returns the properties of a node that is both broker and controller. Adds `more`, whose values
- * take precedence, and then removes the properties in `without`.
+ * Returns the properties of a node that is both broker and controller. Applies the overrides in
+ * `more`, and then removes the properties in `without`.
  */
 export function combined(more: Record<string, string>, without: readonly string[] = []): Record<string, string> {
   const properties: Record<string, string> = {

@@ -48,8 +48,8 @@ const SCOPES: readonly [string, Definitions][] = [
 ];
 const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: false };
 /**
- * Configs that are missing from Apache Kafka's definitions. Apache Kafka has the first and the last
- * one too, but only its authorizer reads them.
+ * Configs that are missing from Apache Kafka's definitions. Apache Kafka also supports
+ * `allow.everyone.if.no.acl.found` and `super.users`, but only its authorizer reads them.
  */
 const OUR_OWN = [
   "allow.everyone.if.no.acl.found",
@@ -142,7 +142,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     }
   });
 
-  test("properties files are read like java.util.Properties reads them", async () => {
+  test("properties files are parsed the same way as by java.util.Properties", async () => {
     const texts = [
       "a=1\nb:2\nc 3\n d = 4 \n#e=5\n!f=6\n\n",
       "a=1,\\\n   2,\\\r\n\t3\nb=x\\\\\nc\\ d=e\\=f\\:g\nh",
@@ -153,7 +153,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     for (const text of texts) await expectReadAlike(text);
   });
 
-  test("random properties files are read like java.util.Properties reads them", async () => {
+  test("random properties files are parsed the same way as by java.util.Properties", async () => {
     const pieces = [..."abé\u00a0\v\ufeff\\\\\n\n\r", "\r\n", ..." \t\f=:#!", "\\u0041", "\\u00E9", "\\u12", "\\n"];
     for (let seed = 1; seed <= 3000; seed++) {
       const random = new SeededRandom(seed);
@@ -198,7 +198,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
       const given = new Map(Object.entries(properties).map(([name, value]) => [name, { value, line: 0 }]));
       const { problems, config } = nodeConfigFrom({ properties: given, workingDirectory: "/" });
       const text = problems.map((problem) => problem.message).join(" ");
-      // Holdfast may also reject configurations because it does not support them yet, if the
+      // Holdfast may also reject a configuration that it does not support yet, as long as the error
       // message says so.
       if (theirs.startsWith("ok") === (config !== null) || /not supported yet/.test(text)) continue;
       differing.push(`${JSON.stringify(properties)}\n  Kafka: ${theirs}\n  ours: ${text || "ok"}`);

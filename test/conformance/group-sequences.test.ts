@@ -7,7 +7,7 @@ import { SequencePlayer, type Step } from "./sequence-player.js";
 
 // Sends recorded sequences of requests to consumer groups. The responses must be those that Apache
 // Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain many invalid
-// requests. Sequences of share and streams groups are missing, because Holdfast does not support
+// requests. Sequences of share and streams groups are omitted, because Holdfast does not support
 // these groups yet.
 
 const FOLDER = join(repositoryRoot(), "test", "conformance", "group-sequences");
@@ -23,7 +23,7 @@ const PROPERTIES = {
   "group.consumer.max.size": "3",
 };
 
-/** Additional configs, by the prefix of the file's name. */
+/** Additional configs, by file name prefix. */
 const OTHER_PROPERTIES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   retention: { "offsets.retention.minutes": "1", "offsets.retention.check.interval.ms": "1000" },
   "policy-disabled": { "group.consumer.migration.policy": "disabled" },

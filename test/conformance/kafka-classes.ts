@@ -16,7 +16,10 @@ export class KafkaClasses {
   private readonly waiting: { resolve(response: string): void; reject(error: Error): void }[] = [];
   private stderr = "";
 
-  /** `source` is a file in the folder `java`. The comment at its top describes the requests. */
+  /**
+   * Starts the process. `source` is a file in the `java` folder, whose header comment describes the
+   * requests.
+   */
   constructor(source = "Messages.java") {
     const classPath = join(dirname(jarPath("kafka-clients")), "*");
     const java = ["-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classPath, sourcePath(source)];

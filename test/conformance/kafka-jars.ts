@@ -6,7 +6,10 @@ import { kafkaJars as fetchedJars } from "../../src/cluster/engines/kafka.js";
 
 const VERSION = "4.3.1";
 
-/** Returns the folder with Apache Kafka's jars: KAFKA_HOME/libs, or the cache of Maven's copies. */
+/**
+ * Returns the folder with Apache Kafka's jars: KAFKA_HOME/libs, or the cache of jars downloaded
+ * with Maven.
+ */
 function kafkaJars(): { readonly folder: string } | { readonly missing: string } {
   const home = process.env.KAFKA_HOME;
   const folder =
@@ -18,8 +21,8 @@ function kafkaJars(): { readonly folder: string } | { readonly missing: string }
 }
 
 /**
- * Returns the reason to skip a test against Apache Kafka's jars; false if it can run. In CI it must
- * run, because Maven can fetch the jars there.
+ * Returns the reason to skip a test against Apache Kafka's jars; false if the test can run. In CI,
+ * the test must run, because Maven can fetch the jars there.
  */
 export async function skipReason(needs: { readonly java: boolean }): Promise<string | false> {
   const isCi = process.env.CI === "true";

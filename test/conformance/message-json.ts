@@ -42,8 +42,8 @@ export function messagesInJar(artifact: string, folder: string): Map<string, Mes
 }
 
 /**
- * Returns the fields of a struct, which are defined in place or by the name of a common struct;
- * null for other types.
+ * Returns the fields of a struct, whether defined inline or by reference to a common struct; null
+ * for other types.
  */
 export function fieldsOf(message: MessageJson, field: FieldJson): readonly FieldJson[] | null {
   if (field.fields !== undefined) return field.fields;
@@ -51,7 +51,7 @@ export function fieldsOf(message: MessageJson, field: FieldJson): readonly Field
   return message.commonStructs?.find((struct) => struct.name === name)?.fields ?? null;
 }
 
-/** Returns a field's name as in Kafka's classes. */
+/** Returns a field's name as spelled in Kafka's classes. */
 export function fieldName(json: FieldJson): string {
   return json.name[0].toLowerCase() + json.name.slice(1);
 }

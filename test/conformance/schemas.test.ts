@@ -37,7 +37,7 @@ test("the registry of APIs matches the jar: keys, listeners and released version
   }
 });
 
-/** A message's schema in a form in which ours and Kafka's can be compared. */
+/** A normalized message schema, used to compare Holdfast's schemas with Kafka's. */
 interface ComparableSchema {
   readonly name: string;
   readonly versions: string;

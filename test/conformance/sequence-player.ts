@@ -23,7 +23,7 @@ export interface Step {
   readonly request?: { readonly api: ApiName; readonly version: number; readonly body: Json };
   /** Apache Kafka's response, in which arrays are sorted; absent if there was none. */
   readonly response?: { readonly body: Json };
-  /** Expected response if Apache Kafka's has a bug. */
+  /** Expected response if Apache Kafka's recorded response is the result of a bug. */
   readonly fixed?: { readonly body: Json };
   /** Time to wait before the request, in ms. */
   readonly delayMs?: number;
@@ -42,8 +42,8 @@ export interface Difference {
 }
 
 /**
- * Fields that contain an encoded message of the consumer protocol. In the recorded sequences, they
- * contain the decoded message.
+ * Fields that contain an encoded message of the consumer protocol. In the recorded sequences, these
+ * fields contain the decoded message.
  */
 const EMBEDDED: Readonly<Record<string, Schema>> = {
   metadata: ConsumerProtocolSubscription,
@@ -57,7 +57,7 @@ const EMBEDDED: Readonly<Record<string, Schema>> = {
  */
 const IGNORED = ["throttleTimeMs", "configs", "clientHost", "errorMessage"];
 
-/** Value of `$run`, which recorded names end with. */
+/** Value of the `$run` placeholder, which is the suffix of recorded names. */
 const RUN = "abc123";
 
 /**
@@ -76,8 +76,8 @@ export class SequencePlayer extends FrontBench {
     this.cluster.loader.addPublisher(this.authorizer);
     this.startReplicas();
     this.cluster.createTopicWithReplicas("__consumer_offsets", [1]);
-    // The controller's random numbers come from the same seed as the broker's. Without this draw,
-    // topics and members would get the same ids.
+    // The controller and the broker use the same random seed. Discard one random number, because
+    // topics and members would otherwise get the same ids.
     this.testPorts.random.below(2);
     this.testPorts.settle();
   }

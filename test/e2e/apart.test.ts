@@ -5,8 +5,8 @@ import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { produceOnce } from "../support/produce-once.js";
 import { readAll, Workload } from "../support/workload.js";
 
-// Tests a controller and brokers that run as separate nodes. Each has a server.properties in Apache
-// Kafka's format, and its directory is formatted with the same command that operators use.
+// Tests a controller and brokers that run as separate nodes. Each node has a server.properties in
+// Apache Kafka's format, and its directory is formatted with the same command that operators use.
 
 const skip = engine === "holdfast" ? false : "needs Holdfast's own commands";
 let group: NodeGroup;
@@ -86,7 +86,7 @@ test("with two of three brokers down, reads continue, but writes fail with NOT_E
   await untilInSync(group, topic);
 });
 
-test("leaders keep serving while the only controller is down, and the restarted controller replaces a leader that is killed", {
+test("leaders keep serving while the only controller is down, and failover works again after it restarts", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, "headless:3:3");

@@ -19,8 +19,8 @@ import { freePorts, holdfast, NodeGroup, type NodeSpec } from "../support/node-g
 
 const AHEAD_S = 1_000_000;
 /**
- * Command that runs a broker with another clock. The broker is a child of `unshare`, and ends with
- * it.
+ * Command that runs a broker with a shifted clock. The broker is a child of `unshare`, and exits
+ * with it.
  */
 const WITH_OTHER_CLOCK = ["unshare", "--time", "--monotonic", String(AHEAD_S), "--fork", "--kill-child=SIGKILL", "--"];
 const AHEAD_NS = AHEAD_S * 1e9;
@@ -119,7 +119,7 @@ describe("brokers with different clocks", { skip }, () => {
     assert.match(text.stdout, /do(es)? not read the leader's clock\. .* only known within bounds/);
   });
 
-  test("the console orders events of brokers with different clocks, marks uncertain times, and saves them with a run", async () => {
+  test("the console orders events from brokers with different clocks, and marks uncertain times even in a saved run", async () => {
     const topic = await makeTopic(group, "heard:1:3");
     await untilInSync(group, topic);
     const target = new Target(group.bootstrapServers, null, false, http);

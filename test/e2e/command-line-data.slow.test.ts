@@ -99,7 +99,7 @@ test("`group create` does not overwrite offsets, and `group reset` reports that 
   assert.equal((await cli.run(args)).stderr, "");
 });
 
-test("two members share the partitions; a group with members cannot be reset or deleted; SIGTERM makes a member leave", {
+test("a group cannot be reset or deleted while members share its partitions, and SIGTERM makes them leave", {
   skip: unlessOnWindows("Ctrl-C for one program"),
 }, async () => {
   // The first member may join alone and own all partitions, some of which it must then give up.
@@ -166,7 +166,7 @@ test("configs and the partition count of a topic can be changed, and invalid val
   assertRejected(await cli.run(["acl", "create", ...entry]), 1, /SECURITY_DISABLED/);
 });
 
-test("quotas are set for a client or for all others, listed and deleted", async () => {
+test("quotas for one client and default quotas can be set, listed and deleted", async () => {
   await cli.out(
     "quota",
     "set",
@@ -273,8 +273,8 @@ test("`events` prints the events of all brokers that match the filters", {
 }, async () => {
   await cli.out("topic", "create", "watched:1:3");
   const events = cli.start(["events", "--json", "--topic", "watched", "--kind", "replica-appended"]);
-  // Repeats until events of both followers have arrived, because the connections may not all be
-  // open at first.
+  // Repeat until events from both followers have arrived, because some connections may not be open
+  // yet.
   let received: { kind: string; topic: string; broker: number }[] = [];
   while (new Set(received.map(({ broker }) => broker)).size < 2) {
     await cli.out("produce", "watched", "x");
@@ -313,7 +313,7 @@ for (const [args, message] of [
   });
 }
 
-test("--set overrides the environment, which overrides --config; configs that up sets itself are ignored; the error for an invalid line names its number", {
+test("up merges configs from --config, the environment and --set in that order, and reports ignored and invalid ones", {
   skip: engine === "kafka" && "Apache Kafka validates its own properties",
 }, async () => {
   const file = join(cli.scratch, "broker.properties");

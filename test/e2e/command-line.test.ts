@@ -11,7 +11,8 @@ import { CommandLine } from "../support/command-line.js";
 import { MAIN, type Outcome, type Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Runs the commands as a shell does, and checks exit codes, standard output and leftovers.
+// Runs the commands as a shell does, and checks exit codes, standard output and leftover files and
+// processes.
 
 let shell: CommandLine;
 let scratch = "";
@@ -47,7 +48,7 @@ function holdfast(args: readonly string[], input = ""): Promise<Outcome> {
   return start(args, input).ended;
 }
 
-/** Starts `up --json` and waits until it has printed its line. */
+/** Starts `up --json` and waits until it has printed its ready line. */
 async function up(...args: string[]): Promise<Running & { ready: ReadyLine }> {
   const running = start(["up", "--any-port", "--json", ...args]);
   const [line] = await running.lines(1);
@@ -79,7 +80,7 @@ test("up, produce, consume and fault work together, and a stopped cluster leaves
   assert.equal(ready.brokers.length, 3);
   assert.ok(existsSync(portsFile));
   const record = join(scratch, "holdfast", `${ready.clusterId}.json`);
-  // Windows has no file modes, but only the user can read their temporary folder there.
+  // Windows has no file modes, but its temporary folder is readable only by the user.
   if (process.platform !== "win32") assert.equal((await stat(record)).mode & 0o777, 0o600);
 
   const produced = await holdfast(["produce", "orders", "--key-separator", ":"], "a:one\nb:two\nc:three\n");
@@ -179,7 +180,7 @@ test("commands find a cluster after another cluster with a copy of its data dire
   assert.equal((await shell.stop(first)).code, 0);
   await cp(directory, copy, { recursive: true });
   // The copy needs other ports. Each cluster owns a block of 64 ports but uses only the first ones,
-  // so the others are free.
+  // so the rest of the block is free.
   const plan = JSON.parse(await readFile(join(copy, "cluster.json"), "utf8"), (_key, value) =>
     typeof value === "number" && value > 1000 ? value + 32 : value,
   );
@@ -213,7 +214,7 @@ test("when up is killed, its brokers and data are removed, and the next start re
   await shell.stop(second);
 });
 
-test("when SIGTERM ends npm, up ends too, even though npm's shell does not forward the signal", {
+test("when SIGTERM terminates npm, up exits too, even though npm's shell does not forward the signal", {
   skip: unlessOnWindows("SIGTERM to npm"),
 }, async () => {
   const script = '"$0" "$1" up -n 1 --any-port --no-console --json; true';
@@ -224,13 +225,13 @@ test("when SIGTERM ends npm, up ends too, even though npm's shell does not forwa
     shell.stdout.once("data", (line: Buffer) => resolve(JSON.parse(line.toString())));
   });
   shell.kill("SIGTERM");
-  // The pipe closes when the supervisor has ended.
+  // The pipe closes when the supervisor has exited.
   await closed;
   assert.ok(isGone(ready.brokers[0].pid));
   assert.ok(!existsSync(ready.brokers[0].dataDir), "stopped cleanly");
 });
 
-test("exec runs a command with a cluster of its own and returns the command's exit code", async () => {
+test("exec runs a command with a dedicated cluster and returns the command's exit code", async () => {
   const script = "process.stdout.write(process.env.KAFKA_BROKERS); process.exit(7)";
   const { code, stdout, stderr } = await holdfast(["exec", "--brokers", "1", "--", process.execPath, "-e", script]);
   assert.equal(code, 7, stderr);
@@ -244,7 +245,7 @@ for (const [what, args, code, message] of [
   ["no running cluster", ["status"], 2, /no running cluster/],
   ["no broker at the address", ["status", "--bootstrap-server", "127.0.0.1:1"], 1, /No broker responds/],
 ] as const) {
-  test(`${what} leads to exit code ${code} and a clear error`, async () => {
+  test(`${what} results in exit code ${code} and a clear error`, async () => {
     const outcome = await holdfast(args);
     assert.equal(outcome.code, code, outcome.stderr);
     assert.match(outcome.stderr, message);

@@ -82,8 +82,8 @@ function votersOnDisk(): string[] {
 }
 
 /**
- * Tries to create a topic once, with a short timeout. Also succeeds if an earlier attempt has
- * created it.
+ * Tries to create a topic once, with a short timeout. Also succeeds if an earlier attempt already
+ * created the topic.
  */
 function tryCreateTopic(name: string): Promise<boolean> {
   return withAdmin(group, async (admin) => {

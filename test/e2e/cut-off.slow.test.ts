@@ -4,8 +4,8 @@ import { engine, until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 
-// Tests a broker that is isolated from the others but still responds to clients, with outdated
-// metadata. This broker comes first in the list of bootstrap servers.
+// Tests a broker that is isolated from the other brokers but still responds to clients, with
+// outdated metadata. This broker comes first in the list of bootstrap servers.
 
 const skip = engine === "holdfast" ? false : "only Holdfast's brokers can be isolated from each other";
 let cli: CommandLine;

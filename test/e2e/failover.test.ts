@@ -105,8 +105,8 @@ test("a broker that returns with an empty directory copies the records again", a
   await cluster.format();
   await victim.start();
   await untilInSync(cluster, topic);
-  // This checks the copied records, because the restarted broker becomes leader when the other
-  // replicas leave the ISR.
+  // This verifies the re-replicated records, because the restarted broker becomes leader when the
+  // other replicas leave the ISR.
   await workload.verify();
 });
 
@@ -115,7 +115,7 @@ test("with two of three brokers down, replicated records stay readable, but noth
   await workload.progress(5);
   await workload.stop();
   const survivor = cluster.broker(1);
-  // Without a controller, the survivor serves records up to the last high watermark that it
+  // Without a controller, the surviving broker serves records up to the last high watermark that it
   // received, which arrives shortly after the acknowledgement.
   await until("the survivor knows that all records are committed", 10_000, () =>
     hasCommitted(survivor.plan.port, workload.acknowledged),

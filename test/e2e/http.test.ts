@@ -46,7 +46,9 @@ function sum(all: readonly Map<string, number>[], name: string): number {
   return all.reduce((total, samples) => total + (samples.get(name) ?? Number.NaN), 0);
 }
 
-test("a running broker is alive and ready; unknown paths and other methods are rejected", { skip }, async () => {
+test("a running broker reports that it is alive and ready, and rejects unknown paths and methods", {
+  skip,
+}, async () => {
   for (const id of [1, 2, 3]) {
     const alive = await fetch(urlOf(id, "/healthz"));
     assert.equal(alive.status, 200);

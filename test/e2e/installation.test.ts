@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { repositoryRoot } from "../support/repository.js";
 
-// Tests the errors for a clone that is only partly installed or built, and for a Node version that
-// is too old.
+// Tests the error messages for a clone that is only partly installed or built, and for a Node
+// version that is too old.
 
 const IMPORT = 'import { Holdfast } from "holdfast"; await (await Holdfast.start({ brokers: 1 })).stop();';
 const REQUIRE = 'require("holdfast").Holdfast.start({ brokers: 1 }).then((cluster) => cluster.stop());';

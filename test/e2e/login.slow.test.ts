@@ -11,7 +11,10 @@ import { MAIN, type Running } from "../support/main-process.js";
 
 // Tests how the commands log in to a secured cluster.
 
-/** Commands of the user who started the cluster, and of a user who only has a properties file. */
+/**
+ * Command lines of two users: the one who started the cluster, and one who has only a properties
+ * file.
+ */
 let cli: CommandLine;
 let stranger: CommandLine;
 let up: Running;
@@ -39,7 +42,7 @@ test("kafkajs and --command-config log in with the settings that `up --json` pri
   assert.equal((await stranger.run(list)).code, 1);
 });
 
-test("commands log in by themselves if --bootstrap-server names the cluster as localhost", async () => {
+test("commands log in automatically if --bootstrap-server addresses the cluster as localhost", async () => {
   assert.match(
     await cli.out("topic", "list", "--bootstrap-server", servers.replace("127.0.0.1", "localhost")),
     /orders/,
@@ -82,7 +85,8 @@ test("`user` creates, lists and deletes a user with all mechanisms", async () =>
 
 test("within `exec --secure`, commands and test files log in with the file in the environment", async () => {
   const fixtures = new URL("../../src/embedded/vitest.js", import.meta.url).href;
-  // With another runtime directory, the command cannot find the login among the running clusters.
+  // With another runtime directory, the command cannot find the credentials among the running
+  // clusters.
   const script = `
     import { execFileSync } from "node:child_process";
     import { namespace, sharedClientSettings } from ${JSON.stringify(fixtures)};

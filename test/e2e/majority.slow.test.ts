@@ -7,7 +7,7 @@ import { until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 
-// Tests what the commands say when a majority of the controllers is missing.
+// Tests the commands' output when a majority of the controllers is down.
 
 let cli: CommandLine;
 let cluster: Running;
@@ -19,7 +19,8 @@ before(async () => {
   ({ brokers } = JSON.parse((await cluster.lines(1))[0]));
   await cli.out("fault", "kill", "2");
   await cli.out("fault", "kill", "3");
-  // The controller may still be one of the killed brokers, or not know yet that it has no majority.
+  // The reported controller may still be one of the killed brokers, or may not have noticed yet
+  // that it lost its majority.
   await until("the survivor knows no controller", 20_000, async () =>
     (await cli.out("status")).startsWith("No controller"),
   );
@@ -29,7 +30,7 @@ after(async () => {
   await cli.close();
 });
 
-test("changes fail with the reason and the remedy", async () => {
+test("without a majority, metadata changes fail with the reason and the remedy", async () => {
   for (const args of [
     ["topic", "create", "late"],
     ["topic", "reassign", "orders", "--replicas", "0=1,2"],
@@ -43,20 +44,20 @@ test("changes fail with the reason and the remedy", async () => {
   }
 });
 
-test("status and describe do not present a broker as controller or as a writable leader", async () => {
+test("without a majority, status and describe report that there is no controller", async () => {
   assert.match(await cli.out("status"), /^No controller: [\s\S]*, controller none$/m);
   assert.equal(JSON.parse(await cli.out("status", "--json")).controller, null);
   assert.match(await cli.out("topic", "describe", "orders"), /^There is no controller, so the leaders above/m);
 });
 
-test("`npx holdfast` names the commands as the user has to type them", async () => {
+test("under npx, suggested commands begin with `npx holdfast`", async () => {
   const viaNpx = { npm_command: "exec" };
   assert.match((await cli.run(["status"], "", viaNpx)).stdout, /^Repair them with `npx holdfast fault heal all`\.$/m);
   assert.match((await cli.run(["topic", "describe", "lost"], "", viaNpx)).stderr, /^`npx holdfast topic list` shows/m);
   assert.match((await cli.run(["fault", "--help"], "", viaNpx)).stdout, /^ {2}npx holdfast fault kill 1 /m);
 });
 
-test("produce reports immediately what it waits for, and succeeds when the brokers return", async () => {
+test("produce immediately reports why it is waiting, and succeeds when the brokers return", async () => {
   const produce = cli.start(["produce", "orders", "hello"]);
   await once(produce.child.stderr as Readable, "data");
   await cli.out("fault", "heal", "all");
@@ -65,7 +66,7 @@ test("produce reports immediately what it waits for, and succeeds when the broke
   assert.match(stderr, /^Retrying\. There is no producer id yet\. This requires a majority of the controllers\.$/m);
 });
 
-test("`fault restart` returns when the broker accepts connections", async () => {
+test("`fault restart` returns once the broker accepts connections", async () => {
   await cli.out("fault", "kill", "2");
   assert.match(await cli.out("fault", "restart", "2"), /^Broker 2 \(process \d+\) is running\.$/m);
   const socket = connect(brokers[1]);

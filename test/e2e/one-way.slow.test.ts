@@ -3,8 +3,8 @@ import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { engine, leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
 import { Workload } from "../support/workload.js";
 
-// Tests a link that is broken in only one direction, so that a broker can either only send or only
-// receive. Clients can always reach the broker.
+// Tests a link that is broken in only one direction, so that a broker can send but not receive, or
+// the reverse. Clients can always reach the broker.
 
 const skip = engine === "holdfast" ? false : "only Holdfast's brokers can be isolated from each other";
 let cluster: LocalCluster;

@@ -5,7 +5,7 @@ import { engine, makeTopic, untilInSync, untilServing } from "../support/cluster
 import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { Workload } from "../support/workload.js";
 
-// Tests three brokers that may open fewer files than they have partitions.
+// Tests three brokers whose open-file limit is lower than their number of partitions.
 
 const OPEN_FILES = 256;
 const PARTITIONS = 400;

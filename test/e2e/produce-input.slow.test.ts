@@ -6,7 +6,7 @@ import { CommandLine } from "../support/command-line.js";
 import { MAIN, type Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Tests that `produce` accepts the kinds of files that users have, and that `consume` returns their
+// Tests that `produce` accepts common input file formats, and that `consume` returns their
 // contents.
 
 let cli: CommandLine;
@@ -112,14 +112,14 @@ test("an input without records creates no topic, and neither does a dry run", as
   assert.doesNotMatch(await cli.out("topic", "list"), /none/);
 });
 
-test("produce reports a topic that it creates, because the name may be misspelled", async () => {
+test("produce reports when it creates a topic, because the name may be misspelled", async () => {
   const first = await cli.run(["produce", "payment", "hello"]);
   assert.match(first.stderr, /^Created the topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
   assert.match((await cli.run(["produce", "payment", "hello"])).stderr, /^1 record acknowledged/);
   assert.equal((await cli.run(["produce", "payments", "hello", "--json"])).stderr, "");
 });
 
-test("with all brokers down, produce reports that it is waiting, and finally the number of acknowledged records", {
+test("with all brokers down, produce reports that it is waiting, and then how many records were acknowledged", {
   skip: unlessOnWindows("Ctrl-C for one program"),
 }, async () => {
   const args = ["produce", "waiting", "--json", "--bootstrap-server", ready.bootstrapServers];

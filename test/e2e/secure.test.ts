@@ -37,7 +37,7 @@ test("a wrong password is reported to the client, with the user's name", { skip 
 
 /**
  * Starts reading a stream of events. Returns a function that resolves with the stream's text once
- * that contains `LAST_TOPIC`.
+ * the text contains `LAST_TOPIC`.
  */
 async function watch(url: string): Promise<() => Promise<string>> {
   const { status, body } = await fetch(url, { headers: { "Last-Event-ID": "0" } });

@@ -18,7 +18,7 @@ const IDS = [1, 2, 3];
 const PASSWORD = "secret";
 const authority = new CertificateAuthority("CA");
 let group: NodeGroup;
-/** Ports of the test's nodes, by the port that the guide uses. */
+/** Ports of the test's nodes, keyed by the corresponding port in the guide. */
 let ports: ReadonlyMap<number, readonly number[]>;
 
 before(async () => {
@@ -66,7 +66,7 @@ function guideSteps(): Map<string, string>[] {
   );
 }
 
-/** Returns a value from the guide with the addresses and files of this test. */
+/** Returns a value from the guide, with this test's addresses and files substituted. */
 function withTestAddresses(value: string, id: number): string {
   const portOf = (node: number, port: string) => `127.0.0.1:${ports.get(Number(port))?.[node - 1]}`;
   return value
@@ -91,7 +91,7 @@ async function apply(step: ReadonlyMap<string, string>, clients: RunningCluster,
   }
 }
 
-/** Returns the cluster with the addresses at which clients must log in. */
+/** Returns the cluster with the addresses of the listeners that require a login. */
 function securedCluster(): RunningCluster {
   const open = ports.get(9094) ?? [];
   return {

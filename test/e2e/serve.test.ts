@@ -42,7 +42,7 @@ beforeEach(async () => {
       `controller.quorum.voters=1@127.0.0.1:${controller}`,
       `listeners=PLAINTEXT://127.0.0.1:${client},CONTROLLER://127.0.0.1:${controller}`,
       "controller.listener.names=CONTROLLER",
-      // A backslash would escape the next character.
+      // Use forward slashes, because a backslash is an escape character in a properties file.
       `log.dirs=${directory.replaceAll("\\", "/")}`,
     ].join("\n"),
   );

@@ -70,7 +70,7 @@ async function openTransaction(id: string, topic: string) {
   return { producer, transaction };
 }
 
-test("an open transaction is listed and described, but cannot be aborted as hanging; after its end, its final state is shown", async () => {
+test("a transaction can be listed and described while open and after it ends, but cannot be aborted as hanging", async () => {
   await makeTopic(cluster, "orders:1:3");
   const { producer, transaction } = await openTransaction("billing", "orders");
   const listed = await json<Listed>("transaction", "list");
@@ -220,7 +220,7 @@ test("a transaction unknown to its coordinator is listed as hanging, and abort e
   }
 });
 
-test("fault kill --coordinator-of kills the coordinator of a transaction, which still commits", async () => {
+test("a transaction still commits after fault kill --coordinator-of kills its coordinator", async () => {
   const up = cli.start(["up", "--any-port", "--no-console", "--json", "--topic", "payments:1:3"]);
   try {
     const [ready] = await up.lines(1);

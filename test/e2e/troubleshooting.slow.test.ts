@@ -12,7 +12,7 @@ import { read } from "../house/source.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 
-// Provokes the error messages that docs/guide/troubleshooting.md quotes.
+// Triggers the error messages that docs/guide/troubleshooting.md quotes.
 
 const [, section] = read("docs/guide/troubleshooting.md").split(/^## /m);
 const quoted = [...section.matchAll(/^```text\n([\s\S]*?)\n```$/gm)].map(([, text]) => text);
@@ -43,7 +43,7 @@ function assertQuoted(output: string): void {
   produced.add(found);
 }
 
-// The guide's readers start the commands with npx, so the messages name them that way.
+// Readers of the guide run the commands with npx, so the messages must show them with that prefix.
 process.env.npm_command = "exec";
 
 let cli: CommandLine;
@@ -99,7 +99,7 @@ test("the troubleshooting guide quotes the errors for no running cluster, severa
 });
 
 test("the troubleshooting guide quotes the error for a cluster that is not ready in time", async () => {
-  // Brokers load this module first, and it never lets them continue.
+  // Brokers load this module first, and it blocks them forever.
   const stuck = join(cli.scratch, "stuck.mjs");
   await writeFile(
     stuck,

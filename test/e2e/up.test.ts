@@ -32,8 +32,8 @@ afterEach(() => {
 });
 
 /**
- * Creates a small file system for a test to fill or break. Skips the test if this user may not
- * mount one.
+ * Creates a small file system for a test to fill or break. Skips the test if this user is not
+ * allowed to mount one.
  */
 async function tinyDiskFor(context: TestContext, megabytes: number): Promise<TinyDisk | null> {
   const disk = await tinyDisk(megabytes);
@@ -199,8 +199,8 @@ test("if the console's port is taken, only the console moves to another port, un
     new RegExp(`Port ${taken} is taken\\.\nStop the program that uses it, or choose another`),
   );
 
-  // The data directory contains the console's port, but the command line does not, so another port
-  // is acceptable.
+  // The console's port comes from the data directory and not from the command line, so `up` may
+  // choose another port.
   const first = await up("-n", "1", "--data-dir", directory);
   await shell.stop(first);
   const memory = join(directory, "cluster.json");

@@ -7,8 +7,8 @@ import { Holdfast, HoldfastError } from "../../src/index.js";
 import { CommandLine } from "../support/command-line.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Tests the errors that `engine: "kafka"` and `up --engine kafka` report if something that Apache
-// Kafka needs is missing. A script replaces Java, so Java need not be installed.
+// Tests the errors that `engine: "kafka"` and `up --engine kafka` report if a prerequisite of
+// Apache Kafka is missing. A script replaces Java, so Java need not be installed.
 // test/interop/embedded-kafka.test.ts starts real clusters.
 
 interface Missing {

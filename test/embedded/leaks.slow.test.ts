@@ -22,7 +22,8 @@ function resources(): string[] {
 }
 
 /**
- * Runs a program. `line` resolves with its output once the program has written a line or has ended.
+ * Runs a program. `line` resolves with its output once the program has written a line or has
+ * exited.
  */
 function run(code: string, scratch: string): { child: ReturnType<typeof spawn>; line: Promise<string> } {
   const args = ["--expose-gc", "--input-type=module", "-e", code];

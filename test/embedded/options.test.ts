@@ -58,7 +58,8 @@ const INVALID_OPTIONS: readonly [unknown, RegExp][] = [
 
 /** Returns the resources that keep this process alive, except its standard streams. */
 function resources(): string[] {
-  // The first two belong to the test runner. The others are about to end by themselves.
+  // The first two resources belong to the test runner. The other two are about to be released
+  // anyway.
   const expected = ["PipeWrap", "TTYWrap", "CloseReq", "Immediate"];
   return process.getActiveResourcesInfo().filter((name) => !expected.includes(name));
 }

@@ -77,7 +77,7 @@ function invoiceTo(address: string): Promise<TopicRecord> {
   });
 }
 
-test("each order leads to one invoice, even if the leader is killed", async () => {
+test("each order results in exactly one invoice, even if the leader is killed", async () => {
   await service.start(cluster);
   await cluster.produce("orders", [{ value: { customer: "alice", cents: 250 } }]);
   await invoiceTo("1 Main Street");
@@ -88,7 +88,7 @@ test("each order leads to one invoice, even if the leader is killed", async () =
   assert.deepEqual(invoices, ["1 Main Street: 2.5 €", "2 Side Street: 1 €"]);
 });
 
-test("an order that retention has deleted gets no invoice, and `why` names the reason", async () => {
+test("an order that retention has deleted gets no invoice, and `why` reports the reason", async () => {
   const [{ offset }] = await cluster.produce("orders", [{ value: { customer: "alice", cents: 250 } }]);
   await cluster.advance({ days: 8 });
   await cluster.produce("customers", [{ key: "alice", value: "3 New Street" }]);

@@ -95,7 +95,7 @@ test("a group has not caught up while it has committed nothing in one of its top
   }
 });
 
-test("`why` names the reason why a group has not read a record", async () => {
+test("`why` reports why a group has not read a record", async () => {
   const { reason, message } = await cluster.why({ topic: "jobs", offset: 0, group: "nobody" });
   assert.deepEqual([reason, /does not exist/.test(message)], ["no-group", true]);
 });

@@ -8,7 +8,7 @@ import { kafkaJsWith, loginTests, topicsOf } from "../support/embedded-logins.js
 
 loginTests("in-process");
 
-test("the error for an invalid option `secure` names the mistake, but no password", async () => {
+test("the error for an invalid `secure` option describes the mistake without revealing a password", async () => {
   const users = { shop: "canary" };
   const withAcl = (changes: object) => ({ users, acls: [{ user: "shop", operation: "read", topic: "a", ...changes }] });
   const invalid: readonly [unknown, RegExp][] = [
@@ -83,7 +83,7 @@ test("with a secured global setup, namespaces log in and test files get the sett
   assert.equal(existsSync(commandConfig), false);
 });
 
-test("a global setup without `secure` hides the login to another cluster until its teardown", async () => {
+test("a global setup without `secure` hides another cluster's login settings until teardown", async () => {
   process.env.HOLDFAST_COMMAND_CONFIG = "elsewhere.properties";
   const stop = await vitest.globalSetup({ brokers: 1 })();
   try {

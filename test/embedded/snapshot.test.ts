@@ -75,7 +75,7 @@ describe("snapshots", () => {
           await producer.send({ topic: "orders", messages: [{ value }] });
         }
         await untilReceived(`before ${round}`);
-        // This election raises the leader epoch that clients know above the epoch in the snapshot.
+        // This election raises the leader epoch known to clients above the snapshot's leader epoch.
         const leader = await cluster.leader("orders");
         await leader.kill();
         await cluster.waitFor("leader", { topic: "orders", not: leader.id });

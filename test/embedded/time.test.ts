@@ -161,7 +161,7 @@ describe("skipping time", () => {
     assert.deepEqual(await remaining(), ["4=3"], "one skip is enough for both steps");
   });
 
-  test("partitions forget a producer after producer.id.expiration.ms, and the producer continues", async () => {
+  test("partitions expire an idle producer after producer.id.expiration.ms, and the producer can continue", async () => {
     await cluster.createTopic("idle:1:3");
     const countProducers = async () => {
       const link = await ownAdmin.broker((await cluster.leader("idle")).id);
@@ -223,7 +223,7 @@ describe("skipping time", () => {
     }
   });
 
-  test("timestamp limits accept the time of clients and of brokers, and reject times outside both", async () => {
+  test("timestamp limits accept both client time and broker time, and reject timestamps far from both", async () => {
     const configs = { "message.timestamp.before.max.ms": "3600000", "message.timestamp.after.max.ms": "3600000" };
     await cluster.createTopic({ name: "punctual", configs });
     await cluster.advance({ days: 8 });
@@ -234,8 +234,8 @@ describe("skipping time", () => {
     await assert.rejects(write(cluster.now() + DAY_MS), /INVALID_TIMESTAMP/);
   });
 
-  test("a paused broker does not delay a skip, and deletes its old records when it resumes", async () => {
-    // The regular check is postponed, so that only the skip can delete the record.
+  test("a paused broker does not delay a time skip, and deletes its old records when it resumes", async () => {
+    // Postpone the regular retention check, so that only the time skip can delete the record.
     const properties = { "log.initial.task.delay.ms": "3600000" };
     await using single = await Holdfast.start({ brokers: 1, topics: ["orders"], properties });
     await single.produce("orders", ["old"]);
@@ -245,7 +245,7 @@ describe("skipping time", () => {
     await until("the record is deleted", 20_000, async () => (await single.records("orders")).length === 0);
   });
 
-  test("the error for an invalid time describes valid times", async () => {
+  test("the error for an invalid time describes the allowed values", async () => {
     for (const [spec, message] of [
       [{}, /^The time is \{\}, but must be an object with days, hours, minutes or seconds/],
       [{ weeks: 1 }, /^The time is \{"weeks":1\}, but must be/],

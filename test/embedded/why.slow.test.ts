@@ -78,7 +78,7 @@ test("a group whose committed offset advances is reported as behind", async () =
   await consumer.subscribe({ topic: "orders" });
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await cluster.waitFor("group", { group: "slow", state: "Stable", members: 1 });
-  // The consumer commits when `why` pauses between two looks at the group.
+  // The consumer commits while `why` pauses between its two checks of the group.
   const pause = () => consumer.commitOffsets([{ topic: "orders", partition: 0, offset: "1" }]);
   const watcher = await Admin.connect(cluster.bootstrapServers, undefined, undefined, { ...THIS_PROCESS, pause });
   try {
@@ -93,12 +93,12 @@ test("a group whose committed offset advances is reported as behind", async () =
 });
 
 test("a group whose member has joined but has no assignment yet is reported as rebalancing", async () => {
-  // Apache Kafka describes a group only after it has written a record about it.
+  // Apache Kafka describes a group only after writing a record for that group.
   await commitOffsets(admin, "joining", [{ topic: "orders", partition: 0, before: null, after: 0 }]);
   const protocols = [{ name: "range", metadata: new Uint8Array(0) }];
   const timeouts = { sessionTimeoutMs: 300_000, rebalanceTimeoutMs: 300_000 };
   const request = { groupId: "joining", memberId: "", protocolType: "test", protocols, ...timeouts };
-  // Version 3 is the last one with which a new member joins in a single request.
+  // Version 3 is the last version in which a new member joins with a single request.
   await callCoordinator(admin, "joining", async (link) => {
     return { errorCode: (await link.call(Apis.JoinGroup, request, 60_000, 3)).errorCode, result: null };
   });
@@ -202,7 +202,7 @@ test("`why` fails with the broker's error if a request is rejected, instead of g
   }
 });
 
-test("`why` recognizes that kafkajs waits at a batch that compaction emptied", async () => {
+test("`why` recognizes that kafkajs is stuck at a batch that compaction emptied", async () => {
   const topics = [{ name: "prices", configs: { "cleanup.policy": "compact" } }];
   await using compacting = await Holdfast.start({ brokers: 1, topics });
   await compacting.produce("prices", [{ key: "tea", value: "1" }]);

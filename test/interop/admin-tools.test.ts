@@ -7,7 +7,8 @@ import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
 
-// Runs Apache Kafka's command-line tools, which must print the same as with Apache Kafka's brokers.
+// Runs Apache Kafka's command-line tools, whose output must be the same as with Apache Kafka's
+// brokers.
 
 const TOOLS = "org.apache.kafka.tools";
 let cluster: LocalCluster;
@@ -208,7 +209,7 @@ test("DumpLogSegments --offsets-decoder reads the coordinators' records", async 
   await run(`${TOOLS}.consumer.ConsoleConsumer`, [
     ...["--topic", topic, "--group", "decoded-group", "--from-beginning", "--max-messages", "5"],
   ]);
-  // The group's records are in partition abs(hash) % 50. The tool can read the file although a
+  // The group's records are in partition abs(hash) % 50. The tool can read the file even while a
   // broker is writing to it.
   let hash = 0;
   for (const char of "decoded-group") hash = (Math.imul(31, hash) + char.charCodeAt(0)) | 0;

@@ -240,7 +240,7 @@ const IGNORED_FIELDS = new Set(
   preferredReadReplica topicConfigs configSource synonyms`.split(/\s+/),
 );
 
-/** A cluster of one engine, with its clients. */
+/** A cluster that runs one of the two engines, and its clients. */
 class Side {
   readonly cluster: LocalCluster;
   readonly admin: HostClient;

@@ -123,11 +123,11 @@ function kafkajsWith(mechanism: string, changes: Partial<kafkajs.KafkaConfig> = 
 for (const mechanism of MECHANISMS) {
   test(`kafkajs produces to both engines with ${mechanism}`, async () => {
     const kafka = kafkajsWith(mechanism);
-    // While a broker still opens a partition of the new topic, kafkajs resends the records of its
-    // other partitions, too. An idempotent producer does not duplicate them.
+    // While a broker is still opening a partition of the new topic, kafkajs also resends the
+    // records for the other partitions. An idempotent producer avoids duplicates.
     const [producer, admin] = [kafka.producer({ idempotent: true }), kafka.admin()];
     await Promise.all([producer.connect(), admin.connect()]);
-    // The records have the format of the test programs, which read them later.
+    // The records use the format that the test programs expect when they read them later.
     const messages = Array.from({ length: PARTITIONS }, (_, partition) => ({
       partition,
       value: `${partition} x`,
@@ -139,12 +139,13 @@ for (const mechanism of MECHANISMS) {
   });
 }
 
-test("kafkajs authenticates again on its open connections to both engines (KIP-368)", async () => {
-  /** Number of logins minus the number of connections, by the broker's address. */
+test("kafkajs reauthenticates on its open connections to both engines (KIP-368)", async () => {
+  /** Number of logins minus the number of connections, by broker address. */
   const renewals = new Map<string, number>();
   const count = (broker: string, change: number) => renewals.set(broker, (renewals.get(broker) ?? 0) + change);
   const admin = kafkajsWith("SCRAM-SHA-512", {
-    // kafkajs renews a session this long before its end. Brokers allow that once per second.
+    // kafkajs reauthenticates this many ms before its session expires. Brokers allow one
+    // reauthentication per second.
     reauthenticationThreshold: SESSION_MS - 1500,
     logLevel: kafkajs.logLevel.DEBUG,
     logCreator:
@@ -216,14 +217,14 @@ function reasonIfMissing({ status }: SpawnSyncReturns<Buffer>, tool: string): st
 }
 
 const noPython = reasonIfMissing(spawnSync("python3", ["-m", "pip", "--version"]), "Python's pip");
-test("librdkafka produces to both engines with every mechanism, and consumes", { skip: noPython }, async () => {
+test("librdkafka produces to and consumes from both engines with every mechanism", { skip: noPython }, async () => {
   const program = join(repositoryRoot(), "test", "interop", "python", "exchange_librdkafka.py");
   const path = pythonPath(await pythonClients());
   await exchangeWith((args, settings) => ExchangeClient.start("python3", [program, ...args], { ...path, ...settings }));
 });
 
 const noGo = reasonIfMissing(spawnSync("go", ["version"]), "Go");
-test("sarama produces to both engines with every mechanism and SaslHandshake v0, and consumes", {
+test("sarama produces to and consumes from both engines with every mechanism and SaslHandshake v0", {
   skip: noGo,
 }, async () => {
   const program = await goProgram();

@@ -151,7 +151,8 @@ test("one of three nodes switches to Apache Kafka while records flow, and the cl
   await reader.ended;
   assert.deepEqual(reader.complaints, []);
   assertExactlyOnceInOrder(producer.acknowledged, reader.read, count, 3);
-  // A node that was killed earlier may have fewer metadata records, but those must be the same.
+  // A node that was killed earlier may have fewer metadata records, but the records that it has
+  // must match.
   await Promise.all([nodes.node(1).kill(), nodes.node(2).kill()]);
   const logs = await Promise.all([1, 2, 3].map((id) => metadataLog(nodes, id)));
   const shared = Math.min(...logs.map((log) => log.length));

@@ -10,9 +10,9 @@ import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js
 import { javaClient, KafkaTools } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
 
-// kafka-consumer-groups.sh must print the same as with Apache Kafka's brokers.
+// Tests that kafka-consumer-groups.sh prints the same output as with Apache Kafka's brokers.
 // consumer-groups-tool.txt contains the commands and their indented output, first for a group with
-// a member, then for one without. `--validate-regex` is missing, because it does not contact the
+// a member, then for one without. `--validate-regex` is omitted, because it does not contact the
 // brokers.
 
 const TOOL = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
@@ -73,7 +73,7 @@ async function produceRecords(topic: string): Promise<void> {
   });
 }
 
-/** Words that differ between the protocols, by placeholder. */
+/** Words that differ between the group protocols, by placeholder. */
 const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   classic: {
     type: "Classic",
@@ -92,7 +92,7 @@ const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 for (const [protocol, words] of Object.entries(WORDS)) {
-  test(`${protocol} protocol: every command of kafka-consumer-groups.sh prints the same as with Apache Kafka's brokers`, async () => {
+  test(`${protocol} protocol: every command of kafka-consumer-groups.sh prints the same output as with Apache Kafka's brokers`, async () => {
     const file = readFileSync(join(repositoryRoot(), "test", "interop", "consumer-groups-tool.txt"), "utf8");
     const text = file.replaceAll(/\{(\w+)\}/g, (_, name) => words[name] ?? protocol);
     const [withMember, withoutMember] = text.trimEnd().split("\n\n");

@@ -39,7 +39,8 @@ before(async () => {
     await producer.ended;
     assert.deepEqual(producer.complaints, []);
   }
-  // A clean stop trims the indexes to their contents. The files remain for the tests.
+  // A clean stop trims the index files to their used size, and leaves all files in place for the
+  // tests.
   for (const id of CLEANLY_STOPPED) await cluster.broker(id).stop(10_000);
 });
 after(async () => {

@@ -89,8 +89,8 @@ async function status(runTool: (...args: string[]) => Promise<string> = viaBroke
 const ids = (replicas: readonly Replica[]) => replicas.map(({ id }) => id).sort((a, b) => a - b);
 
 /**
- * Waits until all nodes have replicated a change to these voters. Until then, the next change would
- * be rejected.
+ * Waits until all nodes have replicated the change to the `expected` voters. Until then, the next
+ * change would be rejected.
  */
 async function untilVoters(...expected: number[]): Promise<void> {
   await until(`the voters are ${expected}`, 60_000, async () => {
@@ -119,7 +119,7 @@ test("the initial voters are stored in the same records that Apache Kafka's stor
   assert.equal(dumps[0], dumps[1]);
 });
 
-test("one controller joins automatically and another through Apache Kafka's tool; the leader is removed and added again", async () => {
+test("voters can be added automatically or with Apache Kafka's tool, and the leader can be removed and added again", async () => {
   await untilVoters(1, 3);
   const { leader, voters, observers } = await status();
   assert.equal(leader, 1);

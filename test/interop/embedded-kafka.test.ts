@@ -11,8 +11,8 @@ import { consume, produce } from "../support/embedded-cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
-// Tests the embedded API with `engine: "kafka"` from start to stop, whatever engine the suite runs
-// on.
+// Tests the embedded API with `engine: "kafka"` from start to stop, regardless of which engine the
+// suite runs on.
 
 const INDEX = new URL("../../src/index.js", import.meta.url).href;
 /** Timeout for starting a JVM on a busy machine, in ms. */
@@ -85,7 +85,7 @@ async function assertUnsupported(cluster: Holdfast): Promise<void> {
   assert.throws(() => cluster.events(), isUnsupportedError(/`events\(\)`/));
 }
 
-test("when a test process is killed, its Apache Kafka brokers end too", async () => {
+test("when a test process is killed, its Apache Kafka brokers exit too", async () => {
   const code = `
     import { Holdfast } from ${JSON.stringify(INDEX)};
     const cluster = await Holdfast.start({ engine: "kafka", brokers: 1 });

@@ -32,7 +32,8 @@ function randomRequest(random: SeededRandom): ApiRequest {
       1,
       {
         groupId,
-        // A new member would change the group, and each engine assigns partitions in its own time.
+        // A new member would change the group, and each engine assigns partitions with different
+        // timing.
         memberId: random.pick([MEMBER, ""]),
         memberEpoch: random.pick([-3, -2, 1, 2, 7]),
         instanceId: random.pick([null, null, "", "static"]),
@@ -80,7 +81,7 @@ function randomRequest(random: SeededRandom): ApiRequest {
           {
             groupId,
             topics: random.pick([null, []]),
-            // With an epoch but without a member, Apache Kafka has an internal error.
+            // Apache Kafka fails with an internal error if a request has an epoch but no member id.
             ...random.pick([
               { memberId: null, memberEpoch: -1 },
               { memberId: random.pick([MEMBER, "unknown", ""]), memberEpoch: epoch },
@@ -97,7 +98,7 @@ function randomRequest(random: SeededRandom): ApiRequest {
   return random.pick(kinds)();
 }
 
-/** Returns all error codes of a response, in their order. */
+/** Returns all error codes of a response, in order. */
 function errorsOf(response: object | null): string {
   if (response === null) return "the connection was closed";
   const codes = [...JSON.stringify(response).matchAll(/"errorCode":(-?\d+)/g)];

@@ -78,7 +78,7 @@ test("every group that `group list` shows can be described, whichever group prot
   }
 });
 
-/** Changes the group "busy" in every way that makes it rebalance. `describe` runs the command. */
+/** Triggers each kind of rebalance in the group "busy". `describe` runs `group describe`. */
 async function checkRebalances(admin: Admin, topic: string, describe: () => Promise<string>): Promise<void> {
   const ports = await recordPorts();
   const lastCause = async () => (await findRebalance(admin, "busy", ports)).last?.cause;

@@ -9,7 +9,7 @@ import { KafkaTools, kafkaTool } from "../support/java.js";
 const COMMAND = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 /**
  * Time without a record after which a consumer exits, in ms. Apache Kafka needs longer, because it
- * first creates the partitions that store groups.
+ * first creates `__consumer_offsets`.
  */
 const QUIET_MS = engine === "kafka" ? 40_000 : 20_000;
 let cluster: LocalCluster;
@@ -35,7 +35,7 @@ async function groups(...args: string[]): Promise<string> {
   return output;
 }
 
-/** Returns one column of the tool's table, by the number of the topic's partition. */
+/** Returns one column of the tool's table, keyed by partition number. */
 function column(table: string, topic: string, at: number): Record<string, string> {
   const rows = table.split("\n").map((line) => line.trim().split(/\s+/));
   return Object.fromEntries(rows.filter((row) => row[1] === topic).map((row) => [row[2], row[at]]));

@@ -4,7 +4,8 @@ import { Holdfast } from "../../src/index.js";
 import { until } from "../support/cluster.js";
 import { javaClients } from "../support/java.js";
 
-// Only Holdfast can be restored, so this test uses it whatever engine the suite runs on.
+// Only Holdfast can be restored, so this test always uses Holdfast, regardless of the suite's
+// engine.
 
 /** Timeout for starting a JVM on a busy machine, in ms. */
 const WAIT_MS = 90_000;
@@ -17,7 +18,10 @@ test("Java clients stay connected when the cluster is restored, and lose no ackn
   const producer = start(["produce", cluster.bootstrapServers, "orders", "1", "1000000", "20", "none", "100"]);
   const consumer = start(["group", cluster.bootstrapServers, "orders", "readers"]);
 
-  /** Checks that both clients make progress, and that the log has all records since its first. */
+  /**
+   * Checks that both clients make progress, and that the log contains every acknowledged record
+   * from its first record on.
+   */
   async function assertProgress(): Promise<void> {
     const first = Number.parseInt((await cluster.waitFor("record", { topic: "orders" }, WAIT_MS)).text() ?? "", 10);
     const hasPassed = (records: readonly { sequence: number }[]) =>
@@ -35,7 +39,8 @@ test("Java clients stay connected when the cluster is restored, and lose no ackn
   try {
     await assertProgress();
     for (let round = 0; round < 2; round++) {
-      // This election raises the leader epoch that the clients know above the one in the snapshot.
+      // This election raises the leader epoch known to the clients above the snapshot's leader
+      // epoch.
       await (await cluster.leader("orders")).kill();
       const { offset } = (await cluster.produce("orders", ["0 after the election"]))[0];
       await until(

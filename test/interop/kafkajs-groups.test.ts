@@ -22,7 +22,9 @@ after(() => cluster.stop());
 /** A consumer that records its assigned partitions and the values that it has read. */
 class Reader {
   readonly consumer: Consumer;
-  /** Partitions that this consumer owns in the latest generation; null before the first one. */
+  /**
+   * Partitions that this consumer owns in the latest generation; null before the first assignment.
+   */
   assigned: readonly number[] | null = null;
   readonly read: { partition: number; value: string }[];
   private readonly topic: string;
@@ -96,7 +98,7 @@ async function committedOffsets(groupId: string, topic: string): Promise<number[
 const values = (read: readonly { value: string }[]) => new Set(read.map(({ value }) => Number(value)));
 const upTo = (count: number) => new Set(Array.from({ length: count }, (_, i) => i));
 
-test("members share the partitions and rebalance when one joins or leaves; a later member continues from the committed offsets", async () => {
+test("members rebalance when one joins or leaves, and a later member continues from the committed offsets", async () => {
   const topic = await makeTopic(cluster, `shared:${PARTITIONS}:3`);
   const read: { partition: number; value: string }[] = [];
   await produce(topic, 0, 60);

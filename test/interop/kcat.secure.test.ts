@@ -8,11 +8,12 @@ import { printedSettings } from "../support/printed-settings.js";
 
 // Tests librdkafka with the settings that `holdfast up --secure` prints.
 
-// This kcat may have an old librdkafka that cannot log in with SCRAM, not even to Apache Kafka.
+// Use PLAIN, because the installed kcat may have an old librdkafka that cannot log in with SCRAM,
+// not even to Apache Kafka.
 const PLAIN = "sasl.mechanism=PLAIN";
 const LINES = ["one", "two", "three"];
 let cluster: LocalCluster;
-/** The printed lines, each with a name and a value. */
+/** The printed settings, each a line with a name and a value. */
 let settings: string[];
 
 before(async () => {

@@ -134,7 +134,7 @@ async function startWithEngine(engine: EngineName): Promise<LocalCluster> {
   return cluster;
 }
 
-test("Apache Kafka continues with a cluster's records, topics, offsets and transactions, and Holdfast can take over again", async () => {
+test("Apache Kafka takes over a cluster's records, topics, offsets and transactions, and Holdfast can take them back", async () => {
   const ours = await start("holdfast");
   await makeTopic(ours, "moved:1:3", { "retention.ms": "123456789" });
   await makeTopic(ours, "payments:1:3");

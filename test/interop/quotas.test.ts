@@ -39,7 +39,7 @@ class Side {
     return new Side(engine, cluster);
   }
 
-  /** Sends a request on its own connection, so that earlier ones do not delay it. */
+  /** Sends a request on its own connection, so that earlier requests do not delay it. */
   async call<A extends Api>(api: A, version: number, body: Input<A["request"]>): Promise<ResponseOf<A>> {
     const client = await HostClient.open(this.port, HOST);
     try {
@@ -59,7 +59,7 @@ class Side {
     return errorName(entries[0].errorCode);
   }
 
-  /** Gives `CLIENT` only these quotas, and waits until the broker knows them. */
+  /** Replaces the quotas of `CLIENT` with these, and waits until the broker has applied them. */
   async limit(quotas: Quotas): Promise<void> {
     const none = { producer_byte_rate: null, consumer_byte_rate: null, controller_mutation_rate: null };
     assert.equal(await this.alter(CLIENT, { ...none, ...quotas }), "NONE");
@@ -71,7 +71,7 @@ class Side {
     });
   }
 
-  /** Returns whether the producer must pause after a record of this size. */
+  /** Produces a record of `bytes` bytes. Returns whether the broker throttles the producer. */
   async produce(bytes: number): Promise<boolean> {
     const value = new Uint8Array(bytes).fill(65);
     const records = buildBatch({ timestamp: Date.now() }, [{ key: null, value }], await recordPorts());
@@ -129,7 +129,7 @@ test("both engines accept and reject the same quotas", async () => {
   for (const [expected, entity, quotas] of cases) await assertSame(expected, (side) => side.alter(entity, quotas));
 });
 
-test("producers and consumers above their quotas must pause on both engines", async () => {
+test("both engines throttle producers and consumers that exceed their quotas", async () => {
   await assertSame([false, true], async (side) => {
     await side.limit({ producer_byte_rate: 1000 });
     return [await side.produce(5000), await side.produce(10_000)];

@@ -17,7 +17,9 @@ const TOPIC = "orders";
 const SCRIPTS = 60;
 const STEPS = 8;
 
-/** Producer id and epoch in a request, relative to those that the broker assigned last. */
+/**
+ * Producer id and epoch in a request, relative to the ones that the broker most recently assigned.
+ */
 type ProducerChoice = "current" | "previous epoch" | "next epoch" | "another producer" | "new producer";
 const PRODUCERS: readonly ProducerChoice[] = [
   "current",
@@ -84,7 +86,7 @@ function randomStep(random: SeededRandom): Step {
   };
 }
 
-/** A cluster of one engine, with the state of the producer there. */
+/** A cluster that runs one of the two engines, and the state of its producer. */
 class Side {
   private readonly cluster: LocalCluster;
   private readonly link: BrokerLink;

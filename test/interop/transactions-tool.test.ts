@@ -29,7 +29,7 @@ async function run(...args: string[]): Promise<string[][]> {
   return lines.map((line) => line.trim().split(/\s+/));
 }
 
-test("list, describe and describe-producers show an open transaction; forceTerminateTransaction ends it", async () => {
+test("list, describe and describe-producers show an open transaction until forceTerminateTransaction ends it", async () => {
   await makeTopic(cluster, "orders:2:3");
   const producer = kafkaJs(cluster.bootstrapServers).producer({
     transactionalId: "open",

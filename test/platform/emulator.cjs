@@ -66,8 +66,8 @@ function emulateProperty(name, value) {
 }
 
 /**
- * Returns whether the function that is `calls` calls above this one is in a compiled file. It reads
- * the call sites directly, because source maps make formatting the stack expensive.
+ * Returns whether the function `calls` frames up the stack is in a compiled file. Reads the call
+ * sites directly, because source maps make formatting the stack expensive.
  */
 function isCompiledCaller(calls) {
   const { prepareStackTrace, stackTraceLimit } = Error;
@@ -79,8 +79,8 @@ function isCompiledCaller(calls) {
 }
 
 /**
- * Returns whether one of these processes has a file at or below `path` open, or works in such a
- * directory.
+ * Returns whether one of these processes has a file at or below `path` open, or has its working
+ * directory there.
  */
 function isOpen(path, pids) {
   const isHere = (used) => used === path || used.startsWith(path + sep);
@@ -111,7 +111,8 @@ function allProcesses() {
 }
 
 /**
- * Emulates locks. Both systems open a file exclusively if a flag is set that Linux does not have.
+ * Emulates file locks. Windows and macOS open a file exclusively with a flag that Linux does not
+ * have.
  */
 function emulateLocks() {
   const exclusively = isWindows ? 0x10000000 : 0x20;
@@ -163,7 +164,7 @@ function emulateOpenFiles() {
     await originalPromises.rename(from, to);
   };
   fs.promises.rm = async (path, options) => {
-    // Waits as long as Node does, which retries after 100 ms, 200 ms and so on.
+    // Wait as long as Node would. It retries after 100 ms, 200 ms and so on.
     for (let retry = 0; String(path).startsWith(temporary) && isOpen(String(path), allProcesses()); retry++) {
       if (retry >= (options?.maxRetries ?? 0)) throw emulatedError("EBUSY", "rm", path);
       await new Promise((resolve) => setTimeout(resolve, 100 * (retry + 1)));
@@ -190,7 +191,7 @@ function emulateProcesses() {
     const given = (Array.isArray(args) ? options : args) ?? {};
     const { [job]: _, ...env } = given.env ?? process.env;
     if (!given.detached) env[job] = String(process.pid);
-    // Linux divides a busy processor between sessions, so each broker must have its own session, as
+    // Linux shares a busy CPU between sessions, so each broker needs its own session, as it has
     // without the emulator.
     return spawn(file, Array.isArray(args) ? args : [], { ...given, env, detached: true });
   };
@@ -216,7 +217,7 @@ function emulatePipes() {
   };
   const { connect } = net.Socket.prototype;
   net.Socket.prototype.connect = function (given, ...rest) {
-    // `createConnection` passes a list that begins with the options.
+    // `createConnection` passes an array that begins with the options.
     const options = Array.isArray(given) ? given[0] : given;
     if (options?.path !== undefined) options.path = fileOf(options.path);
     return connect.call(this, given, ...rest);
@@ -257,7 +258,7 @@ function isOnlyOnAllAddresses({ address, port }) {
   return listening.length > 0 && listening.every((each) => each === "00000000");
 }
 
-/** Finds names regardless of case, like file systems that preserve the case but ignore it. */
+/** Makes file name lookups case-insensitive, like file systems that preserve case but ignore it. */
 function emulateCase() {
   const withExistingCase = (path) => {
     if (typeof path !== "string") return path;

@@ -136,16 +136,17 @@ test("commands find a cluster whose temporary directory has a long path", async 
   assert.deepEqual([code, stderr], [0, ""]);
 });
 
-test("`up --exit-with-parent` ends with the program that started it", async () => {
+test("`up --exit-with-parent` exits when the program that started it exits", async () => {
   const args = [MAIN, "up", "-n", "1", "--any-port", "--no-console", "--json", "--exit-with-parent"];
-  // The parent ends with its input. `up` is detached, because Windows would otherwise kill it.
+  // The parent exits when its standard input closes. `up` is detached, because Windows would
+  // otherwise kill it.
   const program = `
     const options = { detached: true, stdio: ["ignore", "inherit", "inherit"] };
     require("node:child_process").spawn(process.execPath, ${JSON.stringify(args)}, options).unref();
     process.stdin.resume();`;
   const env = { ...process.env, XDG_RUNTIME_DIR: shell.scratch };
   const parent = spawn(process.execPath, ["-e", program], { env, stdio: ["pipe", "pipe", "ignore"] });
-  // `up` shares the parent's output, which closes only when both have ended.
+  // `up` shares the parent's output, which closes only when both processes have exited.
   const closed = once(parent, "close");
   const [line] = await once(createInterface(parent.stdout), "line");
   const [{ dataDir }] = JSON.parse(line).brokers;

@@ -63,7 +63,7 @@ function consume(cluster: SimulatedCluster, broker: number, topic: string): stri
   return texts;
 }
 
-test("three nodes start from empty directories and serve within half a second", () => {
+test("three nodes start from empty directories and serve requests within half a second", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   const tookMs = cluster.untilReady();
@@ -190,7 +190,7 @@ test("after all nodes are killed at the same time, the acknowledged records stil
   const leader = partitionMetadata(cluster, "orders", 1).leaderId;
   produce(cluster, leader, "orders", "first");
   for (const id of cluster.ids) cluster.kill(id);
-  // All nodes except for the last leader are restarted, so another replica must lead.
+  // Restart all nodes except the last leader, so that another replica must lead.
   for (const id of cluster.ids) if (id !== leader) cluster.start(id);
   cluster.untilReady();
   const [node] = cluster.running();
@@ -252,7 +252,7 @@ test("the cluster-wide holdfast.ack.after applies to every node and can be chang
   assert.deepEqual(flushes(), [false, false, false]);
 });
 
-test("a run with the same seed repeats every event", () => {
+test("two runs with the same seed have identical events", () => {
   const hashOfRun = () => {
     const cluster = new SimulatedCluster({ seed: 7 });
     cluster.startAll();

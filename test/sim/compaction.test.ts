@@ -49,7 +49,7 @@ class CompactedWorld {
   /** Records that were appended and not truncated, by offset. */
   written: (WrittenRecord | null)[];
   replicated: number;
-  /** Lowest offset to which a truncation in progress truncates the log. */
+  /** Lowest target offset of the truncations in progress. */
   lowestTruncation: number;
   cleanings: number;
   swapsFinished: number;
@@ -91,7 +91,7 @@ class CompactedWorld {
       fileDeleteDelayMs: this.random.below(2000),
       minCleanableDirtyRatio: this.random.below(2) * 0.3,
       // With half of the seeds, tombstones are removed immediately. The records that they deleted
-      // must not return even then.
+      // must still not reappear.
       deleteRetentionMs: this.random.below(2) * 2000,
     };
     this.worker = seed % 2 === 0 ? PLAIN_WORKER : { loopLoad: 0, jobUs: 5000, loseOneOf: 200 };
@@ -223,7 +223,7 @@ class CompactedWorld {
       assert.ok(end >= durable, `the log ends at ${end}, but was durable up to ${durable}`);
       assert.ok(end <= this.written.length);
     }
-    // If the truncation was not completed, truncated records may return. In that case, the
+    // If the truncation was not completed, truncated records may reappear. In that case, the
     // truncation is repeated.
     if (isTruncating) this.run(() => this.log.truncateTo(Math.min(end, this.lowestTruncation)));
     this.written.length = this.log.appendEndOffset;

@@ -26,8 +26,8 @@ const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * A broker with a data directory of the earlier release. If `directory` is null, a new directory is
- * formatted as that release did.
+ * A broker with a data directory from the earlier release. If `directory` is null, a new directory
+ * is formatted the way that release formatted it.
  */
 class OldCluster extends SimulatedCluster {
   constructor(directory: Readonly<Record<string, string>> | null) {

@@ -94,7 +94,7 @@ test("a producer continues its sequence after its topic was deleted and created 
 
 test("a new leader does not append a batch before an earlier one that was sent to a silent leader", () => {
   const cluster = startCluster(3);
-  // The silent broker holds the first batch, while the second one reaches the new leader.
+  // The first batch is stuck at the silent broker, while the second batch reaches the new leader.
   const next = leaderAfter(cluster, (leader) => cluster.pause(leader));
   assert.equal(send(cluster, 1, next), ErrorCode.NOT_LEADER_OR_FOLLOWER, "an earlier batch may be in flight");
   assert.equal(send(cluster, 0, next), ErrorCode.NONE);

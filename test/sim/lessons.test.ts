@@ -7,8 +7,8 @@ import { proofLines, proofSteps } from "../../src/learn/lessons/proof-steps.js";
 import type { Command } from "../../src/learn/tab/protocol.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 
-// Performs the tasks of the lessons on a simulated cluster. The cluster's events must complete the
-// steps.
+// Performs the lessons' tasks on a simulated cluster, and checks that the cluster's events complete
+// the steps.
 
 const PARTITION = { topic: "proof", partition: 0 };
 const FRAME_US = 16_667;
@@ -48,7 +48,7 @@ before(async () => {
   await world.runTo(1_000_000);
 });
 
-test("each step of the proof says what is missing until the cluster's events complete it", async () => {
+test("each step of the proof lesson reports what is missing until the cluster's events complete it", async () => {
   const steps = proofSteps(true);
   const [make, write, kill, count] = steps.map(
     ({ check }) =>
@@ -89,7 +89,7 @@ test("each step of the proof says what is missing until the cluster's events com
   await execute("/api/fault", { verb: "restart", broker: leader });
 });
 
-test("the effects of the learner's own code complete its steps, and earlier events do not", async () => {
+test("steps are completed by events from the learner's own code, but not by earlier events", async () => {
   const [first, silent, many, all] = CODE_STEPS;
   let from = events.length;
   const says = (step: typeof first) => step.check(account(from));

@@ -6,7 +6,7 @@ import { replaceMethod } from "../../src/sim/planted/plant.js";
 
 /**
  * Number of seeds that should be enough to find each bug. Bugs that need more seeds are tested only
- * if a seed that finds them is known. `npm run sim -- --planted NAME` tests the others.
+ * if a seed that finds them is known. `npm run sim -- --planted NAME` tests the remaining bugs.
  */
 const SEEDS = 20;
 

@@ -122,7 +122,7 @@ test("an empty or unknown FetchSnapshot is rejected harmlessly", () => {
   assert.equal(errorOf(follower, {}), ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test("a snapshot is served in pieces, up to its end", () => {
+test("a snapshot is served in chunks until it is complete", () => {
   const { world, leader, epoch } = startQuorum();
   world.propose(50);
   world.run(200);

@@ -102,7 +102,7 @@ test("the set of voters survives a restart, whether it is read from the log or f
   for (const node of world.nodes) assert.deepEqual(node.raft?.voterIds(), [1, 2, 3, 4]);
 });
 
-test("with auto join, a controller becomes a voter by itself, even after it lost its directory", () => {
+test("with auto join, a controller becomes a voter automatically, even after it lost its directory", () => {
   const properties = { "controller.quorum.auto.join.enable": "true" };
   const world = new RaftWorld(6, { voters: 4, initialVoters: 3, properties });
   for (const node of world.nodes) world.start(node);

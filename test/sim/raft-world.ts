@@ -309,7 +309,7 @@ export class RaftWorld implements SimulationObserver {
     this.simulation.runUntil(this.simulation.nowUs + ms * 1000);
   }
 
-  /** Runs until `condition` is true. Returns the time it took, in ms. */
+  /** Runs until `condition` is true. Returns the elapsed time, in ms. */
   runUntil(condition: () => boolean, msMax: number): number {
     const start = this.simulation.nowUs;
     while (!condition()) {
@@ -386,8 +386,8 @@ export class RaftWorld implements SimulationObserver {
   onSnapshot(_node: RaftSimNode, _offset: number, _texts: readonly string[]): void {}
 
   onLeading(node: RaftSimNode, epoch: number): void {
-    // A node that stalled after its election may notice it late. By then, other leaders may have
-    // committed records that the node lacks.
+    // A node that stalled after its election may learn of the result late. By then, other leaders
+    // may have committed records that the node lacks.
     if (epoch < Math.max(...this.leaders.keys())) return;
     const end = Math.max(-1, ...this.truth.keys());
     assert.ok(node.next > end || end < 0, `the leader of ${epoch} has every committed record (${node.next} of ${end})`);

@@ -29,8 +29,8 @@ function replaceContact(name: "isIsolated" | "silentBrokers", value: unknown): (
 const neverIsolated = (): (() => void) => replaceContact("isIsolated", false);
 
 /**
- * Bugs that violate no invariant, but delay clients or disturb healthy brokers. For each bug there
- * is a scenario that passes only without it.
+ * Bugs that violate no invariant, but delay clients or disturb healthy brokers. Each bug is paired
+ * with a scenario that fails if the bug is planted.
  */
 const BUGS: Readonly<Record<string, readonly [plant: () => () => void, story: () => void]>> = {
   "a controller counts its own stall as silence of others": [
@@ -54,8 +54,8 @@ const BUGS: Readonly<Record<string, readonly [plant: () => () => void, story: ()
             this.fencingOffsets.clear();
           };
         }),
-        // Reports about silent brokers must be off, because they would keep the broker fenced even
-        // with this bug.
+        // Disable reports about silent brokers, because they would keep the broker fenced even with
+        // this bug.
         replaceContact("silentBrokers", []),
       ]),
     keepsDeafBrokerFenced,

@@ -81,7 +81,7 @@ export function recordsResume(fault: string, options: SilenceOptions = {}): void
 }
 
 /**
- * Asserts that a broker that reaches the controller but no other broker is fenced. The other
+ * Asserts that a broker is fenced if it can reach the controller but no other broker. The other
  * brokers must not be fenced, and the broker must rejoin when the network is healed.
  */
 export function reachesNoBroker(options: SilenceOptions): void {
@@ -114,8 +114,8 @@ export function reachesNoBroker(options: SilenceOptions): void {
 }
 
 /**
- * Asserts that leaders notice that a follower no longer fetches from them, even if that follower
- * had been down and its return was the last metadata change.
+ * Asserts that leaders notice when a follower stops fetching from them, even if the last metadata
+ * change was that follower's return after downtime.
  */
 export function noticesReturnedFollower(): void {
   const cluster = startCluster();

@@ -25,7 +25,7 @@ test(
   completesWhenFollowerIsFenced,
 );
 
-test("a silent leader of the quorum is replaced as soon as its response is overdue", replacesSilentQuorumLeader);
+test("a silent quorum leader is replaced as soon as its response is overdue", replacesSilentQuorumLeader);
 
 for (const fault of Object.keys(FAULTS)) {
   test(`records flow again within 2.5 s when a broker ${fault}, even if it is the active controller`, () => {
@@ -58,14 +58,14 @@ test("records flow again if the fault ends just before or just after the broker 
   }
 });
 
-test("only the broker that reaches no other broker is replaced, within 2.5 s", () => {
+test("a broker that cannot reach any other broker is replaced within 2.5 s, and no other broker is fenced", () => {
   reachesNoBroker({ nodes: 6, controllers: 3 });
   reachesNoBroker({ nodes: 5, seed: 2 });
 });
 
 test("an isolated broker is in sync again within 2 s after the network partition heals", rejoinsQuickly);
 
-test("a leader that was replaced while isolated does not reject producers' sequences", redirectsProducers);
+test("a leader that was replaced while isolated does not reject producers' sequence numbers", redirectsProducers);
 
 test("a coordinator that was replaced while isolated does not fence producers", doesNotFenceProducers);
 

@@ -40,7 +40,9 @@ interface Host {
   stopReason: string | null;
 }
 
-/** A simulated cluster of real nodes, without random faults, for tests that play one scenario. */
+/**
+ * A simulated cluster of real nodes, without random faults, for tests that run one fixed scenario.
+ */
 export class SimulatedCluster {
   readonly simulation: Simulation;
   readonly network: SimNetwork;
@@ -208,8 +210,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Holds back all traffic from one node to another until the returned function is called.
-   * `"clients"` is the machine of the clients.
+   * Blocks all traffic from one node to another until the returned function is called. `"clients"`
+   * is the machine of the clients.
    */
   cut(from: number | "clients", to: number | "clients"): () => void {
     const [a, b] = [from, to].map((end) => (end === "clients" ? this.client : this.hosts[end - 1].machine));

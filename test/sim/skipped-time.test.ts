@@ -29,7 +29,7 @@ for (const seed of [2, 3]) {
   });
 }
 
-test("a skip of eight days removes tombstones from all replicas, and a power loss does not bring them back", () => {
+test("skipping eight days removes tombstones from all replicas, and a power loss does not bring them back", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();

@@ -6,7 +6,7 @@ import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
 
-/** tab-stage.test.ts plays seed 1. */
+/** Seeds to play. Seed 1 is covered by tab-stage.test.ts. */
 const SEEDS = [2, 3, 4, 18];
 
 // All chapters use the same cluster, as on a page that stays open.

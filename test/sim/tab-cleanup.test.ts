@@ -3,7 +3,8 @@ import { before, test } from "node:test";
 import type { StoryBase } from "../../src/console/event.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 
-// Tests what the console's server undoes at the end of a lesson, and what it leaves to the user.
+// Tests which changes the console's server undoes at the end of a lesson, and which it leaves in
+// place.
 
 const world = new TabWorld(1, [], () => new Promise((resolve) => setImmediate(resolve)));
 const { cluster } = world;
@@ -33,7 +34,7 @@ test("a lesson's topic is deleted even if the lesson has killed every broker", a
   assert.equal(await exists("lesson-all"), false);
 });
 
-test("a topic that existed before the lesson is kept, and one that the learner created in it is deleted", async () => {
+test("ending a lesson deletes the topics that the learner created in it, but keeps older topics", async () => {
   await post("story/topic", { topic: "mine", replicas: 3 });
   await post("lesson/begin", { lesson: "code", topics: ["mine", "proof"] });
   await post("story/topic", { topic: "proof", replicas: 3 });
@@ -41,7 +42,7 @@ test("a topic that existed before the lesson is kept, and one that the learner c
   assert.deepEqual([await exists("mine"), await exists("proof")], [true, false]);
 });
 
-test("a topic that two tabs use is deleted when the second one closes", async () => {
+test("a topic that two tabs use is deleted only when the second tab closes", async () => {
   await post("lesson/begin", { lesson: "first", topics: ["story"] });
   await post("story/topic", { topic: "story", replicas: 3 });
   await post("lesson/begin", { lesson: "second", topics: ["story"] });
@@ -51,18 +52,19 @@ test("a topic that two tabs use is deleted when the second one closes", async ()
   assert.equal(await exists("story"), false);
 });
 
-test("after a reload, the late end of the previous visit leaves the new visit's topic alone", async () => {
+test("after a page reload, a late request to end the previous lesson does not delete the new lesson's topic", async () => {
   for (const lesson of ["before", "after"]) await post("chapter", { lesson, topic: "lesson-late", copies: 2 });
   await post("lesson/end", { lesson: "before" });
   assert.equal(await exists("lesson-late"), true);
 });
 
-test("the end of a lesson ends its own faults, and none that the user has caused", async () => {
+test("ending a lesson heals the lesson's faults, but not the user's faults", async () => {
   const lesson = "faults";
   await post("fault", { verb: "slow-disk", broker: 1 });
   await post("fault", { lesson, verb: "partition", broker: 1 });
   await post("fault", { lesson, verb: "pause", broker: 1 });
-  // The user kills broker 2 before the lesson does, and broker 3 again after starting it.
+  // The user kills broker 2 before the lesson does. The user also restarts broker 3 and kills it
+  // again.
   await post("fault", { verb: "kill", broker: 2 });
   await post("fault", { lesson, verb: "kill", broker: 2 });
   await post("fault", { lesson, verb: "kill", broker: 3 });

@@ -49,7 +49,7 @@ class Page {
   }
 }
 
-test("time can be paused, resumed and rewound, and queries in between get responses without changing the run", async () => {
+test("queries do not change a run that is paused, resumed and rewound", async () => {
   const page = new Page();
   page.send({ type: "open", seed: 5, script: [], us: 0 });
   const first = await page.next("hash");

@@ -22,7 +22,7 @@ const player = new ChapterPlayer(1);
 const { brokers } = player.cluster;
 const textOf = ({ offset, value }: { offset: number | null; value: string }): string => `${offset}: ${value}`;
 
-/** Records what the disks of the brokers have contained during one run of a chapter. */
+/** Records the contents of the brokers' disks throughout one run of a chapter. */
 class DiskHistory {
   readonly events: ConsoleEvent[] = [];
   private readonly topic: string;
@@ -37,7 +37,7 @@ class DiskHistory {
     for (const [id, seen] of this.seen) for (const record of this.on(id)) seen.set(textOf(record), record);
   }
 
-  /** Returns the records that a broker's disk has now. */
+  /** Returns the records that are currently on a broker's disk. */
   on(id: number, topic = this.topic): Stored[] {
     const log = logOn(player.cluster.broker(id).node.disk, topic) ?? [];
     return [...log].map(([offset, value]) => ({ offset, value }));
@@ -47,12 +47,12 @@ class DiskHistory {
     return this.on(id).some((each) => textOf(each) === textOf(record));
   }
 
-  /** Returns the records that a broker's disk once had, but no longer has. */
+  /** Returns the records that were once on a broker's disk but have been removed. */
   goneFrom(id: number): Stored[] {
     return [...(this.seen.get(id)?.values() ?? [])].filter((record) => !this.has(id, record));
   }
 
-  /** The records that the producer got an acknowledgement for. */
+  /** The records that were acknowledged to the producer. */
   get acknowledged(): Stored[] {
     let value = "";
     return this.events.flatMap(({ kind, topic, offset = -1, detail }) => {
@@ -63,7 +63,7 @@ class DiskHistory {
   }
 }
 
-/** Everything that the checks of one scene compare. */
+/** The data that the checks of one scene compare. */
 interface Scene {
   readonly run: ChapterRun;
   readonly story: Story;
@@ -74,7 +74,9 @@ interface Scene {
   readonly isCompacted: boolean;
 }
 
-/** Everything that any scene has shown, as "chapter: what". */
+/**
+ * Outcomes and claims that the scenes have shown so far. Outcomes have the form "chapter: outcome".
+ */
 const shownAnywhere = new Set<string>();
 
 function checkLogs({ run, story, disks, view, isDeleted, isCompacted }: Scene): void {
@@ -147,8 +149,8 @@ function checkAnswers(scene: Scene): void {
 
 /**
  * Returns the number of acknowledged messages that no consumer will ever get: no disk has them, or
- * the leader has given their offset away or was elected without them. A message that the learner
- * has copied to another topic is safe.
+ * the leader has reused their offset or was elected without them. A message that the learner has
+ * copied to another topic is safe.
  */
 function lostCountOf({ run, disks, view, isDeleted, isCompacted }: Scene): number {
   if (isDeleted || isCompacted) return 0;
@@ -181,7 +183,7 @@ function checkLargeNumber(scene: Scene): void {
   );
 }
 
-/** Headings that say how many replicas have the last message. */
+/** Patterns of headings that state how many replicas have the last message. */
 const HOLDER_CLAIMS: readonly (readonly [RegExp, number])[] = [
   [/^(All three replicas have|All replicas have|Three replicas, on)/, 3],
   [/^(Both replicas have|Acknowledged by two|Brokers \d and \d have)/, 2],
@@ -228,7 +230,7 @@ for (const chapter of EVERY_CHAPTER) {
   });
 }
 
-test("the chapters that lose or remove messages show it, and every claim about replicas was checked", () => {
+test("the chapters show all expected message losses, removals and claims about replicas", () => {
   const expected = [
     ...["early: replaced", "late: replaced", "lying: replaced", "force: lost", "alone: lost"],
     ...["mistake: deleted", "last: compacted", "early: 1 lost", "force: 1 lost", "learn: duration"],

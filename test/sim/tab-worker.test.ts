@@ -10,8 +10,8 @@ import type { FromWorker } from "../../src/learn/tab/protocol.js";
 import { root } from "../house/source.js";
 
 /**
- * Maximum compressed size of the worker, in bytes. It is the largest part of a first visit, which
- * test/browser/site.test.ts limits to 550 kB.
+ * Maximum compressed size of the worker, in bytes. The worker is the largest part of a first visit,
+ * which test/browser/site.test.ts limits to 550 kB.
  */
 const COMPRESSED_MAX = 330_000;
 
@@ -23,7 +23,7 @@ const BROWSER_GLOBALS_SCRIPT = `
   void import(workerData);
 `;
 
-test("the page's worker is one small file that opens a cluster without Node's modules", async () => {
+test("the page's worker is one small file that starts a cluster without Node's modules", async () => {
   const folder = await mkdtemp(join(tmpdir(), "holdfast-tab-"));
   try {
     const build = (await import(pathToFileURL(join(root, "scripts", "tab-worker.mjs")).href)) as {

@@ -22,7 +22,7 @@ const READING_US = 2_000_000;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /**
- * Returns sequences of moves that together contain each move of the chapter, using as few sequences
+ * Returns sequences of moves that together cover every move of the chapter, using as few sequences
  * as possible. A move that is a trap ends its sequence.
  */
 export function moveSequencesOf({ id, steps }: Chapter): (readonly Move[])[] {
@@ -55,7 +55,9 @@ export class ChapterPlayer implements ChapterHost {
     return this.world.cluster;
   }
 
-  /** Creates the chapter's topic. `onEvent` gets every event that the page would get. */
+  /**
+   * Creates the chapter's topic. `onEvent` is called with every event that the page would receive.
+   */
   async begin(chapter: Chapter, onEvent?: (event: ConsoleEvent) => void): Promise<ChapterRun> {
     const { world } = this;
     const { id, copies, configs = {} } = chapter;
@@ -106,8 +108,8 @@ export class ChapterPlayer implements ChapterHost {
   }
 
   /**
-   * Lets the time pass that a learner needs to read a scene. Returns the partition as the brokers
-   * report it then.
+   * Advances time by as long as a learner needs to read a scene. Returns the partition as the
+   * brokers then report it.
    */
   async settle(chapter: Chapter): Promise<StoryBase> {
     await this.world.runTo(this.world.us + READING_US);
@@ -133,8 +135,8 @@ export class ChapterPlayer implements ChapterHost {
 
   /**
    * Returns a link that replays everything done so far. A new simulation computes the hash, because
-   * the queries of this player have changed its own run. The link opens `chapter`, or the first story
-   * if it is null.
+   * the queries of this player have changed its own run. The link opens `chapter`, or the first
+   * story if `chapter` is null.
    */
   async linkTo(chapter: Chapter | null): Promise<{ readonly text: string; readonly hash: string }> {
     const { script } = this;

@@ -12,7 +12,10 @@ import { assertExactlyOnceInOrder } from "./history.js";
 
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
-/** Session timeout of members that are killed, in ms. It outlasts a stall of the machine. */
+/**
+ * Session timeout of members that are killed, in ms. It is long enough to survive a stall of the
+ * machine.
+ */
 const SESSION_TIMEOUT_MS = 10_000;
 const SHORT_SESSIONS_ALLOWED = {
   "group.consumer.min.session.timeout.ms": String(SESSION_TIMEOUT_MS),
@@ -27,7 +30,7 @@ export interface ClientUnderTest {
   readonly transacts?: boolean;
   /** Group protocol that the client uses, if the test must check it. */
   readonly groupProtocol?: "consumer" | "classic";
-  /** Whether group members commit all that they read before they lose partitions. */
+  /** Whether group members commit all consumed records before their partitions are revoked. */
   readonly commitsInTime?: boolean;
   start(args: readonly string[]): ExchangeClient;
 }

@@ -8,7 +8,7 @@ import { chooseKafkaJvm } from "./kafka-jvm.js";
 
 /**
  * Engine under test. With HOLDFAST_TEST_ENGINE=kafka, the same tests run on Apache Kafka, which
- * shows whether the tests themselves are right.
+ * shows whether the tests themselves are correct.
  */
 export const engine = process.env.HOLDFAST_TEST_ENGINE === "kafka" ? "kafka" : "holdfast";
 
@@ -85,7 +85,7 @@ export async function leaderOf(cluster: RunningCluster, topic: string, partition
 }
 
 /**
- * Repeats a check until it returns true. A check that throws is repeated too. Throws at the time
+ * Repeats a check until it returns true. A check that throws is also repeated. Throws at the time
  * limit, with the last error.
  */
 export async function until(what: string, limitMs: number, condition: () => Promise<boolean>): Promise<void> {

@@ -10,7 +10,7 @@ const PASSWORD = 'a "b" \\c;\nü';
 export function kafkaJsWith(login: Pick<Login, "brokerList" | "kafkajs">, changes: object = {}): kafkajs.Kafka {
   const options = { brokers: login.brokerList, logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 0 } };
   const timeouts = { connectionTimeout: 20_000, authenticationTimeout: 20_000 };
-  // kafkajs modifies the object `sasl`, so each client gets its own copy.
+  // kafkajs modifies the `sasl` object, so each client gets its own copy.
   return new kafkajs.Kafka({ ...options, ...timeouts, ...structuredClone(login.kafkajs), ...changes });
 }
 
@@ -66,12 +66,12 @@ export function loginTests(mode: "in-process" | "processes"): void {
       ["untrusted-certificate", /self.signed certificate in certificate chain/],
       ["expired-certificate", /certificate has expired/],
     ] as const) {
-      test(`a login with the problem ${problem} fails with the client's error for it`, async () => {
+      test(`a login with the problem ${problem} fails with the matching client error`, async () => {
         await assert.rejects(topicsOf(kafkaJsWith(await cluster.login({ user: "guest", problem }))), error);
       });
     }
 
-    test("a topic can be denied to a connected producer, and allowed again", async () => {
+    test("a connected producer can be denied access to a topic and then allowed again", async () => {
       const producer = kafkaJsWith(await cluster.login({ user: "shop" }), { retry: { retries: 5 } }).producer();
       const send = (value: string) => producer.send({ topic: "orders", messages: [{ value }] });
       const denial = { user: "shop", operation: "write", topic: "orders", deny: true } as const;

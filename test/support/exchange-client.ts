@@ -43,8 +43,8 @@ export class ExchangeClient {
         else reject(new Error(`${command} exited with code ${code}: ${stderr}`));
       });
     });
-    // Callers that wait for an acknowledgement receive the failure, so it must not count as
-    // unhandled.
+    // Callers that wait for an acknowledgement receive the failure, so it must not be reported as
+    // an unhandled rejection.
     this.ended.catch(() => undefined);
   }
 
@@ -53,7 +53,7 @@ export class ExchangeClient {
     return new ExchangeClient(command, spawn(command, args, options));
   }
 
-  /** Resolves when `count` records were acknowledged; rejects if the program ends earlier. */
+  /** Resolves when `count` records were acknowledged; rejects if the program exits first. */
   untilAcknowledged(count: number): Promise<void> {
     if (this.acknowledged.length >= count) return Promise.resolve();
     return Promise.race([
@@ -65,7 +65,7 @@ export class ExchangeClient {
     ]);
   }
 
-  /** Makes a member leave its group, and waits until the program has ended. */
+  /** Makes a member leave its group, and waits until the program has exited. */
   async leave(): Promise<void> {
     this.child.stdin?.end();
     await this.ended;

@@ -6,8 +6,9 @@ import { encodeRequest } from "../../src/core/protocol/frames.js";
 const BYTES = 50 * 1048576;
 
 /**
- * Opens `count` connections. Each requests 50 MB of a topic five times, but reads none of it.
- * Resolves when a response is waiting on every connection. The caller must destroy the sockets.
+ * Opens `count` connections. Each connection requests 50 MB of a topic five times, but reads none
+ * of it. Resolves when a response is waiting on every connection. The caller must destroy the
+ * sockets.
  */
 export async function openGreedyReaders(port: number, topic: string, count: number): Promise<Socket[]> {
   const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: BYTES }];

@@ -4,7 +4,7 @@ import { decodeResponse, encodeRequest, FrameReader } from "../../src/core/proto
 import type { Input } from "../../src/core/protocol/schema.js";
 
 /**
- * Timeout for a response, in ms. A broker that does not respond in time counts as one that closed
+ * Timeout for a response, in ms. A broker that does not respond in time is treated as having closed
  * the connection.
  */
 const TIMEOUT_MS = 30_000;

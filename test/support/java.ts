@@ -10,8 +10,8 @@ import { repositoryRoot } from "./repository.js";
 import { CACHE, createOnce } from "./tools.js";
 
 /**
- * Runs one of Apache Kafka's tools, or a class of this project, until it ends. Throws an error with
- * its output if it fails. `jvm` replaces the usual JVM flags.
+ * Runs one of Apache Kafka's tools, or a class of this project, to completion. If it fails, throws
+ * an error that contains its output. `jvm` replaces the usual JVM flags.
  */
 export async function kafkaTool(
   className: string,
@@ -59,7 +59,7 @@ export class KafkaTools {
     return new KafkaTools(spawn("java", await toolArguments("Tools", []), { stdio: ["pipe", "pipe", "inherit"] }));
   }
 
-  /** Runs a tool until it ends. Throws an error with its output if it fails. */
+  /** Runs a tool to completion. If it fails, throws an error that contains its output. */
   async run(className: string, args: readonly string[], stdin = ""): Promise<string> {
     const { code, output } = await this.outcome(className, args, stdin);
     if (code !== 0) throw new Error(`${className} ${args.join(" ")} exited with code ${code}:\n${output}`);
@@ -110,8 +110,8 @@ async function toolArguments(
 }
 
 /**
- * Returns the arguments for `java`. The class path must begin like the brokers', because the class
- * archive is otherwise not used.
+ * Returns the arguments for `java`. The class path must begin with the brokers' class path, or the
+ * JVM ignores the class archive.
  */
 async function javaArguments(
   classPath: readonly string[],
@@ -142,7 +142,7 @@ export async function frameworkProgram(className: string, args: readonly string[
 
 /**
  * Returns the jars that Kafka Streams and Connect's file source need in addition to the brokers'
- * jars. If KAFKA_HOME is set, they are already in that directory.
+ * jars. If KAFKA_HOME is set, they are already in the Kafka installation.
  */
 async function frameworkJars(): Promise<string[]> {
   if (existsSync(join(await kafkaJars(), `kafka-streams-${KAFKA_VERSION}.jar`))) return [];

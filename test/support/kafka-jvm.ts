@@ -5,7 +5,7 @@ import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../../src/cluster/local-cluster.js";
 import { CACHE, createOnce } from "./tools.js";
 
-/** Flags for short runs in parallel: little memory, and only the fast compiler. */
+/** JVM flags for short parallel runs: a small heap, and only the fast compiler. */
 const FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 const ARCHIVE = "kafka.jsa";
 const ARCHIVE_TIMEOUT_MS = 180_000;
@@ -22,8 +22,8 @@ export function kafkaJvm(): Promise<readonly string[]> {
 }
 
 /**
- * Sets these JVM flags for the brokers that this process starts, unless the environment already has
- * others.
+ * Sets these JVM flags for the brokers that this process starts, unless the environment already
+ * sets flags.
  */
 export async function chooseKafkaJvm(): Promise<void> {
   process.env.HOLDFAST_KAFKA_JVM ??= (await kafkaJvm()).join(" ");
@@ -39,7 +39,8 @@ async function flagsWithArchive(): Promise<readonly string[]> {
     createArchive(join(target, ARCHIVE)),
   );
   const archive = join(folder, ARCHIVE);
-  // Without an archive, the brokers still start, only slower. Some JVMs cannot create one.
+  // Without an archive, the brokers still start, just more slowly. Some JVMs cannot create an
+  // archive.
   return existsSync(archive) ? [...FLAGS, `-XX:SharedArchiveFile=${archive}`] : FLAGS;
 }
 

@@ -73,7 +73,7 @@ interface LowLevelCluster {
 }
 
 /**
- * Reads all partitions from offset 0, without a group. Ends when at least `count` records have
+ * Reads all partitions from offset 0, without a group. Stops when at least `count` records have
  * arrived and no partition returns more. kafkajs has no public consumer without groups, so this
  * uses its internal cluster and broker classes. That also tests its codecs and batch decoding.
  */

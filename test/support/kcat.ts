@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 
 /**
- * Runs kcat until it ends, with the lines of `input` as its standard input. Returns the lines that
+ * Runs kcat to completion, with the lines of `input` as its standard input. Returns the lines that
  * it prints. If it fails, throws an error with the text that it wrote to standard error.
  */
 export async function kcat(

@@ -17,7 +17,7 @@ export interface Running {
   readonly ended: Promise<Outcome>;
   /**
    * Resolves with the lines of standard output once there are `count` of them; rejects if the
-   * command ends earlier.
+   * command exits first.
    */
   lines(count: number): Promise<string[]>;
 }
@@ -46,7 +46,7 @@ export function startMain(
   child.stderr.on("data", (chunk: Buffer) => {
     stderr += chunk.toString();
   });
-  // A command may end without reading its input, which must not fail the test's process.
+  // A command may exit without reading its input, which must not fail the test's process.
   child.stdin.on("error", () => undefined);
   child.stdin.end(input);
   const ended = new Promise<Outcome>((resolve) =>

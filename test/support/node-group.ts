@@ -21,8 +21,8 @@ export interface NodeSpec {
   /** Engine that runs the node. Default: Holdfast. */
   readonly engine?: EngineName;
   /**
-   * Words to put before the node's command, such as `unshare` and its options. Only supported for
-   * Holdfast's nodes.
+   * Arguments to put before the node's command, such as `unshare` and its options. Only supported
+   * for Holdfast's nodes.
    */
   readonly launcher?: readonly string[];
 }
@@ -39,7 +39,7 @@ export async function freePorts(count: number): Promise<FreePorts> {
   return (await choosePorts({ ...request, any: true })).ports;
 }
 
-/** Runs the command line until it ends. */
+/** Runs the command line to completion. */
 export function holdfast(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Outcome> {
   return startMain(args, env).ended;
 }
@@ -53,7 +53,7 @@ export class NodeGroup implements RunningCluster {
   readonly clusterId: string;
   readonly bootstrapServers: string;
   readonly plan = { host: "127.0.0.1" };
-  /** Access to the brokers, if they require a login. */
+  /** Runtime through which clients connect, if the brokers require a login. */
   runtime: RunningCluster["runtime"];
   private readonly processes: Map<number, BrokerProcess>;
   private readonly brokerIds: readonly number[];
@@ -111,8 +111,8 @@ export class NodeGroup implements RunningCluster {
   }
 
   /**
-   * Sets the engine that runs a node from its next start on, with the same properties file and
-   * directory.
+   * Sets the engine that a node uses from its next start. The properties file and directory stay
+   * the same.
    */
   async setEngine(id: number, engine: EngineName): Promise<void> {
     const { plan, isUp } = this.node(id);

@@ -45,14 +45,14 @@ export class Project {
     return program;
   }
 
-  /** Runs a command line until it ends. */
+  /** Runs a command line to completion. */
   async run(command: string, environment: Readonly<Record<string, string>> = {}): Promise<Program> {
     const program = this.start(command, environment);
     await program.ended;
     return program;
   }
 
-  /** Ends the programs that a failed test has left running. */
+  /** Kills the programs that a failed test has left running. */
   endAll(): void {
     for (const program of this.programs) program.discard();
     this.programs.clear();
@@ -123,7 +123,7 @@ export class Program {
           const command = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ").trim();
           return state === "Z" ? [] : [{ pid: Number(name), parent: Number(parent), command }];
         } catch {
-          // The process has just ended.
+          // The process has just exited.
           return [];
         }
       });
@@ -152,7 +152,7 @@ export class Program {
   }
 
   /**
-   * Waits until all processes of the program have ended. Asserts that they left no files behind.
+   * Waits until all processes of the program have exited. Asserts that they left no files behind.
    */
   async untilGone(): Promise<void> {
     await until("all its processes end", TIMEOUT_MS, async () => {
@@ -175,7 +175,7 @@ export class Program {
       try {
         process.kill(pid, "SIGKILL");
       } catch {
-        // The process has just ended.
+        // The process has just exited.
       }
     }
     rmSync(this.scratch, { recursive: true, force: true, maxRetries: 5 });

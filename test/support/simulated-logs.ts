@@ -4,8 +4,8 @@ import type { SimDisk } from "../../src/sim/disk/sim-disk.js";
 import { SIM_CODECS } from "../../src/sim/ports.js";
 
 /**
- * Returns the values in a topic's first partition by offset, as the files on a simulated disk have
- * them. Leaves out transaction markers. Returns null if the disk has no log of this partition.
+ * Returns the values in a topic's first partition by offset, as stored on a simulated disk. Omits
+ * transaction markers. Returns null if the disk has no log of this partition.
  */
 export function logOn(disk: SimDisk, topic: string): ReadonlyMap<number, string> | null {
   const directory = `/data/${topic}-0`;

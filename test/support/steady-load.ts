@@ -18,7 +18,7 @@ export interface ReachableCluster {
 }
 
 export interface SteadyLoadOptions {
-  /** Ids of the brokers to request metadata from, in turn. Default: all. */
+  /** Ids of the brokers to request metadata from, in round-robin order. Default: all. */
   readonly metadataBrokers?: readonly number[];
   /** Time to wait for a response before trying again, in ms. Default: 200. */
   readonly responseTimeoutMs?: number;
@@ -64,7 +64,7 @@ export class SteadyLoad {
     return Math.max(...this.lanes.map((lane) => lane.longestGapMs(sinceMs, now)));
   }
 
-  /** Number of acknowledged records in the partition with the fewest. */
+  /** Lowest number of acknowledged records in any partition. */
   get acknowledged(): number {
     return Math.min(...this.lanes.map((lane) => lane.acknowledgedMs.length));
   }

@@ -34,8 +34,8 @@ export async function pythonClients(): Promise<string> {
 }
 
 /**
- * Returns the reason to skip a test that needs Python; false if the test can run. In CI it always
- * runs, and fails without Python.
+ * Returns the reason to skip a test that needs Python; false if the test can run. In CI, the test
+ * always runs, and fails without Python.
  */
 export function pythonSkipReason(): string | false {
   if (process.env.CI === "true" || spawnSync("python3", ["-m", "pip", "--version"]).status === 0) return false;

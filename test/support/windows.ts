@@ -1,6 +1,6 @@
 /**
  * Reasons why some tests cannot run on Windows. All other tests in `test/embedded/`, `test/e2e/`
- * and `test/platform/` can, unless they need a Linux tool such as `unshare`.
+ * and `test/platform/` run there, unless they need a Linux tool such as `unshare`.
  */
 const REASONS = {
   "Ctrl-C for one program": "a program on Windows cannot send Ctrl-C to only one other program",
@@ -13,7 +13,8 @@ const REASONS = {
 } as const;
 
 /**
- * Exit code of a command after SIGTERM or SIGINT. Windows has no signals, so it is killed there.
+ * Exit code of a command after SIGTERM or SIGINT. Windows has no signals, so the command is killed
+ * instead.
  */
 export const EXIT_CODE_AFTER_SIGNAL = process.platform === "win32" ? null : 0;
 

@@ -46,7 +46,8 @@ export class Workload {
     const workload = new Workload(cluster, topic, partitions, admin, sender);
     const intervalMs = (1000 * partitions) / perSecond;
     workload.running = Promise.all(workload.lanes.map((lane, partition) => workload.run(lane, partition, intervalMs)));
-    // Callers of `stop` and `progress` receive the failure, so it must not count as unhandled.
+    // Callers of `stop` and `progress` receive the failure, so it must not be reported as an
+    // unhandled rejection.
     workload.running.catch(() => undefined);
     return workload;
   }

@@ -28,7 +28,7 @@ const DATA_DIRECTORY = "/data";
 
 /**
  * Checks all brokers from outside. After each event, it inspects the node that processed the event.
- * Appends and truncations are reported as they happen, by the hooks in `hooks.ts`.
+ * The hooks in `hooks.ts` report appends and truncations as they happen.
  */
 export class ClusterChecker {
   private readonly world: World;
@@ -66,7 +66,7 @@ export class ClusterChecker {
     this.eventsUntilSweep = 2000;
   }
 
-  /** Returns a copy of what is known about each partition, for `restorePartitions`. */
+  /** Returns a copy of each partition's checker, for `restorePartitions`. */
   copyPartitions(): ReadonlyMap<string, PartitionChecker> {
     return new Map([...this.partitions].map(([key, checker]) => [key, checker.copy()]));
   }
@@ -103,7 +103,7 @@ export class ClusterChecker {
 
   onStarted(_node: SimNode): void {}
 
-  /** Starts to inspect a node's broker, as soon as the broker exists. */
+  /** Starts inspecting a node's broker. Called as soon as the broker exists. */
   attach(node: SimNode, probe: BrokerProbe): void {
     this.states[node.index].probe = probe;
   }
@@ -141,7 +141,7 @@ export class ClusterChecker {
 
   /**
    * Called when a node may lose acknowledged data. Marks the partitions that have too few other
-   * replicas as tainted, because the guarantees no longer cover them.
+   * replicas as tainted, because the durability guarantees no longer apply to them.
    */
   onDamaged(node: SimNode): void {
     const image = this.committed;
@@ -254,8 +254,8 @@ export class ClusterChecker {
     const found = readLogDirectory(node.disk, `${DATA_DIRECTORY}/${log.topic}-${log.partition}`, log.logEndOffset);
     const lossy = state.lostPower || node.damaged;
     let required = state.wiped ? 0 : lossy ? shadow.flushed : shadow.written;
-    // A log that was emptied to continue at a higher offset cannot lose anything before its next
-    // write. If the disk failed during that change, the old records may still exist.
+    // A log that was emptied to restart at a higher offset has nothing to lose until its next
+    // write. If the disk failed while the log was being emptied, the old records may still exist.
     if (shadow.batches.length === 0 || shadow.batches[0].base >= required) required = 0;
     if (log.damage !== null && state.corruptedBytes.length > 0) {
       this.world.count("corruption found");
@@ -397,8 +397,8 @@ export class ClusterChecker {
       checker.fail(14, `node ${id} leads epoch ${partition.leaderEpoch} with a damaged log`);
     }
     this.images.onBecameLeader(partition, checker.shadow(id).end);
-    // A broker may learn of its election after the controller has elected another leader. It cannot
-    // commit anything then, so its log need not be complete.
+    // A broker may learn of its election after the controller has elected another leader. The
+    // deposed broker cannot commit anything, so its log need not be complete.
     const now = this.images.committedPartition(partition);
     if (now !== null && now.leader === id && now.leaderEpoch === partition.leaderEpoch) {
       checker.onLeader(id, partition.leaderEpoch);
@@ -445,7 +445,7 @@ export class ClusterChecker {
 
   /**
    * Checks invariant 2 for the partitions whose high watermark moved during the event, using the
-   * latest metadata image at its end.
+   * metadata image at the end of the event.
    */
   private runMemberChecksDue(): void {
     for (const { checker, partition } of this.memberChecksDue) {

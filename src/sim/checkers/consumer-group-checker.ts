@@ -11,7 +11,7 @@ interface ConsumingMember {
 
 /**
  * Checks invariants 22 and 23 for groups on the consumer protocol, in which partitions move one by
- * one while the members keep all others.
+ * one while the members keep their other partitions.
  */
 export class ConsumerGroupChecker {
   private readonly world: World;
@@ -79,7 +79,7 @@ export class ConsumerGroupChecker {
   }
 
   /**
-   * Called when a response gives a member its partitions. The assignment must be committed, and no
+   * Called when a response assigns partitions to a member. The assignment must be committed, and no
    * other member of the group may still consume one of the partitions.
    */
   onAssigned(
@@ -106,7 +106,7 @@ export class ConsumerGroupChecker {
     partitions: readonly string[],
   ): void {
     // A member that was removed from the group keeps consuming until it learns of its removal.
-    // After a stall, it may first read an older response.
+    // After a stall, the member may also process an outdated response first.
     if (!group?.members.has(memberId)) return;
     for (const [id, other] of this.consuming.get(name) ?? []) {
       if (id === memberId || !group.members.has(id)) continue;
@@ -119,7 +119,7 @@ export class ConsumerGroupChecker {
 
   /**
    * Called when the set of partitions that a member consumes has changed. An empty set means that
-   * it stopped.
+   * the member has stopped.
    */
   onConsuming(name: string, memberId: string, partitions: Iterable<string>): void {
     let members = this.consuming.get(name);
@@ -130,8 +130,8 @@ export class ConsumerGroupChecker {
   }
 
   /**
-   * Checks the record of a committed offset. The member that sent it must have owned the partition
-   * at the epoch in its request.
+   * Checks a committed offset record. The member that committed the offset must have owned the
+   * partition at the epoch in its request.
    */
   checkCommit(name: string, group: LoggedConsumerGroup, topicPartition: string, sent: SentCommit, what: string): void {
     const member = group.members.get(sent.memberId);

@@ -9,10 +9,7 @@ export type ConsumerChange =
   | { readonly what: "member"; readonly memberId: string; readonly exists: boolean; readonly instanceId: string | null }
   | { readonly what: "assignment"; readonly memberId: string; readonly value: LoggedAssignment | null };
 
-/**
- * Partitions of a member, given as "topic id:partition", with the assignment epoch in which the
- * member got each of them.
- */
+/** A member's partitions, as "topic id:partition", each with the epoch in which it was assigned. */
 export interface LoggedAssignment {
   readonly epoch: number;
   readonly assigned: ReadonlyMap<string, number>;
@@ -70,7 +67,7 @@ export class LoggedConsumerGroup {
   epoch = 1;
   assignmentEpoch = 1;
   readonly members: Map<string, LoggedAssignment> = new Map();
-  /** Latest owner of each partition, and the highest epoch under which the partition was held. */
+  /** Latest owner of each partition, and the highest epoch at which the partition was owned. */
   readonly lastOwners: Map<string, { readonly owner: string; readonly epoch: number }> = new Map();
   /** Instance ids of static members, by member id. */
   private readonly instanceIds: Map<string, string> = new Map();
@@ -93,7 +90,10 @@ export class LoggedConsumerGroup {
       this.lastOwners.set(partition, { owner, epoch: Math.max(epoch, this.lastOwners.get(partition)?.epoch ?? 0) });
   }
 
-  /** Returns a member's instance id, which its replacement has too, or else its member id. */
+  /**
+   * Returns a static member's instance id, which its replacement shares, or a dynamic member's
+   * member id.
+   */
   identityOf(memberId: string): string {
     return this.instanceIds.get(memberId) ?? memberId;
   }
@@ -101,7 +101,7 @@ export class LoggedConsumerGroup {
   /**
    * Describes why the group has not settled, or returns null if it has. In a settled group, all
    * epochs are equal, and `memberCount` members own `partitions` in shares that differ by at most
-   * one. The uniform assignor promises this if all members have the same topics.
+   * one. The uniform assignor guarantees this if all members subscribe to the same topics.
    */
   describeUnsettled(memberCount: number, partitions: readonly string[]): string | null {
     const { epoch, assignmentEpoch, members } = this;

@@ -42,8 +42,8 @@ export interface FetchTicket {
 }
 
 /**
- * One partition of `__consumer_offsets`, with its records by batch and the group state that results
- * from the committed ones.
+ * One partition of `__consumer_offsets`: its records by batch, and the group state built from the
+ * committed records.
  */
 class OffsetsLog {
   readonly index: number;
@@ -88,8 +88,8 @@ interface NodeReplay {
 }
 
 /**
- * The true state of a group: the commits that its members sent, and what the committed log
- * contains.
+ * The true state of a group: the offset commits that its members sent, and the contents of the
+ * committed log.
  */
 class GroupTruth {
   readonly name: string;
@@ -145,8 +145,8 @@ export class GroupChecker {
   }
 
   /**
-   * Returns whether the group can no longer be checked, because the guarantees no longer cover the
-   * partition that stores its state.
+   * Returns whether the group can no longer be checked, because the durability guarantees no longer
+   * apply to the partition that stores its state.
    */
   isTainted(group: string): boolean {
     return this.checkerOf(this.groupOf(group).log)?.tainted ?? false;
@@ -154,7 +154,7 @@ export class GroupChecker {
 
   /**
    * Converts a partition's name to "topic id:partition". Uses the committed metadata, because a
-   * client may not have received it yet.
+   * client may not know the topic id yet.
    */
   idOf(partition: string): string {
     const dash = partition.lastIndexOf("-");
@@ -171,7 +171,7 @@ export class GroupChecker {
     });
   }
 
-  // ---- members' requests and responses
+  // ---- Members' requests and responses
 
   onCommitSent(commit: SentCommit): void {
     this.groupOf(commit.group).sent.set(`${commit.partition}/${commit.stamp}`, commit);
@@ -212,7 +212,7 @@ export class GroupChecker {
     if (offset >= 0 && group.sent.get(`${partition}/${stamp}`)?.offset !== offset) {
       throw new Violation(23, `${response}, which no member has committed`);
     }
-    // A deposed leader may return old offsets until it learns of its successor. This is harmless,
+    // A deposed leader may return old offsets until it learns of the new leader. This is harmless,
     // because it can no longer commit offsets.
     const { leader, leaderEpoch } = this.cluster.leaderOf(GROUP_COORDINATOR.topic, group.log.index);
     const isLeader = leader === broker && ticket.leader === broker && ticket.leaderEpoch === leaderEpoch;
@@ -303,14 +303,14 @@ export class GroupChecker {
     return group.log.committed.groups.get(name)?.offsets.get(partition)?.offset ?? -1;
   }
 
-  /** Returns the group after applying everything that is committed so far. */
+  /** Applies all records committed so far, and returns the group's true state. */
   private truthOf(name: string): GroupTruth {
     const group = this.groupOf(name);
     this.advance(group.log);
     return group;
   }
 
-  // ---- the committed log
+  // ---- The committed log
 
   private advance(log: OffsetsLog): void {
     const checker = this.checkerOf(log);
@@ -333,8 +333,8 @@ export class GroupChecker {
     const group = this.groupOf(record.group);
     if (record.kind === "generation") {
       if (record.value !== null) this.onGeneration(group, record.value, before?.generation ?? null);
-      // A tombstone means that the group was deleted or changed its type, so the same generations
-      // can follow again.
+      // A tombstone means that the group was deleted or changed its type, so generation numbers can
+      // be reused.
       else group.generations.clear();
       return;
     }
@@ -376,8 +376,8 @@ export class GroupChecker {
   }
 
   /**
-   * Checks that each generation is assigned only once. Its record may be repeated, but only to give
-   * a static member a new id.
+   * Checks that each generation is assigned only once. A generation's record may be written again,
+   * but only to give a static member a new id.
    */
   private onGeneration(group: GroupTruth, value: GroupMetadataValue, before: GroupMetadataValue | null): void {
     const { generation } = value;
@@ -391,7 +391,7 @@ export class GroupChecker {
     group.generations.set(generation, value);
   }
 
-  // ---- the coordinators' memory
+  // ---- The coordinators' in-memory state
 
   /** Checks invariant 24 for all groups that a running node coordinates. */
   sweep(nodeId: number, coordinator: CoordinatorProbe | null): void {
@@ -402,8 +402,8 @@ export class GroupChecker {
       if (checker === null || checker.tainted) continue;
       this.advance(log);
       const shadow = checker.shadow(nodeId);
-      // Skip a coordinator whose broker no longer leads the partition, but that has not been
-      // notified yet.
+      // Skip a coordinator that has not yet been notified that its broker no longer leads the
+      // partition.
       if (shadow.end !== coordinated.endOffset) continue;
       const differs = describeDifference(coordinated.shard, log.replayOf(shadow));
       this.world.count("coordinator compared");
@@ -426,8 +426,8 @@ function isSameAssignment(a: GroupMetadataValue, b: GroupMetadataValue): boolean
 }
 
 /**
- * Describes the first difference between a coordinator's memory and its log. Returns null if they
- * agree.
+ * Describes the first difference between a coordinator's in-memory state and its log. Returns null
+ * if they agree.
  */
 function describeDifference(shard: CoordinatedProbe["shard"], replay: GroupReplay): string | null {
   let count = 0;
@@ -461,9 +461,9 @@ function describeDifference(shard: CoordinatedProbe["shard"], replay: GroupRepla
 }
 
 /**
- * Describes the first difference between a group's state and the log, or returns null. During a
- * rebalance, the state may be ahead of the log, because the coordinator writes a generation only
- * when it is complete.
+ * Describes the first difference between a group's state and the log. Returns null if they agree.
+ * During a rebalance, the state may be ahead of the log, because the coordinator writes a
+ * generation only when it is complete.
  */
 function describeGroupDifference(probe: GroupProbe, logged: GroupMetadataValue): string | null {
   if (probe.type !== "classic") return `of type ${probe.type}, but the log has a classic one`;

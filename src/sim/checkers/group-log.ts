@@ -32,7 +32,7 @@ export type GroupLogRecord =
   | { readonly kind: "consumer"; readonly at: number; readonly group: string; readonly change: ConsumerChange }
   | { readonly kind: "end"; readonly at: number; readonly producerId: number; readonly isCommit: boolean };
 
-/** A record that belongs to a group, unlike the end of a transaction. */
+/** A record that belongs to a group, that is, any record except a transaction marker. */
 export type GroupRecord = Exclude<GroupLogRecord, { readonly kind: "end" }>;
 
 /** Calls `found` for each batch in `bytes`, with its base offset, leader epoch and records. */
@@ -68,8 +68,7 @@ function readRecord(at: number, producerId: number, key: Uint8Array, value: Uint
     }
     case GroupRecords.GroupMetadata.type: {
       const { group } = decodeRecordKey(GroupRecords.GroupMetadata, key);
-      // The decoded value refers to the bytes that it was read from, and these belong to the batch,
-      // so copy them.
+      // Copy the bytes, because they belong to the batch and the decoded value refers to them.
       const read = value === null ? null : decodeRecordValue(GroupRecords.GroupMetadata, value.slice()).value;
       return { kind: "generation", at, group, value: read };
     }
@@ -104,8 +103,8 @@ export class GroupReplay {
   /** Offset commits in open transactions, by producer id. */
   private readonly pending: Map<number, (GroupRecord & { readonly kind: "offset" })[]>;
   /**
-   * Groups for which a transaction has ever committed offsets. A coordinator may know them even if
-   * their log has no other records.
+   * Groups for which a transaction has committed offsets at any time. A coordinator may know such a
+   * group even if the log has no other records for it.
    */
   readonly groupsOfTransactions: Set<string>;
 
@@ -144,8 +143,8 @@ export class GroupReplay {
 }
 
 /**
- * Applies a change to a group on the consumer protocol. The tombstone of the group's epoch is
- * always its last record, so it removes the group.
+ * Applies a change to a group on the consumer protocol. The tombstone for the group epoch is always
+ * a group's last record, so it removes the group.
  */
 function applyConsumer(group: LoggedGroup, change: ConsumerChange): void {
   if (change.what === "epoch" && change.epoch === null) {

@@ -73,7 +73,7 @@ export class ImageChecker {
 
   /**
    * Returns whether the node's current process has loaded its log of the partition. Until then, the
-   * checker's copy may differ from it.
+   * checker's copy may differ from the log on disk.
    */
   private isLoaded(state: NodeState, checker: PartitionChecker): boolean {
     for (const tracked of state.tracked) if (tracked.checker === checker) return tracked.log !== null;
@@ -164,8 +164,9 @@ export class ImageChecker {
     for (const broker of image.cluster.brokers.values()) {
       const was = before.cluster.brokers.get(broker.id);
       if (was === undefined) continue;
-      // An epoch is the offset of the registration. In a restored cluster, the first registrations
-      // come from an earlier metadata log, so their epochs may be beyond the end of this one.
+      // A broker epoch is the offset of the registration record. In a restored cluster, the first
+      // registrations come from an earlier metadata log, so their epochs may be beyond the end of
+      // the current log.
       if (broker.epoch < was.epoch && was.epoch <= before.offset) {
         throw new Violation(28, `the epoch of broker ${broker.id} went back from ${was.epoch} to ${broker.epoch}`);
       }

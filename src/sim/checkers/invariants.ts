@@ -1,6 +1,6 @@
 /**
- * The invariants that the simulator checks, by number. A violation reports its number, and each
- * planted bug must break at least one invariant.
+ * The invariants that the simulator checks, by number. A violation reports the invariant's number,
+ * and each planted bug must break at least one invariant.
  */
 export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [0, "no handler throws"],

@@ -45,9 +45,9 @@ interface WrittenMarker {
 }
 
 /**
- * Checks invariant 18: all markers of a transaction are equal, because none is written before the
- * decision to commit or abort is committed. When the coordinator records the transaction as
- * complete, each of its partitions has a marker.
+ * Checks invariant 18: all markers of a transaction have the same outcome, because none is written
+ * before the coordinator's decision is committed to its log. When the coordinator records the
+ * transaction as complete, each of its partitions has a marker.
  */
 export class MarkerChecker {
   private readonly cluster: ClusterChecker;
@@ -128,7 +128,8 @@ export class MarkerChecker {
     const known = this.decisions.get(this.byProducer.get(producerId) ?? "") ?? [];
     if (known.some((decision) => decision.at.log.tainted)) return;
     // An isolated leader may write markers of earlier transactions, whose outcome may differ from
-    // the latest one of the same producer epoch. They will be truncated, so they are not checked.
+    // the latest decision for the same producer epoch. These markers will be truncated, so they are
+    // not checked.
     if (willBeTruncated(at)) return;
     this.checkedCount++;
     const what = `${name} got the marker to ${isCommit ? "commit" : "abort"} the transaction of producer ${producerId}/${producerEpoch}`;
@@ -165,8 +166,8 @@ export class MarkerChecker {
 }
 
 /**
- * Returns whether the batch will be truncated before anyone can read it, because records of a later
- * leader are already committed.
+ * Returns whether the batch will be truncated before a consumer can read it, because records of a
+ * later leader are already committed.
  */
 function willBeTruncated({ log, epoch }: BatchPosition): boolean {
   return (log.truth.find(log.trueHighWatermark - 1)?.epoch ?? -1) > epoch;

@@ -131,7 +131,7 @@ export class MetadataChecker {
     this.log.commit(shadow, to);
   }
 
-  /** Runs a check of the metadata log, and reports any violation as one of invariant 26. */
+  /** Runs a check of the metadata log, and reports any violation as a violation of invariant 26. */
   private asInvariant26(check: () => void): void {
     try {
       check();
@@ -231,8 +231,8 @@ export class MetadataChecker {
 
   /**
    * Returns whether the quorum survives if the node loses its disk. All other voters must have all
-   * committed records and agree on the leader, so that the lost vote does not matter. The node's
-   * own synced records count as committed, because it may already have reported them.
+   * committed records and agree on the leader, so that the node's lost vote does not matter. The
+   * node's own synced records count as committed, because it may already have reported them.
    */
   survivesWithout(node: SimNode): boolean {
     const needed = Math.max(this.log.trueHighWatermark, this.log.shadow(node.id).flushed);

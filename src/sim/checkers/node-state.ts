@@ -20,7 +20,10 @@ export interface NodeState {
   image: MetadataImage | null;
   partitions: readonly PartitionProbe[];
   tracked: TrackedReplica[];
-  /** Logs of the current process that were already compared with the checker's copies. */
+  /**
+   * Logs that the current process has loaded and that were already compared with the checker's
+   * copies.
+   */
   readonly known: WeakMap<object, PartitionChecker>;
   /** Broker epoch of the node when it last stopped; −1 if it never stopped. */
   epochAtStop: number;

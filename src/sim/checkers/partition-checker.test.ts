@@ -12,8 +12,8 @@ const batch = (base: number, epoch: number, crc = base * 100 + epoch): ShadowBat
 });
 
 /**
- * Returns the checker of a partition with three replicas. Each has offsets 0 and 1 of epoch 1,
- * which leader 1 appended.
+ * Returns the checker of a partition with three replicas. Each replica has offsets 0 and 1 of epoch
+ * 1, which leader 1 appended.
  */
 function replicatedPartition(): PartitionChecker {
   const checker = new PartitionChecker("t-0");

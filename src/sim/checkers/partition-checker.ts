@@ -15,7 +15,7 @@ interface SeenBatch {
 /**
  * The true state of one partition or of the metadata log: the committed batches, and a copy of each
  * replica's log. Every action of a replica is reported to a method, which throws a Violation if the
- * action was wrong.
+ * action breaks an invariant.
  */
 export class PartitionChecker {
   readonly name: string;
@@ -49,7 +49,7 @@ export class PartitionChecker {
     this.checkedTruncationCount = -1;
   }
 
-  /** Returns a copy for a cluster that is restored to this moment. */
+  /** Returns a copy of this checker, for use when the cluster is restored to the current state. */
   copy(): PartitionChecker {
     const copy = new PartitionChecker(this.name);
     copy.truth = this.truth.copy();
@@ -235,7 +235,10 @@ export class PartitionChecker {
     this.trueHighWatermark = offset;
   }
 
-  /** Called when a follower moves its high watermark. All its records below must be committed. */
+  /**
+   * Called when a follower moves its high watermark. All its records below the high watermark must
+   * be committed.
+   */
   onFollowerHighWatermark(node: number, from: number, to: number): void {
     if (this.tainted) return;
     if (to > this.trueHighWatermark) {
@@ -244,7 +247,7 @@ export class PartitionChecker {
     this.checkCommitted(this.shadow(node), from, to, 10, "follows with a high watermark over");
   }
 
-  /** Called when a replica becomes leader. It must have all committed records. */
+  /** Called when a replica becomes leader. The new leader must have all committed records. */
   onLeader(node: number, epoch: number): void {
     if (this.tainted) return;
     const shadow = this.shadow(node);
@@ -305,8 +308,8 @@ export class PartitionChecker {
       start = Math.min(start, shadow.start);
       truncationCount += shadow.truncationCount;
     }
-    // A committed record was in its leader's log and can disappear only through a truncation. Skip
-    // the check if there was none.
+    // A committed record was in its leader's log, so only a truncation can remove it. Skip the
+    // check if there was no truncation since the last check.
     if (truncationCount === this.checkedTruncationCount) return;
     this.checkedTruncationCount = truncationCount;
     for (let i = this.truth.batches.length - 1; i >= 0; i--) {

@@ -64,10 +64,7 @@ export interface ConsumerGroupProbe extends GroupProbe {
 
 export interface ConsumerMemberProbe {
   readonly epoch: number;
-  /**
-   * Assigned partitions by topic id and index, with the assignment epoch in which the member got
-   * each of them.
-   */
+  /** Assigned partitions by topic id and index, each with the epoch in which it was assigned. */
   readonly assigned: ReadonlyMap<string, ReadonlyMap<number, number>>;
   readonly revoking: ReadonlyMap<string, ReadonlyMap<number, number>>;
 }
@@ -124,7 +121,7 @@ export interface ControllerStateProbe {
 }
 
 export interface ControllerProbe {
-  /** State of the controller; null unless it is active. */
+  /** State of the controller; null unless the controller is active. */
   readonly state: ControllerStateProbe | null;
   /** Offset of the last record in `state`, committed or not. */
   readonly stateOffset: number;
@@ -134,7 +131,9 @@ export interface ControllerProbe {
 export interface BrokerProbe {
   /** The latest image that this broker published; null before the first one. */
   readonly image: MetadataImage | null;
-  /** Returns the broker's replicas, in a new array whenever the set of replicas changes. */
+  /**
+   * Returns the broker's replicas. The array is a new one whenever the set of replicas has changed.
+   */
   partitions(): readonly PartitionProbe[];
   readonly raft: RaftProbe | null;
   readonly groups: CoordinatorProbe | null;

@@ -6,7 +6,7 @@ import { Violation } from "./violation.js";
 
 /** Images are compared at offsets that are multiples of this number. */
 const COMPARISON_INTERVAL = 16;
-/** Number of images after a node's start that are compared at every offset. */
+/** Number of images after a node starts that are compared regardless of their offset. */
 const FIRST_IMAGES = 4;
 
 interface SeenImage {
@@ -15,14 +15,14 @@ interface SeenImage {
 }
 
 /**
- * Checks invariant 24: state equals the replayed log, however it was built. One node applies
- * records as they arrive, while another replays its log or starts from a snapshot. At the same
- * offset, their states must be equal.
+ * Checks invariant 24: a node's state equals the result of replaying the log, no matter how the
+ * state was built. One node applies records as they arrive, while another replays its log or starts
+ * from a snapshot. At the same offset, their states must be equal.
  */
 export class ReplayChecker {
   private readonly images: Map<number, SeenImage>;
   private readonly imagesSinceStart: Map<number, number>;
-  /** Number of comparisons made, for the counters of a run. */
+  /** Number of comparisons so far, which is reported in the run's counters. */
   compared: number;
 
   constructor() {
@@ -70,10 +70,7 @@ export class ReplayChecker {
     );
   }
 
-  /**
-   * Compares the producer states of those replicas of a partition whose logs end at the same
-   * offset.
-   */
+  /** Compares the producer states of a partition's replicas whose logs end at the same offset. */
   compareProducers(name: string, logs: readonly { readonly nodeId: number; readonly log: LogProbe }[]): void {
     for (let i = 1; i < logs.length; i++) {
       const [a, b] = [logs[0], logs[i]];

@@ -58,7 +58,7 @@ export class ShadowLog {
     if (offset > this.flushed) this.flushed = offset;
   }
 
-  /** Removes the batches that reach `offset` or beyond. */
+  /** Removes the batches that end at or after `offset`. */
   truncate(offset: number): void {
     this.truncationCount++;
     while (this.batches.length > 0 && this.batches[this.batches.length - 1].last >= offset) this.batches.pop();
@@ -68,7 +68,7 @@ export class ShadowLog {
     if (this.start > this.end) this.start = this.end;
   }
 
-  /** Empties the log and lets it continue at `offset`. */
+  /** Empties the log and restarts it at `offset`. */
   restartAt(offset: number): void {
     this.truncationCount++;
     this.batches.length = 0;

@@ -4,7 +4,10 @@
  */
 export class Violation extends Error {
   readonly invariant: number;
-  /** The partition as topic-partition; null if the violation is not in a single partition. */
+  /**
+   * Affected partition, as "topic-partition"; null if the violation is not limited to one
+   * partition.
+   */
   readonly partition: string | null;
   /** Offset of the affected record; null if there is none. */
   readonly offset: number | null;

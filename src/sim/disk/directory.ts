@@ -12,13 +12,13 @@ interface NameChange {
   readonly name: string;
   readonly node: DiskNode | null;
   /**
-   * Old name if this is a rename within the directory, otherwise null. It is removed atomically
-   * with the change.
+   * Old name if this change is a rename within the directory, otherwise null. The old name is
+   * removed atomically with the change.
    */
   readonly oldName: string | null;
 }
 
-/** The names in a directory, as the running system sees them and as they are on the medium. */
+/** The entries of a directory, both as the running system sees them and as stored on the medium. */
 export class Directory extends FileDirectory<Inode, Directory> {
   private medium: Map<string, DiskNode>;
   private pending: NameChange[];
@@ -45,7 +45,7 @@ export class Directory extends FileDirectory<Inode, Directory> {
     this.pending.push({ name: to, node, oldName: from });
   }
 
-  /** Returns a copy with all files and directories, in which everything is durable. */
+  /** Returns a deep copy in which all files and directories are durable. */
   copy(): Directory {
     const copy = new Directory();
     for (const [name, node] of this.live) copy.set(name, node.copy());
@@ -58,7 +58,7 @@ export class Directory extends FileDirectory<Inode, Directory> {
     this.pending = [];
   }
 
-  /** Applies a loss of power. Only a random prefix of the pending changes survives. */
+  /** Simulates a power loss. Only a random prefix of the pending changes survives. */
   losePower(random: SeededRandom): void {
     const kept = random.below(3) === 0 ? this.pending.length : random.below(this.pending.length + 1);
     for (let i = 0; i < kept; i++) this.apply(this.pending[i]);

@@ -1,6 +1,6 @@
 import type { SeededRandom } from "../../core/base/random.js";
 
-/** Size of a disk sector. A loss of power keeps, loses or tears each unsynced sector separately. */
+/** Size of a disk sector. A power loss keeps, loses or tears each unsynced sector separately. */
 const SECTOR_BYTES = 512;
 
 /** The byte range that a pending sync makes durable. */
@@ -11,8 +11,8 @@ export interface SyncRange {
 }
 
 /**
- * The contents of a file, in the page cache and on the medium. They differ only within `[dirtyFrom,
- * dirtyTo)`, in the ranges of pending syncs, and in size.
+ * The contents of a file, in the page cache and on the medium. The two versions differ only within
+ * `[dirtyFrom, dirtyTo)`, in the ranges of pending syncs, and in size.
  */
 export class Inode {
   readonly isDirectory = false;
@@ -39,7 +39,7 @@ export class Inode {
     this.diverged = false;
   }
 
-  /** Returns a copy in which everything is durable. */
+  /** Returns a copy whose contents are fully durable. */
   copy(): Inode {
     const copy = new Inode(this.modifiedMs);
     copy.live = this.live.slice(0, this.size);
@@ -134,7 +134,7 @@ export class Inode {
   }
 
   /**
-   * Counts a range as unsynced again, because the process that requested its sync died before the
+   * Marks a range as unsynced again, because the process that requested its sync died before the
    * sync completed.
    */
   abandonSync(range: SyncRange): void {
@@ -152,7 +152,7 @@ export class Inode {
     return this.dirtyFrom < this.dirtyTo || this.syncing.length > 0 || this.size !== this.mediumSize;
   }
 
-  /** Applies a loss of power: each unsynced sector is kept, lost or torn. Returns the outcome. */
+  /** Simulates a power loss: each unsynced sector is kept, lost or torn. Returns the outcome. */
   losePower(random: SeededRandom): "clean" | "lost" | "kept" | "mixed" {
     if (!this.unsynced) {
       if (this.diverged) this.live = this.medium.slice();

@@ -23,7 +23,7 @@ export abstract class FileOperation extends SimEvent {
   protected abstract complete(): void;
   /**
    * Abandons the operation, because the process died before it completed. The operation may have
-   * taken effect in part.
+   * partly taken effect.
    */
   abstract abandon(random: SeededRandom): void;
 }
@@ -170,8 +170,8 @@ export class ReadOperation extends FileOperation {
 }
 
 /**
- * An operation that consists of several steps. If the process dies, only a random number of them
- * take effect.
+ * An operation that consists of several steps. If the process dies, only a random number of the
+ * steps take effect.
  */
 export class StepsOperation extends FileOperation {
   private readonly steps: readonly (() => void)[];

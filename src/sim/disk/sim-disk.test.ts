@@ -34,8 +34,8 @@ class Outcome implements DiskCompletion {
 const bytes = (length: number, value: number) => new Uint8Array(length).fill(value);
 
 /**
- * Returns a disk with a file of 4,000 ones. The page cache also has 6,000 unsynced twos, which
- * overwrite the second half of the file and extend it to 8,000 bytes.
+ * Returns a disk with a file of 4,000 bytes of value 1. The page cache also holds 6,000 unsynced
+ * bytes of value 2, which overwrite the second half of the file and extend it to 8,000 bytes.
  */
 function prepare(seed: number) {
   const { simulation, disk, start } = createWorld(seed);
@@ -61,7 +61,7 @@ test("written data survives a process crash, even if it was not synced", () => {
   assert.deepEqual(read, Uint8Array.from([...bytes(2000, 1), ...bytes(6000, 2)]));
 });
 
-test("a loss of power keeps, loses or tears unsynced sectors, but never changes synced sectors", () => {
+test("a power loss keeps, loses or tears unsynced sectors, but never changes synced sectors", () => {
   const seen = { lost: 0, kept: 0, mixed: 0 };
   for (let seed = 1; seed <= 60; seed++) {
     const { simulation, disk, process, start } = prepare(seed);
@@ -80,7 +80,7 @@ test("a loss of power keeps, loses or tears unsynced sectors, but never changes 
   assert.ok(seen.lost > 5 && seen.kept > 2 && seen.mixed > 5, JSON.stringify(seen));
 });
 
-test("a new file survives a loss of power only if its directory was synced or the file was written atomically", () => {
+test("a new file survives a power loss only if its directory was synced or the file was written atomically", () => {
   let lost = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const { simulation, disk, process, start, port } = prepare(seed);

@@ -31,7 +31,7 @@ export interface DiskBehaviour {
   syncUs: number;
   /** Capacity in bytes. Writes that extend a file beyond it fail with ENOSPC. */
   capacityBytes: number;
-  /** One in this many operations fails with EIO; 0 if none does. */
+  /** Failure rate: one in this many operations fails with EIO; 0 for no failures. */
   failOneOf: number;
   /** Whether only syncs fail, as when the kernel cannot write back the page cache. */
   failOnlySyncs?: boolean;
@@ -39,7 +39,7 @@ export interface DiskBehaviour {
   frozenUntilUs: number;
 }
 
-/** The disk of a machine. It outlives processes, and a loss of power discards unsynced data. */
+/** The disk of a machine. It outlives processes, and a power loss discards unsynced data. */
 export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
   readonly machine: Machine;
   readonly simulation: Simulation;
@@ -113,7 +113,7 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
     for (const [path, owner] of this.locks) if (owner === process) this.locks.delete(path);
   }
 
-  /** Applies a loss of power. Call this after the process has died. */
+  /** Simulates a power loss. Call this after the process has died. */
   losePower(): void {
     this.machine.boot++;
     this.root.losePower(this.random);

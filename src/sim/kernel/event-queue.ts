@@ -19,10 +19,10 @@ export abstract class SimEvent {
     this.process = process;
   }
 
-  /** Type of the event in the trace hash. */
+  /** Type of the event, which is part of the trace hash. */
   abstract readonly kind: EventKind;
   abstract run(): void;
-  /** Returns a number that distinguishes events of the same kind and time in the trace hash. */
+  /** Returns a number for the trace hash that distinguishes events of the same kind and time. */
   detail(): number {
     return 0;
   }

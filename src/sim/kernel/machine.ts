@@ -9,11 +9,13 @@ export class Machine {
   readonly index: number;
   /** Disk of the machine; null for a client machine. Set once by `SimCluster`. */
   disk: SimDisk | null;
-  /** Whether the machine is switched on. If not, it does not even refuse connections. */
+  /**
+   * Whether the machine is powered on. A machine without power does not even refuse connections.
+   */
   powered: boolean;
-  /** Number of the current boot. Each reboot loses the page cache. */
+  /** Number of the current boot. Each reboot clears the page cache. */
   boot: number;
-  /** Speed of the machine's clocks. At 1.0001, they gain 100 µs per second. */
+  /** Relative speed of the machine's clocks. At 1.0001, they gain 100 µs per second. */
   readonly clockRate: number;
   /** Offset of the wall clock in ms, changed by clock jumps. */
   wallOffsetMs: number;

@@ -4,7 +4,7 @@ import type { Machine } from "./machine.js";
 
 /**
  * One run of a program on a machine. When the process dies, its events are discarded. While it is
- * stalled, they wait in order.
+ * stalled, its events are queued in order.
  */
 export class SimProcess {
   readonly machine: Machine;

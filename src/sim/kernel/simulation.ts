@@ -58,7 +58,7 @@ export class Simulation {
     return new SimProcess(machine, name, ++this.processCount);
   }
 
-  /** Ends the process and notifies the resources that it held. */
+  /** Kills the process and notifies the resources that it held. */
   killProcess(process: SimProcess, powerLost: boolean): void {
     if (!process.alive) return;
     process.alive = false;
@@ -158,8 +158,8 @@ export class Simulation {
   }
 
   /**
-   * Runs the end-of-turn tasks of the process. Tasks that they add run at the end of the next turn,
-   * which follows immediately.
+   * Runs the end-of-turn tasks of the process. Any tasks added in the meantime run at the end of
+   * the next turn, which follows immediately.
    */
   private endTurn(process: SimProcess): void {
     const tasks = process.turnTasks;
@@ -188,8 +188,8 @@ export class Simulation {
 }
 
 /**
- * An event that does nothing itself. Its turn runs the tasks that were added while no turn was
- * running or while one was ending.
+ * An empty event that starts a turn. That turn runs the tasks that were added between turns or
+ * while the previous turn was ending.
  */
 export class TurnEvent extends SimEvent {
   readonly kind = EVENT_TURN;

@@ -99,7 +99,7 @@ export class SimLoop implements Loop {
     }
   }
 
-  /** Does nothing, because simulated work takes no virtual time, so there is none to report. */
+  /** Does nothing, because simulated work takes no virtual time. */
   beginWork(): void {}
 
   stalledMs(): number {

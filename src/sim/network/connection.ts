@@ -134,7 +134,7 @@ export class Pair {
     this.network.removePair(this);
   }
 
-  /** Called when one end has closed. The pair is removed when both ends have. */
+  /** Called when one end has closed. The connection is removed once both ends have closed. */
   onEndClosed(): void {
     if (this.client.closed && this.server.closed) this.network.removePair(this);
   }
@@ -154,7 +154,7 @@ class Endpoint implements Connection, ProcessResource {
   readonly localAddress: string;
   readonly localPort: number;
   private readonly network: SimNetwork;
-  /** Chunks sent in the current turn. They are transmitted together at its end. */
+  /** Chunks sent in the current turn. They are transmitted together at the end of the turn. */
   private outbox: Uint8Array[];
   private outboxBytes: number;
   private flushPlanned: boolean;
@@ -162,7 +162,8 @@ class Endpoint implements Connection, ProcessResource {
   private paused: boolean;
   private readonly unread: Parcel[];
   /**
-   * Arrival time of the last data sent, in µs. Later data arrives after it, which keeps the order.
+   * Arrival time of the most recently sent data, in µs. Later data never arrives earlier, which
+   * preserves the order.
    */
   private lastArrivalUs: number;
   private readonly held: Parcel[];
@@ -244,7 +245,7 @@ class Endpoint implements Connection, ProcessResource {
 
   /**
    * Overwrites received data that the program has released. A real socket would write the next
-   * message into this memory, so this exposes code that still reads it.
+   * message into this memory, so overwriting exposes code that still reads it.
    */
   recycle(isUnused: boolean): void {
     if (isUnused) for (const bytes of this.earlier) bytes.fill(RUBBISH);
@@ -301,7 +302,7 @@ class Endpoint implements Connection, ProcessResource {
     }
   }
 
-  /** Schedules the arrival of a parcel at the other end, after all previous parcels. */
+  /** Schedules the arrival of a packet at the other end, after all previous packets. */
   private dispatch(parcel: Parcel): void {
     const pair = this.pair;
     if (pair === null) return;
@@ -324,8 +325,8 @@ class Endpoint implements Connection, ProcessResource {
   }
 
   /**
-   * Holds a parcel that cannot reach the other machine. It is resent when the link is restored,
-   * unless the connection times out first.
+   * Queues a packet that cannot reach the other machine. The packet is resent when the link is
+   * restored, unless the connection times out first.
    */
   hold(parcel: Parcel): void {
     this.held.push(parcel);
@@ -386,7 +387,7 @@ class Endpoint implements Connection, ProcessResource {
   onArrived(parcel: Parcel): void {
     if (this.closed) return;
     if (this.handler === null) {
-      // The kernel has accepted the connection but the program has not, so deliver the parcel
+      // The kernel has accepted the connection but the program has not, so deliver the packet
       // later.
       this.network.simulation.schedule(new Arrival(this, parcel, this.process), 10);
       return;
@@ -432,7 +433,7 @@ class Endpoint implements Connection, ProcessResource {
 }
 
 /**
- * A parcel in transit. If the receiving process has died, the kernel of its machine responds with a
+ * A packet in transit. If the receiving process has died, the kernel of its machine responds with a
  * reset.
  */
 class Transit extends SimEvent {

@@ -19,25 +19,25 @@ export interface NetworkBehaviour {
   latencyMinUs: number;
   /** Maximum random addition to the latency, in µs. */
   latencySpreadUs: number;
-  /** One in this many transmissions is split in two; 0 if none is. */
+  /** Split rate: one in this many transmissions is split in two; 0 for no splits. */
   splitOneOf: number;
-  /** One in this many transmissions is delayed by up to `spikeUs`; 0 if none is. */
+  /** Spike rate: one in this many transmissions is delayed by up to `spikeUs`; 0 for no spikes. */
   spikeOneOf: number;
   spikeUs: number;
 }
 
 const SLAB_BYTES = 64 * 1024;
 /**
- * The network between all machines. Links can be cut in one direction, and connections deliver data
- * in order.
+ * The network between all machines. Links can be blocked in one direction, and connections deliver
+ * data in order.
  */
 export class SimNetwork {
   readonly simulation: Simulation;
   readonly random: SeededRandom;
   readonly behaviour: NetworkBehaviour;
   /**
-   * Maximum delay of retransmissions after a link is restored, in µs. In reality, it can be as long
-   * as the outage itself.
+   * Maximum delay of retransmissions after a link is restored, in µs. On a real network, the delay
+   * can be as long as the outage itself.
    */
   retransmitUsMax: number;
   private spikeOneOf: number;
@@ -45,8 +45,8 @@ export class SimNetwork {
   private readonly listeners: Map<string, Listener>;
   private readonly connections: Set<Pair>;
   /**
-   * Number of active cuts of the link from one machine to another. It is a count because faults can
-   * overlap.
+   * Number of faults that currently block the link from one machine to another. It is a count
+   * because faults can overlap.
    */
   private readonly cuts: number[][];
   private nextPort: number;
@@ -110,8 +110,8 @@ export class SimNetwork {
   }
 
   /**
-   * Called when a machine has power again. It no longer knows its previous connections, so they are
-   * reset.
+   * Called when a machine is powered on again. The machine has forgotten its previous connections,
+   * so they are reset.
    */
   onPoweredUp(machine: Machine): void {
     for (const pair of [...this.connections]) pair.onPoweredUp(machine);

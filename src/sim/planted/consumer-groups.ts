@@ -52,7 +52,10 @@ export const UNLISTED_TAKEN_FOR_NONE: PlantedBug = {
 
 type Write = (groupId: string, decide: never, onCommitted: () => void, onFailed: (error: number) => void) => void;
 
-/** After a failover, the new coordinator may not know which partitions the members own. */
+/**
+ * With this bug, the new coordinator may not know after a failover which partitions the members
+ * own.
+ */
 export const HEARTBEAT_ANSWERED_EARLY: PlantedBug = {
   name: "heartbeat-answered-early",
   what: "the response to a heartbeat is sent before its records are committed",
@@ -77,7 +80,7 @@ export const HEARTBEAT_ANSWERED_EARLY: PlantedBug = {
     }),
 };
 
-/** Members treat the previous target assignment as the new one. */
+/** With this bug, members treat the previous target assignment as the new one. */
 export const EPOCH_WITHOUT_TARGETS: PlantedBug = {
   name: "epoch-without-targets",
   what: "the assignment epoch rises, but the target assignment is not computed",
@@ -91,7 +94,10 @@ export const EPOCH_WITHOUT_TARGETS: PlantedBug = {
     }),
 };
 
-/** A member that lost a partition can overwrite the offsets of the partition's next owner. */
+/**
+ * With this bug, a member that lost a partition can overwrite the offsets of the partition's next
+ * owner.
+ */
 export const OLD_EPOCH_COMMITS: PlantedBug = {
   name: "old-epoch-commits",
   what: "a member may commit offsets of partitions that it no longer has",
@@ -105,7 +111,10 @@ export const OLD_EPOCH_COMMITS: PlantedBug = {
     }),
 };
 
-/** Replaces a scenario's faults and groups, so that a member crashes with all brokers. */
+/**
+ * Replaces a scenario's faults and groups, so that a member crashes at the same time as all
+ * brokers.
+ */
 function crashMemberWithCoordinator(scenario: Scenario): Scenario {
   const atMs = scenario.chaosToMs - 5000;
   return {
@@ -128,7 +137,10 @@ function crashMemberWithCoordinator(scenario: Scenario): Scenario {
   };
 }
 
-/** Members that died with the previous coordinator keep their partitions forever. */
+/**
+ * With this bug, members that died together with the previous coordinator keep their partitions
+ * forever.
+ */
 export const SESSIONS_LOST_AT_LOAD: PlantedBug = {
   name: "sessions-lost-at-load",
   what: "a new coordinator starts no session timeouts for the members that it loads",

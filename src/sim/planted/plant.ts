@@ -11,7 +11,7 @@ export interface PlantedBug {
   readonly invariants: readonly number[];
   /** Number of seeds that usually suffice to find the bug; at most 2,000. */
   readonly within: number;
-  /** A seed that finds the bug, if it is rare. */
+  /** A seed that is known to find the bug; set only for rare bugs. */
   readonly seed?: number;
   /** Changes a scenario so that the conditions of a rare bug occur often. */
   readonly focus?: (scenario: Scenario) => Scenario;
@@ -19,7 +19,7 @@ export interface PlantedBug {
   plant(): () => void;
 }
 
-/** Returns the scenario that a seed runs to find the bug. */
+/** Returns the scenario that is run for `seed` when searching for the bug. */
 export function scenarioFor({ focus }: PlantedBug, seed: number): Scenario {
   const scenario = scenarioFromSeed(seed);
   return focus === undefined ? scenario : focus(scenario);
@@ -45,7 +45,7 @@ export function replaceMethod(
   };
 }
 
-/** Combines the functions that restore replaced methods into one. */
+/** Combines several functions that restore replaced methods into a single function. */
 export function combineRemovals(removals: readonly (() => void)[]): () => void {
   return () => {
     for (const remove of removals.toReversed()) remove();

@@ -2,8 +2,8 @@ import { ElectionStore } from "../../core/raft/election-store.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
- * Sends a vote before it is on disk. After a power failure, the voter may vote again in the same
- * epoch.
+ * With this bug, a vote is sent before it is on disk. After a power loss, the voter may vote again
+ * in the same epoch.
  */
 export const VOTE_BEFORE_FSYNC: PlantedBug = {
   name: "vote-before-fsync",

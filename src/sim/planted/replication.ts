@@ -7,8 +7,8 @@ import type { Log } from "../../core/storage/log.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
- * A producer with acks=all gets its response as soon as the leader has appended the records, as
- * with acks=1.
+ * With this bug, a producer with acks=all gets its response as soon as the leader has appended the
+ * records, as with acks=1.
  */
 export const ACK_BEFORE_HIGH_WATERMARK: PlantedBug = {
   name: "ack-before-high-watermark",
@@ -19,8 +19,8 @@ export const ACK_BEFORE_HIGH_WATERMARK: PlantedBug = {
 };
 
 /**
- * Brings back the behaviour from before KIP-101: when the leader changes, followers truncate to
- * their high watermark.
+ * This bug reintroduces the behaviour before KIP-101: when the leader changes, followers truncate
+ * to their high watermark.
  */
 export const TRUNCATE_TO_HIGH_WATERMARK: PlantedBug = {
   name: "truncate-to-high-watermark",
@@ -40,8 +40,8 @@ export const TRUNCATE_TO_HIGH_WATERMARK: PlantedBug = {
 };
 
 /**
- * The leader accepts fetches with any leader epoch, and does not check where the follower's log
- * diverges.
+ * With this bug, the leader accepts fetches with any leader epoch, and does not check where the
+ * follower's log diverges.
  */
 export const EPOCH_IGNORED_IN_FETCH: PlantedBug = {
   name: "leader-epoch-ignored-in-fetch",
@@ -63,8 +63,8 @@ export const EPOCH_IGNORED_IN_FETCH: PlantedBug = {
 };
 
 /**
- * The high watermark of a new leader may lag behind the committed records, but the start offset of
- * its epoch does not.
+ * This bug is harmful because a new leader's high watermark may lag behind the committed records,
+ * whereas the start offset of its epoch does not.
  */
 export const EXPANSION_BEFORE_EPOCH_START: PlantedBug = {
   name: "isr-expansion-before-epoch-start",
@@ -82,7 +82,8 @@ export const EXPANSION_BEFORE_EPOCH_START: PlantedBug = {
 };
 
 /**
- * The controller may have added the follower to the ISR before the leader receives the response.
+ * This bug is harmful because the controller may have added the follower to the ISR before the
+ * leader receives the response.
  */
 export const PENDING_ISR_IGNORED: PlantedBug = {
   name: "high-watermark-ignores-pending-isr",
@@ -108,8 +109,8 @@ export const PENDING_ISR_IGNORED: PlantedBug = {
 };
 
 /**
- * The leader ignores a lagging follower as soon as it proposes an ISR without that follower. Until
- * the controller accepts the proposal, it may still elect the follower.
+ * With this bug, the leader ignores a lagging follower as soon as it proposes an ISR without that
+ * follower. Until the controller accepts the proposal, it may still elect the follower.
  */
 export const ISR_SHRUNK_WITHOUT_CONTROLLER: PlantedBug = {
   name: "isr-shrunk-before-the-controller-agrees",
@@ -128,8 +129,8 @@ export const ISR_SHRUNK_WITHOUT_CONTROLLER: PlantedBug = {
 
 /**
  * If a leader's log contains no records of the follower's last epoch, the leader returns the end
- * offset of the latest earlier epoch. The bug is that it does not name that earlier epoch, a gap
- * that KIP-101 left and KIP-279 closed.
+ * offset of the latest earlier epoch. With this bug, the leader does not report that earlier epoch,
+ * a gap that KIP-101 left and KIP-279 closed.
  */
 export const LARGEST_EPOCH_NOT_REPORTED: PlantedBug = {
   name: "kip-101-without-kip-279",
@@ -161,8 +162,8 @@ export const LARGEST_EPOCH_NOT_REPORTED: PlantedBug = {
 };
 
 /**
- * A follower sends its next fetch before its records are fsynced, although the fetch offset tells
- * the leader that they are.
+ * With this bug, a follower sends its next fetch before its records are fsynced, although the
+ * leader treats all records below the fetch offset as durable.
  */
 export const REPORT_BEYOND_FLUSH: PlantedBug = {
   name: "report-beyond-the-flush-point",
@@ -173,8 +174,8 @@ export const REPORT_BEYOND_FLUSH: PlantedBug = {
 };
 
 /**
- * Before a follower truncates, its log may differ from the leader's below the leader's high
- * watermark.
+ * This bug is harmful because, until a follower truncates, its log may differ from the leader's
+ * below the leader's high watermark.
  */
 export const WATERMARK_BEFORE_TRUNCATION: PlantedBug = {
   name: "high-watermark-before-truncation",

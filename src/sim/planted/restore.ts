@@ -4,14 +4,14 @@ import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import { type Fault, withRestore } from "../scenario.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
-/** Returns a crash of a partition leader. `choice` selects the partition. */
+/** Returns a fault that crashes a partition leader. `choice` selects the partition. */
 function leaderCrash(atMs: number, choice: number): Fault {
   return { atMs, kind: "crash", target: "leader", node: 0, durationMs: 2000, a: choice, b: 0 };
 }
 
 /**
- * A restored partition continues with the leader epoch after the one in the snapshot. Clients that
- * stayed connected know a higher epoch and ignore the new leader.
+ * With this bug, a restored partition continues with the leader epoch after the one in the
+ * snapshot. Clients that stayed connected know a higher epoch and ignore the new leader.
  */
 export const EPOCHS_FALL_IN_A_RESTORE: PlantedBug = {
   name: "leader-epochs-fall-in-a-restore",
@@ -25,7 +25,7 @@ export const EPOCHS_FALL_IN_A_RESTORE: PlantedBug = {
   plant: () => replaceMethod(MetadataFloors, "raiseTo", () => () => {}),
 };
 
-/** A pause of one follower that lasts until after the snapshot. */
+/** A fault that pauses one follower until after the snapshot. */
 const FOLLOWER_PAUSE: Fault = {
   atMs: 5_000,
   kind: "pause",
@@ -36,7 +36,10 @@ const FOLLOWER_PAUSE: Fault = {
   b: 0,
 };
 
-/** After a restore, a replica that lagged behind at the time of the snapshot may become leader. */
+/**
+ * With this bug, a replica that lagged behind at the time of the snapshot may become leader after a
+ * restore.
+ */
 export const RESTORED_ISR_IGNORED: PlantedBug = {
   name: "isr-ignored-in-a-restore",
   what: "every replica of a restored partition counts as in sync",

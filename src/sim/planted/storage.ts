@@ -9,8 +9,8 @@ import { ProducerState } from "../../core/storage/producer-state.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
- * A follower appends replicated batches without updating its producer state. After a failover, a
- * retried batch is appended twice.
+ * With this bug, a follower appends replicated batches without updating its producer state. After a
+ * failover, a retried batch is appended twice.
  */
 export const PRODUCER_STATE_LOST: PlantedBug = {
   name: "producer-state-lost-on-failover",
@@ -39,11 +39,11 @@ export const PRODUCER_STATE_LOST: PlantedBug = {
   },
 };
 
-/** The socket reads the next response into memory that the log still uses. */
+/** With this bug, the socket reads the next response into memory that the log still uses. */
 export const MEMORY_RELEASED_EARLY: PlantedBug = {
   name: "memory-given-back-early",
   what: "a follower releases the memory of appended records while it is in use",
-  // The broken invariant depends on what reads the overwritten memory first: a coordinator, a
+  // Which invariant breaks depends on what first reads the overwritten memory: a coordinator, a
   // producer snapshot or a restart.
   invariants: [24, 22, 14, 0],
   within: 1,
@@ -51,8 +51,8 @@ export const MEMORY_RELEASED_EARLY: PlantedBug = {
 };
 
 /**
- * After a failed fsync, the kernel marks the pages as clean. The next fsync succeeds, although the
- * data was never written.
+ * This bug is harmful because the kernel marks the pages as clean after a failed fsync. The next
+ * fsync then succeeds, although the data was never written.
  */
 export const FSYNC_RETRIED: PlantedBug = {
   name: "fsync-retried-after-an-error",
@@ -77,8 +77,8 @@ interface DirectoryState {
 }
 
 /**
- * The broker claims that it lost nothing, although a power failure discarded data that was written
- * but not synced.
+ * With this bug, the broker reports no data loss, although a power loss discarded data that was
+ * written but not synced.
  */
 export const ISR_KEPT_AFTER_POWER_LOSS: PlantedBug = {
   name: "isr-seat-kept-after-a-loss-of-power",
@@ -97,8 +97,8 @@ export const ISR_KEPT_AFTER_POWER_LOSS: PlantedBug = {
 };
 
 /**
- * Corruption of durable bytes is treated like a torn tail. Damage that other replicas could repair
- * becomes a permanent loss.
+ * With this bug, corruption of durable bytes is treated like a torn tail. Damage that other
+ * replicas could repair becomes a permanent loss.
  */
 export const TRUNCATED_AT_BAD_CRC: PlantedBug = {
   name: "log-cut-at-first-bad-crc",

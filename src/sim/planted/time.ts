@@ -2,15 +2,15 @@ import { SkippedTime } from "../../core/base/skipped-time.js";
 import { type Fault, withSkippedTime } from "../scenario.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
-/** Skips five hours, and another five minutes 20 s later. */
+/** Faults that skip five hours and, 20 s later, another five minutes. */
 const TWO_SKIPS: readonly Fault[] = [
   { atMs: 10_000, kind: "skip-time", target: "node", node: 0, durationMs: 0, a: 300, b: 0 },
   { atMs: 30_000, kind: "skip-time", target: "node", node: 0, durationMs: 0, a: 5, b: 0 },
 ];
 
 /**
- * Clients do not know that a test skipped time. If their timestamps are used unchanged, all records
- * after the skip seem old, and the next retention check deletes them.
+ * Clients do not know that a test skipped time. With this bug, their timestamps are used unchanged,
+ * so all records after the skip seem old, and the next retention check deletes them.
  */
 export const SKIPPED_TIME_AGES_NEW_RECORDS: PlantedBug = {
   name: "skipped-time-ages-new-records",

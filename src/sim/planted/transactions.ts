@@ -11,7 +11,7 @@ import { TransactionShard } from "../../core/transactions/transaction-shard.js";
 import { contestTransactions } from "./contest-transactions.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
-/** Apache Kafka 4.3.1 behaves like this. The partition then keeps an open transaction forever. */
+/** With this bug, which Apache Kafka 4.3.1 has, a partition keeps an open transaction forever. */
 export const NO_LEADER_TAKEN_FOR_DELETED: PlantedBug = {
   name: "no-leader-taken-for-deleted",
   what: "a partition without a leader counts as if it had the transaction's marker",
@@ -57,7 +57,7 @@ interface EndRequest {
   readonly producerEpoch: number;
 }
 
-/** A fenced producer can end a transaction that its successor started. */
+/** With this bug, a fenced producer can end a transaction that its successor started. */
 export const LATE_END_NOT_FENCED: PlantedBug = {
   name: "late-end-not-fenced",
   what: "a fenced producer can still end the open transaction",
@@ -81,8 +81,8 @@ export const LATE_END_NOT_FENCED: PlantedBug = {
 };
 
 /**
- * A new coordinator acts on all records in its log, although the last ones may not be committed and
- * may be lost. The next coordinator can then decide otherwise.
+ * With this bug, a new coordinator acts on all records in its log, although the last ones may be
+ * uncommitted and may be lost. The next coordinator can then make a different decision.
  */
 export const MARKERS_BEFORE_DECISION: PlantedBug = {
   name: "markers-before-decision",
@@ -99,8 +99,8 @@ export const MARKERS_BEFORE_DECISION: PlantedBug = {
 };
 
 /**
- * The producer does not notice that its transaction was aborted. Its next writes open another
- * transaction, which contains only the remaining records.
+ * With this bug, the producer does not notice that its transaction was aborted. Its next writes
+ * open another transaction, which contains only the remaining records.
  */
 export const TIMEOUT_KEEPS_EPOCH: PlantedBug = {
   name: "timeout-keeps-epoch",
@@ -120,8 +120,9 @@ export const TIMEOUT_KEEPS_EPOCH: PlantedBug = {
 };
 
 /**
- * A producer continues as soon as it receives the EndTxn response. The markers of that transaction
- * are written later, when the next transaction may already have started.
+ * This bug is harmful because a producer continues as soon as it receives the EndTxn response. The
+ * markers of that transaction are written later, when the next transaction may already have
+ * started.
  */
 export const MARKER_DROPS_NEXT_GUARD: PlantedBug = {
   name: "marker-drops-next-guard",

@@ -18,8 +18,8 @@ const ALLOW = 3;
 /**
  * Creates and deletes access control entries, each for its own topic. At the end, the metadata must
  * contain all entries whose creation was acknowledged and that were not deleted. A deleted entry
- * may exist again: as in Apache Kafka, a broker resends a forwarded request if its controller does
- * not respond, and the first request may still take effect after the deletion.
+ * may reappear, because, as in Apache Kafka, a broker resends a forwarded request if its controller
+ * does not respond, and the first request may still take effect after the deletion.
  */
 export class AclWorkload extends AdminChanges {
   /** Topics whose access control entry must exist. */
@@ -40,8 +40,8 @@ export class AclWorkload extends AdminChanges {
     const existing = [...this.expected];
     const isDeletion = existing.length > 0 && client.ports.random.below(5) < 2;
     const topic = isDeletion ? existing[client.ports.random.below(existing.length)] : `acl-${this.nextTopic++}`;
-    // The change may take effect at any time until it is acknowledged, so the entry may or may not
-    // exist.
+    // The change may take effect at any time before it is acknowledged, so the entry may or may not
+    // exist until then.
     this.expected.delete(topic);
     const done = (errorCode: number): void => {
       onDone();

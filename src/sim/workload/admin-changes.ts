@@ -13,7 +13,7 @@ export abstract class AdminChanges {
   private process: SimProcess | null;
   private isBusy: boolean;
 
-  /** `name` is the client id. */
+  /** Creates an administrator whose client id is `name`. */
   constructor(workload: Workload, name: string) {
     this.workload = workload;
     this.world = workload.world;
@@ -48,6 +48,6 @@ export abstract class AdminChanges {
   /** Virtual time after which no change starts, in ms. */
   protected abstract get endMs(): number;
 
-  /** Starts a change. Calls `done` when it has a response or has failed. */
+  /** Starts a change. Calls `done` when the request has received a response or has failed. */
   protected abstract change(client: ClusterClient, done: () => void): void;
 }

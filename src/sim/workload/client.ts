@@ -27,7 +27,9 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   private readonly clientId: string;
   private session: Session<PendingRequest> | null;
   private timer: Timer | null;
-  /** Time at which the timer is due, which is never after the earliest deadline. */
+  /**
+   * Time at which the timer is due, in ms. It is never later than the earliest request deadline.
+   */
   private timerDueMs: number;
 
   constructor(ports: Ports, clientId: string, host: string, port: number) {
@@ -57,7 +59,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.watch(deadlineMs);
   }
 
-  /** Schedules the one timer that checks the deadlines of all requests. */
+  /** Schedules the single timer that checks the deadlines of all requests. */
   private watch(deadlineMs: number): void {
     if (this.timer !== null) {
       if (this.timerDueMs <= deadlineMs) return;
@@ -198,7 +200,9 @@ export class ClusterClient {
     );
   }
 
-  /** Refreshes the known partition leaders. Sends one request at a time, at most every 100 ms. */
+  /**
+   * Refreshes the known partition leaders. Sends one request at a time, at most once every 100 ms.
+   */
   refresh(): void {
     const now = this.ports.clock.monotonicMs();
     if (this.refreshing || now - this.lastRefreshMs < 100) return;

@@ -25,9 +25,9 @@ interface OwnedPartition {
 }
 
 /**
- * A group member on the consumer protocol (KIP-848), from its start to its stop. It sends
- * heartbeats, takes and gives up partitions as the coordinator requests, consumes them and commits
- * its offsets.
+ * A group member on the consumer protocol (KIP-848), for the lifetime of one process. It sends
+ * heartbeats, acquires and revokes partitions as the coordinator requests, consumes them and
+ * commits its offsets.
  */
 export class ConsumerProtocolMember {
   phase: "join" | "run";
@@ -39,7 +39,7 @@ export class ConsumerProtocolMember {
   private readonly name: string;
   private readonly instanceId: string | null;
   private memberId: string;
-  /** Link to the group's coordinator; null while the member looks for it. */
+  /** Link to the group's coordinator; null until the member has found the coordinator. */
   private link: BrokerLink | null;
   /** Broker id of the group's coordinator. */
   private coordinator: number;
@@ -99,7 +99,7 @@ export class ConsumerProtocolMember {
     this.fetchOffsets();
   }
 
-  /** Reports that the member no longer consumes, because its process ends. */
+  /** Reports that the member has stopped consuming because its process is exiting. */
   stop(): void {
     this.checker.consumers.onConsuming(this.plan.name, this.memberId, []);
   }
@@ -205,7 +205,7 @@ export class ConsumerProtocolMember {
   private revoke(revoked: readonly (readonly [string, OwnedPartition])[]): void {
     const left = revoked.filter(([key, owned]) => this.owned.get(key) === owned);
     if (left.length === 0 || this.isLeaving) return;
-    // Commit the last offsets before other members get the partitions.
+    // Commit the final offsets before the partitions are assigned to other members.
     this.commit(left, this.generation);
     for (const [key, { reader }] of left) {
       reader?.stop();
@@ -364,10 +364,7 @@ export class ConsumerProtocolMember {
     throw new Violation(31, `${this.name}: ${what} failed with ${errorName(error)}`);
   }
 
-  /**
-   * Leaves the group. Calls `onLeft` after the response, or when it is clear that there will be
-   * none.
-   */
+  /** Leaves the group. Calls `onLeft` when the response arrives or the request fails. */
   leave(onLeft: () => void): void {
     const { link } = this;
     this.isLeaving = true;

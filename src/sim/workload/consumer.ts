@@ -9,9 +9,9 @@ import type { Workload } from "./workload.js";
 const LIST_OFFSETS_VERSION = 7;
 
 /**
- * The way in which a reader fetches: "leader" reads from the leader, "anywhere" from any replica,
- * "verifies" from the leader as fast as possible, and "member" from the leader with a pause after
- * each response.
+ * The fetch mode of a reader. "leader" reads from the leader, and "anywhere" reads from any
+ * replica. "verifies" reads from the leader as fast as possible, and "member" reads from the leader
+ * with a pause after each response.
  */
 export type ReaderKind = "leader" | "anywhere" | "verifies" | "member";
 

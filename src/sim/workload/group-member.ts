@@ -16,7 +16,9 @@ const RETRY_MS = 200;
 const REQUEST_TIMEOUT_MS = 4000;
 /** Number of heartbeats per offset commit. */
 const HEARTBEATS_PER_COMMIT = 2;
-/** Number of offset commits per verification, in which the member reads its committed offsets. */
+/**
+ * Number of offset commits between two checks in which the member fetches its committed offsets.
+ */
 const COMMITS_PER_VERIFICATION = 4;
 
 /**
@@ -25,12 +27,12 @@ const COMMITS_PER_VERIFICATION = 4;
  * join ──response──▶ sync ──assignment──▶ offsets ──committed offsets──▶ run
  *
  * Another rebalance leads from any phase back to `join`. A member that is fenced or unknown joins
- * as a new one.
+ * as a new member.
  */
 type Phase = "join" | "sync" | "offsets" | "run";
 
 /**
- * A group member on the classic protocol, from its start to its stop. It joins, consumes its
+ * A group member on the classic protocol, for the lifetime of one process. It joins, consumes its
  * partitions and commits its offsets.
  */
 export class GroupMember {
@@ -42,7 +44,7 @@ export class GroupMember {
   /** Number of partitions of each topic that the group consumes. */
   private readonly counts: ReadonlyMap<string, number>;
   private readonly protocolName: string;
-  /** Link to the group's coordinator; null while the member looks for it. */
+  /** Link to the group's coordinator; null until the member has found the coordinator. */
   private link: BrokerLink | null;
   /** Broker id of the group's coordinator. */
   private coordinator: number;
@@ -60,7 +62,9 @@ export class GroupMember {
   /** Readers of the owned partitions whose committed offset is known, by partition name. */
   private readonly readers: Map<string, PartitionReader>;
   private readonly committed: Map<string, number>;
-  /** Whether the member must rejoin, because it revoked partitions that other members will get. */
+  /**
+   * Whether the member must rejoin, because it revoked partitions that will move to other members.
+   */
   private mustRejoin: boolean;
   private heartbeats: number;
   private commits: number;
@@ -276,7 +280,7 @@ export class GroupMember {
     this.checker.consumers.onConsuming(this.plan.name, this.memberId, partitions);
   }
 
-  /** Gives up all partitions, because the member's process ends. */
+  /** Revokes all partitions because the member's process is exiting. */
   stop(): void {
     this.owned.clear();
     this.reportConsumedPartitions();
@@ -408,7 +412,10 @@ export class GroupMember {
     );
   }
 
-  /** Commits the member's offsets with a generation, either the current one or an old one. */
+  /**
+   * Commits the member's offsets with `generation`, which may be the current generation or an old
+   * one.
+   */
   private commit(generation: number): void {
     const { link } = this;
     if (link === null) return;
@@ -485,7 +492,8 @@ export class GroupMember {
 
   private onError(what: string, error: number, link: BrokerLink): void {
     this.workload.world.count(`${what}: ${errorName(error)}`);
-    // A real consumer stops if another process uses its instance id. The simulated one joins again.
+    // A real consumer stops if another process uses its instance id. The simulated member rejoins
+    // instead.
     const recovery = error === ErrorCode.FENCED_INSTANCE_ID ? "join-as-new" : memberRecovery(error);
     const isTransient = recovery === "find-coordinator" || recovery === "retry";
     if (isTransient && this.phase === "sync") this.phase = "join";
@@ -507,10 +515,7 @@ export class GroupMember {
     }
   }
 
-  /**
-   * Leaves the group. Calls `onLeft` after the response, or when it is clear that there will be
-   * none.
-   */
+  /** Leaves the group. Calls `onLeft` when the response arrives or the request fails. */
   leave(onLeft: () => void): void {
     const { link } = this;
     this.isLeaving = true;

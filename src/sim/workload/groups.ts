@@ -8,25 +8,25 @@ import { ConsumerProtocolMember } from "./consumer-member.js";
 import { GroupMember } from "./group-member.js";
 import type { Workload } from "./workload.js";
 
-/** A group member on either protocol, from its start to its stop. */
+/** A group member on either protocol, for the lifetime of one process. */
 interface Member {
   readonly phase: string;
   /** Generation of a classic member, or member epoch on the consumer protocol. */
   readonly generation: number;
   start(): void;
   leave(onLeft: () => void): void;
-  /** Stops consuming, because the member's process ends. */
+  /** Stops consuming because the member's process is exiting. */
   stop?(): void;
 }
 
-/** A place in a group. Its member can stop and start again several times. */
+/** A slot for one member of a group. The member can stop and restart several times. */
 interface Seat {
   readonly group: GroupSeats;
   readonly name: string;
   readonly instanceId: string | null;
   process: SimProcess | null;
   member: Member | null;
-  /** Number of starts and stops of the member. */
+  /** Number of times that the member has started or stopped. */
   changeCount: number;
 }
 

@@ -15,7 +15,7 @@ export class PartitionHistory {
   truth: PartitionChecker | null;
   /** Values that consumers have read, by offset. */
   readonly valueByOffset: Map<number, string>;
-  /** Offsets at which consumers have read the values. */
+  /** Offset at which consumers have read each value. */
   readonly offsetByValue: Map<string, number>;
   /** Offset of each acknowledged value; −1 if the broker did not return it. */
   readonly acknowledged: Map<string, number>;
@@ -186,8 +186,8 @@ export class History {
   }
 
   /**
-   * Called when a partition has been read again from its log start offset to `end`. It must contain
-   * all acknowledged values, in order for each producer.
+   * Called when a partition has been read again from its log start offset to `end`. The partition
+   * must contain all acknowledged values, in the order in which each producer sent them.
    */
   onReadToEnd(topic: string, partition: number, start: number, end: number): void {
     const history = this.of(topic, partition);
@@ -203,7 +203,8 @@ export class History {
   }
 
   /**
-   * Checks that the numbers of each lane are consecutive. Values have the form `<lane>:<number>`.
+   * Checks that the values of each `ProducerLane` are numbered consecutively. Values have the form
+   * `<lane>:<number>`.
    */
   private checkOrder(history: PartitionHistory, from: number): void {
     const last = new Map<string, number>();

@@ -1,6 +1,6 @@
 import { Violation } from "../checkers/violation.js";
 
-/** A transaction as its producer knows it. */
+/** A transaction from its producer's point of view. */
 export interface LedgerEntry {
   readonly name: string;
   /** Values written to each partition, in order. */

@@ -16,7 +16,7 @@ const BACKOFF_MS = 100;
 const BACKOFF_MAX_MS = 1000;
 
 interface Batch {
-  /** Number of the batch within its lane. */
+  /** Position of the batch among the batches of its `ProducerLane`. */
   readonly number: number;
   readonly baseSequence: number;
   readonly values: readonly string[];
@@ -44,7 +44,9 @@ export class ProducerLane {
   private nextNumber: number;
   private readonly queue: Batch[];
   private inFlightCount: number;
-  /** Whether a batch failed. Nothing is sent then until all pending requests have completed. */
+  /**
+   * Whether a batch has failed. If so, nothing is sent until all pending requests have completed.
+   */
   private isDraining: boolean;
   private backoffUntilMs: number;
   private failures: number;
@@ -78,7 +80,7 @@ export class ProducerLane {
     return this.queue.length;
   }
 
-  /** Creates and sends a new batch, unless too many are waiting. */
+  /** Creates and sends a new batch, unless too many batches are queued. */
   produce(count: number, pad: number): void {
     if (this.producerId < 0 || this.queue.length >= 8) return;
     const values: string[] = [];
@@ -164,8 +166,8 @@ export class ProducerLane {
     const at = this.queue.indexOf(batch);
     if (at !== 0) {
       const before = this.queue[0];
-      // The first batch may have been appended even if its response was lost, but it must have been
-      // sent.
+      // The oldest queued batch may have been appended without its response arriving, but it must
+      // have been sent at least once.
       if (before.attempts === 0) {
         throw new Violation(
           16,
@@ -185,8 +187,8 @@ export class ProducerLane {
   private onUnexpected(batch: Batch, error: number): void {
     const truth = this.workload.world.checker.checkerNamed(this.topic, this.partition);
     if (truth?.tainted) {
-      // The partition may have lost the producer state with its records, so start over with a new
-      // producer id.
+      // The partition may have lost the producer state along with its records, so start over with a
+      // new producer id.
       this.workload.world.count("producer restarted with a new id");
       this.queue.length = 0;
       this.producerId = -1;

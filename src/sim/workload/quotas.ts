@@ -6,13 +6,13 @@ import type { ClusterClient } from "./client.js";
 import type { Workload } from "./workload.js";
 
 const TIMEOUT_MS = 4000;
-/** Client ids of the producers and consumers that are slowed down. */
+/** Client ids of the producers and consumers that are throttled. */
 const THROTTLED = ["producer-0", "consumer-0"];
 
 /**
- * Sets client quotas. Some slow down producers and consumers until the faults end. The others are
- * for users that do not exist, and at the end the metadata must contain each one that was
- * acknowledged.
+ * Sets client quotas. Some quotas throttle producers and consumers until the faults end. The
+ * remaining quotas are for users that do not exist. At the end, the metadata must contain every
+ * such quota that was acknowledged.
  */
 export class QuotaWorkload extends AdminChanges {
   /** Users whose quota must exist. */
@@ -32,7 +32,7 @@ export class QuotaWorkload extends AdminChanges {
   protected change(client: ClusterClient, onDone: () => void): void {
     const { random } = client.ports;
     const { world } = this;
-    // A broker may resend an earlier request late, so the quotas are removed again and again.
+    // A broker may resend an earlier request late, so the quotas are removed repeatedly.
     const isCalm = world.simulation.nowUs > world.scenario.chaosToMs * 1000;
     if (isCalm || random.below(2) === 0) {
       const value = isCalm ? null : 1000 + random.below(4000);
@@ -73,7 +73,10 @@ export class QuotaWorkload extends AdminChanges {
   }
 }
 
-/** Returns a request's entry that sets a client's quotas, or removes them if `value` is null. */
+/**
+ * Returns an AlterClientQuotas entry that sets a client's quotas, or removes them if `value` is
+ * null.
+ */
 function entry(entityType: string, entityName: string, value: number | null) {
   const ops = ["producer_byte_rate", "consumer_byte_rate"].map((key) => ({
     key,

@@ -3,7 +3,7 @@ import { crc32c } from "../../core/base/crc32c.js";
 
 /**
  * Size of a batch header. The simulator's clients write and read batches (format 2, uncompressed,
- * values only) without the broker's code, so that one mistake does not hide another.
+ * values only) without the broker's code, so that a bug in that code cannot hide itself.
  */
 const HEADER_BYTES = 61;
 
@@ -106,8 +106,8 @@ function readBatchRecords(bytes: Uint8Array, at: number, into: ReadRecord[], fro
 }
 
 /**
- * Creates the string in one call. A string built character by character is slow as a key, because
- * every map lookup has to walk its parts.
+ * Decodes bytes into a string in one call. A string built character by character is slow as a map
+ * key, because every map lookup has to walk its parts.
  */
 function textOf(bytes: Uint8Array, from: number, to: number): string {
   return String.fromCharCode.apply(null, bytes.subarray(from, to) as unknown as number[]);

@@ -48,11 +48,11 @@ export class TransactionalProducer {
   private transactions: number;
   private entry: LedgerEntry | null;
   private startedAtUs: number;
-  /** Time that had been skipped when the transaction began, in ms. */
+  /** Total skipped time when the transaction began, in ms. */
   private skippedMsAtStart: number;
   /**
-   * Whether a response was lost, so that its request may still take effect. For producers without
-   * KIP-890, only a new epoch prevents that.
+   * Whether a response was lost, in which case its request may still take effect. For producers
+   * without KIP-890, only a new epoch prevents that.
    */
   private isUncertain: boolean;
   private isStopping: boolean;
@@ -316,7 +316,7 @@ export class TransactionalProducer {
     );
   }
 
-  /** Runs the next step, or aborts the transaction if `error` is not 0. */
+  /** Runs the next step, or aborts the transaction if `error` is not NONE. */
   private continueWith(error: number, what: string, step: Step): void {
     if (error === 0) {
       step();
@@ -360,7 +360,7 @@ export class TransactionalProducer {
     );
   }
 
-  /** Starts again with a new epoch, unless another producer took over. */
+  /** Reinitializes the producer with a new epoch, unless another producer took over. */
   private startOver(error: number): void {
     this.entry = null;
     if (this.world.workload.transactions.hasSuccessor(this)) {

@@ -132,14 +132,15 @@ export class TransactionWorkload {
    */
   mayFail(producer: TransactionalProducer, startedAtUs: number): boolean {
     const jumps = this.world.scenario.faults.some(({ kind }) => kind === "clock-jump");
-    // An earlier producer that was just initializing again can fence its successor.
+    // An earlier producer that is reinitializing can fence its successor.
     const isSucceeded = producer.incarnation > 0 || this.hasSuccessor(producer);
     return jumps || isSucceeded || this.isTainted || this.mayInvolveDeposedLeader(producer.plan.name, startedAtUs);
   }
 
   /**
-   * Returns whether a deposed coordinator or partition leader may have handled the transaction. It
-   * acts on outdated state until it learns of its successor or notices that it is isolated.
+   * Returns whether a deposed coordinator or partition leader may have handled the transaction.
+   * Such a broker acts on outdated state until it learns of the new leader or notices that it is
+   * isolated.
    */
   private mayInvolveDeposedLeader(name: string, startedAtUs: number): boolean {
     const { checker } = this.world;
@@ -182,8 +183,8 @@ export class TransactionWorkload {
   }
 
   /**
-   * Checks after all transactions have ended that all committed records exist and that nothing
-   * blocks consumers (invariants 16 to 21 and 31).
+   * Checks that all committed records exist and that nothing blocks consumers (invariants 16 to 21
+   * and 31). Called after all transactions have ended.
    */
   finish(): void {
     const plan = this.world.scenario.transactions;

@@ -16,7 +16,7 @@ import { TransactionWorkload } from "./transactions.js";
 
 /**
  * Target number of acknowledged batches per run. A run needs 500 of them to be meaningful, and the
- * rest is a margin.
+ * rest is a safety margin.
  */
 const TARGET_BATCHES = 545;
 /** Virtual time of the first batch, in µs. */
@@ -24,9 +24,9 @@ const FIRST_BATCH_US = 1_000_000;
 /** Time between the last batch and the end of the run, in µs. */
 const LAST_BATCH_US = 7_500_000;
 
-/** What the clients of a restored cluster know from before the restore. */
+/** The client state that is carried over to a restored cluster. */
 export interface EarlierClients {
-  /** Records at the time of the snapshot. */
+  /** History of the records at the time of the snapshot. */
   readonly history: History;
   /** The clients that ran until the restore. */
   readonly workload: Workload;
@@ -52,7 +52,7 @@ export class Workload {
   private readonly readers: PartitionReader[];
   private verifiers: PartitionReader[];
   private readonly producerIds: Set<number>;
-  /** Start of the producers' names, which must be unique in a run. */
+  /** Prefix of the producers' names, which must be unique in a run. */
   private readonly prefix: string;
   private topicsReady: boolean;
   private extraTopics: number;
@@ -189,7 +189,7 @@ export class Workload {
     if (this.adminProcess.alive) this.world.simulation.runAs(this.adminProcess, body);
   }
 
-  /** Runs `body` at a virtual time of the run, in µs, unless the clients have ended by then. */
+  /** Runs `body` at a virtual time of the run, in µs, unless the clients have stopped by then. */
   private at(timeUs: number, body: () => void): void {
     this.world.later(timeUs - this.world.simulation.nowUs, () => {
       if (this.clientProcess.alive) body();
@@ -201,7 +201,7 @@ export class Workload {
     return this.topicsReady;
   }
 
-  /** Ends all clients, because the cluster is being restored. */
+  /** Stops all clients because the cluster is being restored. */
   end(): void {
     this.producing = false;
     for (const process of [this.adminProcess, this.clientProcess]) this.world.simulation.killProcess(process, false);
