@@ -25,7 +25,7 @@ const BATCH_RECORDS = 16;
  * one measurement, so it affects both measurements of a pair.
  */
 const PAIRS_PER_ROUND = 160;
-const TURN_BYTES = 1.5e6;
+const MEASUREMENT_BYTES = 1.5e6;
 /**
  * Number of unmeasured warm-up pairs, during which the code is compiled and the buffers grow. Like
  * the measured pairs, they turn the subscriber checks on and off.
@@ -143,7 +143,7 @@ class Load {
   async cpuNs(): Promise<number> {
     const record = { key: null, value: new Uint8Array(RECORD_BYTES) };
     const batch = new Array<typeof record>(BATCH_RECORDS).fill(record);
-    const batches = Math.ceil(TURN_BYTES / PARTITIONS / BATCH_RECORDS / RECORD_BYTES);
+    const batches = Math.ceil(MEASUREMENT_BYTES / PARTITIONS / BATCH_RECORDS / RECORD_BYTES);
     const before = cpuNs(this.cluster);
     await Promise.all(
       this.senders.map(async (sender, partition) => {

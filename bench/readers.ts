@@ -104,7 +104,7 @@ export async function readersFigures(cluster: LocalCluster, records: number): Pr
       cpu: (cpuSeconds(cluster) - cpuBefore) / (bytes / 1e9),
     };
   });
-  const delaysMs = await delaysAtTheEnd(cluster);
+  const delaysMs = await measureTailDelays(cluster);
   return {
     "ten readers of one topic, from the start": rate,
     "CPU of all brokers per GB that they read": cpu,
@@ -116,7 +116,7 @@ export async function readersFigures(cluster: LocalCluster, records: number): Pr
 /**
  * Returns the delay from sending a record to its arrival, in ms, for each record and each reader.
  */
-async function delaysAtTheEnd(cluster: LocalCluster): Promise<number[]> {
+async function measureTailDelays(cluster: LocalCluster): Promise<number[]> {
   const topic = "tail";
   await makeTopic(cluster, topic, 1);
   const ports = await recordPorts();

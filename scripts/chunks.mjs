@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
  * takes a millisecond to load each. Modules share a file only if the same use cases need them, so
  * that no program loads unnecessary code.
  */
-const USES = {
+const USE_CASES = {
   // Modules that `holdfast up` needs before it starts its brokers.
   up: ["cli/main", "cli/up", "cli/up-run", "cluster/engines/holdfast"],
   console: ["admin/readiness", "console/server/serve"],
@@ -30,13 +30,14 @@ export function chunkGroups(root, entries) {
     .map((name) => `cli/${name.slice(0, -3)}`)
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */
-  const usesOf = new Map();
-  for (const [use, modules] of Object.entries({ ...USES, commands }))
-    for (const module of closure(modules.map(path))) usesOf.set(module, [...(usesOf.get(module) ?? []), use]);
+  const useCasesByModule = new Map();
+  for (const [use, modules] of Object.entries({ ...USE_CASES, commands }))
+    for (const module of closure(modules.map(path)))
+      useCasesByModule.set(module, [...(useCasesByModule.get(module) ?? []), use]);
   // Each entry point gets its own file. In a shared file, it would gain extra exports or be run by
   // other importers.
-  for (const entry of entries) usesOf.delete(path(entry));
-  const names = new Map([...usesOf].map(([module, found]) => [module, found.join("-")]));
+  for (const entry of entries) useCasesByModule.delete(path(entry));
+  const names = new Map([...useCasesByModule].map(([module, found]) => [module, found.join("-")]));
   return [...new Set(names.values())].map((name) => ({
     name,
     test: (id) => names.get(id) === name,

@@ -111,7 +111,7 @@ export const REQUIRED_EVENTS: readonly string[] = [
 ];
 
 /** Seeds that are multiples of this number run twice, to detect nondeterminism. */
-const REPEATED_SEEDS = 5;
+const REPEAT_INTERVAL = 5;
 
 /** Runs `count` seeds, starting with `from`, until `onSeed` returns false. */
 export function runBatch(
@@ -126,7 +126,7 @@ export function runBatch(
       seed,
       parts,
       { verbose: false },
-      ({ violation }) => violation !== null || seed % REPEATED_SEEDS === 0,
+      ({ violation }) => violation !== null || seed % REPEAT_INTERVAL === 0,
     );
     summary.add(result);
     if (!onSeed(result)) break;

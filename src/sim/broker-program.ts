@@ -63,7 +63,7 @@ export class BrokerProgram implements Program {
       options.worker,
     );
     const broker = new HoldfastNode(ports, {
-      config: this.configOf(node),
+      config: this.nodeConfig(node),
       clusterId: CLUSTER_ID,
       release: "sim",
       events: options.feedOf(node),
@@ -80,7 +80,7 @@ export class BrokerProgram implements Program {
     return { shutdown: () => broker.shutdown(), runDueChecks: () => broker.runDueChecks() };
   }
 
-  private configOf(node: SimNode): NodeConfig {
+  private nodeConfig(node: SimNode): NodeConfig {
     const known = this.configs[node.index];
     if (known !== null) return known;
     const config = nodeConfigOf({ ...identityProperties(node, this.cluster.nodes), ...this.options.properties });

@@ -14,7 +14,7 @@ export function productionParts(recorder?: Recorder): WorldParts {
     recorder,
     program: (world) =>
       new BrokerProgram(world, {
-        properties: propertiesOf(world.scenario),
+        properties: brokerProperties(world.scenario),
         worker: {
           ...world.scenario.worker,
           onJob: (isLost) => world.count(isLost ? "worker job lost" : "worker job done"),
@@ -37,7 +37,7 @@ export function productionParts(recorder?: Recorder): WorldParts {
   };
 }
 
-function timeoutsOf(scenario: Scenario): Record<string, string> {
+function timeoutProperties(scenario: Scenario): Record<string, string> {
   return {
     "broker.heartbeat.interval.ms": String(scenario.heartbeatMs),
     "broker.session.timeout.ms": String(scenario.sessionMs),
@@ -58,16 +58,16 @@ const AUTHORIZER = {
  */
 const LONG_LIVED = { "producer.id.expiration.ms": String(2 ** 31 - 1), "log.retention.ms": "-1" };
 
-function skipsADay({ faults }: Scenario): boolean {
+function skipsAtLeastOneDay({ faults }: Scenario): boolean {
   return faults.reduce((minutes, { kind, a }) => minutes + (kind === "skip-time" ? a : 0), 0) >= 24 * 60;
 }
 
-function propertiesOf(scenario: Scenario): Record<string, string> {
+function brokerProperties(scenario: Scenario): Record<string, string> {
   return {
     "holdfast.ack.after": scenario.ackAfter,
-    ...(skipsADay(scenario) ? LONG_LIVED : {}),
+    ...(skipsAtLeastOneDay(scenario) ? LONG_LIVED : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
-    ...(scenario.setsTimeouts ? timeoutsOf(scenario) : {}),
+    ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in
     // test/sim/compaction.test.ts.
     "log.cleaner.enable": "false",

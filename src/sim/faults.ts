@@ -22,7 +22,7 @@ export class FaultInjector {
   private readonly world: World;
   applied: number;
   skipped: number;
-  private healed: boolean;
+  private isHealed: boolean;
   /** Nodes that are shutting down, with their processes. */
   private readonly stopping: Map<SimNode, SimProcess>;
 
@@ -30,15 +30,15 @@ export class FaultInjector {
     this.world = world;
     this.applied = 0;
     this.skipped = 0;
-    this.healed = false;
+    this.isHealed = false;
     this.stopping = new Map();
   }
 
   apply(fault: Fault, index: number): void {
     // Each fault has its own random source, so that removing one fault does not change the others.
     const random = new SeededRandom(this.world.scenario.seed * 1000 + index);
-    const node = this.target(fault);
-    const isInjected = node !== null && this.carryOut(fault, node, random);
+    const node = this.resolveTarget(fault);
+    const isInjected = node !== null && this.injectFault(fault, node, random);
     if (isInjected) this.applied++;
     else this.skipped++;
     const target = node === null ? "no node" : `node ${node.id}`;
@@ -50,7 +50,7 @@ export class FaultInjector {
 
   /** Restores all links, disks and nodes. */
   heal(): void {
-    this.healed = true;
+    this.isHealed = true;
     const { world } = this;
     world.network.restoreAll();
     for (const node of world.nodes) {
@@ -66,7 +66,7 @@ export class FaultInjector {
     }
   }
 
-  private target(fault: Fault): SimNode | null {
+  private resolveTarget(fault: Fault): SimNode | null {
     const { world } = this;
     switch (fault.target) {
       case "controller":
@@ -80,7 +80,7 @@ export class FaultInjector {
     }
   }
 
-  private carryOut(fault: Fault, node: SimNode, random: SeededRandom): boolean {
+  private injectFault(fault: Fault, node: SimNode, random: SeededRandom): boolean {
     const { world } = this;
     switch (fault.kind) {
       case "crash":
@@ -103,7 +103,7 @@ export class FaultInjector {
       case "isolate-from-peers":
       case "cut-one-way":
       case "cut-pair":
-        return this.cut(fault, node, random);
+        return this.partitionNetwork(fault, node, random);
       case "reset-connections": {
         let count = 0;
         for (const other of world.machines) {
@@ -113,7 +113,7 @@ export class FaultInjector {
       }
       case "slow-disk": {
         const factor = 5 + (fault.a % 40);
-        this.changeDisk(node, fault.durationMs, () => {
+        this.degradeDisk(node, fault.durationMs, () => {
           node.disk.behaviour.writeUs = world.scenario.disk.writeUs * factor;
           node.disk.behaviour.syncUs = world.scenario.disk.syncUs * factor;
         });
@@ -123,7 +123,7 @@ export class FaultInjector {
         node.disk.behaviour.frozenUntilUs = world.simulation.nowUs + Math.min(fault.durationMs, 6000) * 1000;
         return true;
       case "full-disk":
-        this.changeDisk(node, fault.durationMs, () => {
+        this.degradeDisk(node, fault.durationMs, () => {
           node.disk.recount();
           node.disk.behaviour.capacityBytes = node.disk.usedBytes + fault.b * 10;
         });
@@ -131,7 +131,7 @@ export class FaultInjector {
       case "disk-errors":
         if (!this.mayDamage(node)) return false;
         this.markDamaged(node);
-        this.changeDisk(node, Math.min(fault.durationMs, 3000), () => {
+        this.degradeDisk(node, Math.min(fault.durationMs, 3000), () => {
           node.disk.behaviour.failOneOf = 3 + (fault.a % 30);
           node.disk.behaviour.failOnlySyncs = fault.b % 2 === 0;
         });
@@ -149,13 +149,13 @@ export class FaultInjector {
         const gapUs = 4_000_000;
         world.nodes.forEach((each, i) => {
           world.later(i * gapUs, () => {
-            if (!this.healed) this.shutdown(each, 500);
+            if (!this.isHealed) this.shutdown(each, 500);
           });
         });
         return true;
       }
       case "succession":
-        return this.succession(fault, node, random);
+        return this.failTwoLeaders(fault, node, random);
       case "skip-time":
         return this.skipTime(fault.a * 60_000);
       case "elect-preferred":
@@ -187,7 +187,7 @@ export class FaultInjector {
 
   private restartAfter(node: SimNode, downMs: number): void {
     const ticket = ++node.restartTicket;
-    this.world.later(this.healed ? 0 : downMs * 1000, () => {
+    this.world.later(this.isHealed ? 0 : downMs * 1000, () => {
       if (node.restartTicket === ticket && !node.running) this.world.startNode(node);
     });
   }
@@ -206,25 +206,25 @@ export class FaultInjector {
    * becomes leader. The new leader crashes before the other follower has fetched from it, so that
    * follower is elected next.
    */
-  private succession(fault: Fault, leader: SimNode, random: SeededRandom): boolean {
+  private failTwoLeaders(fault: Fault, leader: SimNode, random: SeededRandom): boolean {
     const { world } = this;
     const [behind, ahead] = random.shuffle(world.nodes.filter((each) => each !== leader));
     const process = ahead.process;
     if (!leader.running || process === null || process.stalled || !this.pause(behind, 100 + (fault.b % 400)))
       return false;
     world.later((100 + (fault.b % 400)) * 1000, () => {
-      if (this.healed || ahead.process !== process || !this.pause(ahead, SUCCESSION_MS)) return;
+      if (this.isHealed || ahead.process !== process || !this.pause(ahead, SUCCESSION_MS)) return;
       this.crash(leader, fault.durationMs, "crashed");
       const deadlineUs = world.simulation.nowUs + SUCCESSION_MS * 1000;
       const crashOnceElected = (): void => {
-        if (this.healed || world.simulation.nowUs >= deadlineUs) return;
+        if (this.isHealed || world.simulation.nowUs >= deadlineUs) return;
         if (world.leaderNode(fault.a) !== behind) {
           world.later(POLL_INTERVAL_MS * 1000, crashOnceElected);
           return;
         }
         world.count("new leader crashed early");
         world.later((fault.b % 300) * 1000, () => {
-          if (!this.healed) this.crash(behind, fault.durationMs, "crashed");
+          if (!this.isHealed) this.crash(behind, fault.durationMs, "crashed");
           world.simulation.unstall(process);
         });
       };
@@ -278,7 +278,7 @@ export class FaultInjector {
     });
   }
 
-  private cut(fault: Fault, node: SimNode, random: SeededRandom): boolean {
+  private partitionNetwork(fault: Fault, node: SimNode, random: SeededRandom): boolean {
     const { world } = this;
     const machine = node.machine;
     const peers = world.nodes.filter((each) => each !== node).map((each) => each.machine);
@@ -297,13 +297,13 @@ export class FaultInjector {
     const cut = links.filter(([from, to]) => from !== to);
     for (const [from, to] of cut) world.network.cut(from, to);
     world.later(fault.durationMs * 1000, () => {
-      if (this.healed) return;
+      if (this.isHealed) return;
       for (const [from, to] of cut) world.network.restore(from, to);
     });
     return true;
   }
 
-  private changeDisk(node: SimNode, durationMs: number, change: () => void): void {
+  private degradeDisk(node: SimNode, durationMs: number, change: () => void): void {
     const { world } = this;
     change();
     world.later(durationMs * 1000, () => {

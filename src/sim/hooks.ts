@@ -13,7 +13,7 @@ import { type Slab, Slabs } from "../core/storage/slabs.js";
 import type { ClusterChecker } from "./checkers/cluster-checker.js";
 import { readBatches } from "./checkers/disk-log.js";
 import type { ShadowBatch } from "./checkers/shadow-log.js";
-import { RUBBISH } from "./network/connection.js";
+import { POISON_BYTE } from "./network/connection.js";
 import { replaceMethod } from "./planted/plant.js";
 
 /**
@@ -55,7 +55,7 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
     return function add(this: unknown, entry: TailEntry): unknown {
       if (entry.log.topic === GROUP_COORDINATOR.topic)
         currentChecker?.groups.onBatches(entry.log.partition, entry.bytes);
-      currentChecker?.onLogAppend(entry.log, batchesOf(entry), appendsAsLeader);
+      currentChecker?.onLogAppend(entry.log, toShadowBatches(entry), appendsAsLeader);
       if (appendsAsLeader) currentChecker?.markers.onAppended(entry.log, entry.bytes);
       return original.call(this, entry as never);
     };
@@ -73,7 +73,7 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
   for (const pool of [Slabs, ReadBuffers]) {
     replaceMethod(pool, "onUnused", (original) => {
       return function onUnused(this: unknown, unused: Slab | ReadBuffer): unknown {
-        unused.memory.fill(RUBBISH);
+        unused.memory.fill(POISON_BYTE);
         return original.call(this, unused as never);
       };
     });
@@ -158,6 +158,6 @@ function isInUse(log: Log): boolean {
   return log.listener !== null && log.failure === null;
 }
 
-function batchesOf(entry: TailEntry): ShadowBatch[] {
+function toShadowBatches(entry: TailEntry): ShadowBatch[] {
   return readBatches(entry.bytes, []);
 }

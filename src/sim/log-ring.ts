@@ -14,7 +14,7 @@ export class LogRing {
   private readonly simulation: Simulation;
   private readonly capacity: number;
   private readonly lines: LogLine[];
-  private next: number;
+  private nextIndex: number;
   /** Whether debug lines are kept. */
   readonly verbose: boolean;
 
@@ -22,7 +22,7 @@ export class LogRing {
     this.simulation = simulation;
     this.capacity = capacity;
     this.lines = [];
-    this.next = 0;
+    this.nextIndex = 0;
     this.verbose = verbose;
   }
 
@@ -30,14 +30,14 @@ export class LogRing {
     const line: LogLine = { atUs: this.simulation.nowUs, source, level, message, fields };
     if (this.lines.length < this.capacity) this.lines.push(line);
     else {
-      this.lines[this.next] = line;
-      this.next = (this.next + 1) % this.capacity;
+      this.lines[this.nextIndex] = line;
+      this.nextIndex = (this.nextIndex + 1) % this.capacity;
     }
   }
 
   /** Returns the lines, oldest first. */
   all(): LogLine[] {
-    return [...this.lines.slice(this.next), ...this.lines.slice(0, this.next)];
+    return [...this.lines.slice(this.nextIndex), ...this.lines.slice(0, this.nextIndex)];
   }
 
   loggerFor(source: string): Logger {

@@ -51,7 +51,7 @@ const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: fals
  * Configs that are missing from Apache Kafka's definitions. Apache Kafka also supports
  * `allow.everyone.if.no.acl.found` and `super.users`, but only its authorizer reads them.
  */
-const OUR_OWN = [
+const HOLDFAST_ONLY = [
   "allow.everyone.if.no.acl.found",
   "holdfast.ack.after",
   "holdfast.buffered.responses.max.bytes",
@@ -94,7 +94,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     test(`${scope}: names, types, defaults, importance and synonyms match Apache Kafka's`, async () => {
       const theirs = await definitionsOf(scope);
       assert.deepEqual(
-        [...ours.keys()].filter((name) => !OUR_OWN.includes(name)).sort(),
+        [...ours.keys()].filter((name) => !HOLDFAST_ONLY.includes(name)).sort(),
         theirs.map((definition) => definition.name).sort(),
       );
       for (const definition of theirs) {
@@ -106,7 +106,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     test(`${scope}: the same values are allowed as in Apache Kafka`, async () => {
       const differing: string[] = [];
       for (const [name, definition] of ours) {
-        if (OUR_OWN.includes(name) || CLASSES.test(definition.type)) continue;
+        if (HOLDFAST_ONLY.includes(name) || CLASSES.test(definition.type)) continue;
         // Kafka reads "," as an empty list of throttled replicas.
         const values = candidates(definition).filter(
           (value) => definition.exclusiveItem === undefined || value !== ",",
@@ -137,7 +137,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
       "listener.name.x.plain.sasl.jaas.config",
     ];
     for (const name of names) {
-      if (OUR_OWN.includes(name)) continue;
+      if (HOLDFAST_ONLY.includes(name)) continue;
       assert.deepEqual(brokerSynonyms(name), JSON.parse((await kafka.request("synonyms", name))[0]));
     }
   });
@@ -222,7 +222,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
         [ConfigResource.clientMetrics, "m", describeClientMetrics(own, DESCRIBE)],
       ];
       for (const [type, name, described] of ours) {
-        const known = { ...given, own: type === ConfigResource.broker ? {} : ownOf(type, given.own) };
+        const known = { ...given, own: type === ConfigResource.broker ? {} : configsOfType(type, given.own) };
         const [response] = await kafka.request("describe", String(type), name, JSON.stringify(known));
         assert.ok(response.startsWith("["), response);
         const theirs = JSON.parse(response) as Omit<DescribedConfig, "documentation">[];
@@ -253,7 +253,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
  * Returns only the configs of the resource's own type, because Kafka would describe the others as
  * unknown.
  */
-function ownOf(type: number, own: Readonly<Record<string, string>>): Record<string, string> {
+function configsOfType(type: number, own: Readonly<Record<string, string>>): Record<string, string> {
   const scope = { [ConfigResource.topic]: topicDefinitions, [ConfigResource.group]: groupDefinitions }[type];
   return Object.fromEntries(Object.entries(own).filter(([name]) => (scope ?? clientMetricsDefinitions).has(name)));
 }
@@ -265,7 +265,7 @@ function ownOf(type: number, own: Readonly<Record<string, string>>): Record<stri
 function comparable(configs: readonly Omit<DescribedConfig, "documentation">[]) {
   const found: Record<string, unknown> = {};
   for (const { name, value, readOnly, configSource, isSensitive, configType, synonyms } of configs) {
-    if (OUR_OWN.includes(name) || OTHER_DEFAULT.includes(name)) continue;
+    if (HOLDFAST_ONLY.includes(name) || OTHER_DEFAULT.includes(name)) continue;
     found[name] = { value, readOnly, configSource, isSensitive, configType, synonyms };
   }
   return Object.fromEntries(

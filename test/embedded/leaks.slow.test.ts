@@ -15,7 +15,7 @@ const INDEX = new URL("../../src/index.js", import.meta.url).href;
  * Maximum heap growth after 45 clusters. The log buffers of their 135 brokers alone are many times
  * larger.
  */
-const GROWTH_MAX = 16 * 1024 * 1024;
+const MAX_HEAP_GROWTH = 16 * 1024 * 1024;
 
 function resources(): string[] {
   return process.getActiveResourcesInfo().filter((name) => !["PipeWrap", "TTYWrap", "CloseReq"].includes(name));
@@ -58,13 +58,13 @@ test("fifty clusters in a row leak no handles, directories or memory, and print 
       const before = used();
       for (let i = 0; i < 45; i++) await once();
       // Pending work of the last cluster ends within moments and then releases its memory.
-      for (let i = 0; i < 200 && used() - before >= ${GROWTH_MAX}; i++) await new Promise((resolve) => setTimeout(resolve, 10));
+      for (let i = 0; i < 200 && used() - before >= ${MAX_HEAP_GROWTH}; i++) await new Promise((resolve) => setTimeout(resolve, 10));
       await new Promise((resolve) => setImmediate(resolve));
       const handles = process.getActiveResourcesInfo().filter((name) => !["PipeWrap", "TTYWrap", "CloseReq"].includes(name));
       console.log(JSON.stringify({ grown: used() - before, handles }));`;
     const { grown, handles } = JSON.parse(await run(code, scratch).line) as { grown: number; handles: string[] };
     assert.deepEqual(handles, []);
-    assert.ok(grown < GROWTH_MAX, `${grown} bytes more`);
+    assert.ok(grown < MAX_HEAP_GROWTH, `${grown} bytes more`);
     assert.deepEqual(await readdir(scratch), []);
   } finally {
     await rm(scratch, { recursive: true, force: true });

@@ -99,7 +99,7 @@ function randomRequest(random: SeededRandom): ApiRequest {
 }
 
 /** Returns all error codes of a response, in order. */
-function errorsOf(response: object | null): string {
+function collectErrorCodes(response: object | null): string {
   if (response === null) return "the connection was closed";
   const codes = [...JSON.stringify(response).matchAll(/"errorCode":(-?\d+)/g)];
   return codes.map(([, code]) => errorName(Number(code))).join(" ");
@@ -137,7 +137,7 @@ class Side {
   async errors([api, version, body]: ApiRequest): Promise<string> {
     const response = await this.client.call(api, version, body as Input<Api["request"]>);
     if (response === null) this.client = await HostClient.open(this.port, HOST);
-    return errorsOf(response);
+    return collectErrorCodes(response);
   }
 
   async stop(): Promise<void> {

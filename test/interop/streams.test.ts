@@ -52,7 +52,7 @@ test("a Kafka Streams program counts words exactly once, even if the program and
   });
   await second.leave();
   assert.deepEqual([...first.complaints, ...second.complaints], []);
-  assert.deepEqual(await publishedCounts(counts), countsOf(words));
+  assert.deepEqual(await publishedCounts(counts), expectedCounts(words));
 });
 
 /** Returns the counts that the program published for each word, in order. */
@@ -67,7 +67,7 @@ async function publishedCounts(topic: string): Promise<Map<string, number[]>> {
 }
 
 /** Returns the expected counts for each word: every number from 1 up, exactly once. */
-function countsOf(words: readonly string[]): Map<string, number[]> {
+function expectedCounts(words: readonly string[]): Map<string, number[]> {
   const counts = new Map<string, number[]>();
   for (const word of words) {
     const found = counts.get(word);

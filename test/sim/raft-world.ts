@@ -310,10 +310,10 @@ export class RaftWorld implements SimulationObserver {
   }
 
   /** Runs until `condition` is true. Returns the elapsed time, in ms. */
-  runUntil(condition: () => boolean, msMax: number): number {
+  runUntil(condition: () => boolean, limitMs: number): number {
     const start = this.simulation.nowUs;
     while (!condition()) {
-      assert.ok(this.simulation.nowUs - start < msMax * 1000, `the condition was not met within ${msMax} ms`);
+      assert.ok(this.simulation.nowUs - start < limitMs * 1000, `the condition was not met within ${limitMs} ms`);
       assert.ok(this.simulation.step(), "no events are left");
     }
     return (this.simulation.nowUs - start) / 1000;

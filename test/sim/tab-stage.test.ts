@@ -125,7 +125,7 @@ function checkLogs({ run, story, disks, view, isDeleted, isCompacted }: Scene): 
 }
 
 /** Returns the brokers whose disks have the last message that was sent. */
-function holdersOfLast({ disks }: Scene): number[] {
+function brokersWithLastMessage({ disks }: Scene): number[] {
   const { offset = null, value = "" } = player.play.last ?? {};
   return brokers.map(({ plan }) => plan.id).filter((id) => offset !== null && disks.has(id, { offset, value }));
 }
@@ -133,7 +133,7 @@ function holdersOfLast({ disks }: Scene): number[] {
 function checkAnswers(scene: Scene): void {
   const { story, view } = scene;
   const isRunning = (id: number): boolean => player.cluster.broker(id).state === "running";
-  const holders = holdersOfLast(scene);
+  const holders = brokersWithLastMessage(scene);
   const [lastMessage, inSync] = answersOf(story);
   assert.deepEqual(lastMessage.brokers, holders.filter(isRunning), "running brokers with the last message");
   assert.deepEqual(
@@ -152,7 +152,7 @@ function checkAnswers(scene: Scene): void {
  * the leader has reused their offset or was elected without them. A message that the learner has
  * copied to another topic is safe.
  */
-function lostCountOf({ run, disks, view, isDeleted, isCompacted }: Scene): number {
+function countLostMessages({ run, disks, view, isDeleted, isCompacted }: Scene): number {
   if (isDeleted || isCompacted) return 0;
   const leader = view?.leader ?? null;
   const isUnclean = disks.events.some(({ detail }) => detail?.unclean === true);
@@ -169,7 +169,7 @@ function lostCountOf({ run, disks, view, isDeleted, isCompacted }: Scene): numbe
 function checkLargeNumber(scene: Scene): void {
   const { run, disks } = scene;
   const { highlight } = chapterTexts(run, player.play);
-  assert.equal(highlight?.lost ?? 0, lostCountOf(scene), "the number of lost messages");
+  assert.equal(highlight?.lost ?? 0, countLostMessages(scene), "the number of lost messages");
   if (highlight === null) return;
   shownAnywhere.add(`${run.chapter.id}: ${highlight.lost === undefined ? "duration" : `${highlight.lost} lost`}`);
   if (highlight.lost !== undefined) return;
@@ -195,7 +195,7 @@ function checkHeading(scene: Scene): void {
   const { heading } = chapterTexts(scene.run, player.play);
   for (const [claim, count] of HOLDER_CLAIMS) {
     if (!claim.test(heading)) continue;
-    assert.equal(holdersOfLast(scene).length, count, heading);
+    assert.equal(brokersWithLastMessage(scene).length, count, heading);
     shownAnywhere.add(String(claim));
   }
 }

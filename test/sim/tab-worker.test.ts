@@ -13,7 +13,7 @@ import { root } from "../house/source.js";
  * Maximum compressed size of the worker, in bytes. The worker is the largest part of a first visit,
  * which test/browser/site.test.ts limits to 550 kB.
  */
-const COMPRESSED_MAX = 330_000;
+const MAX_COMPRESSED_BYTES = 330_000;
 
 /** Script that provides the globals of a browser's worker, which Node does not have. */
 const BROWSER_GLOBALS_SCRIPT = `
@@ -33,7 +33,7 @@ test("the page's worker is one small file that starts a cluster without Node's m
     const file = join(folder, "tab-worker.js");
     const text = await readFile(file);
     const compressed = gzipSync(text, { level: 9 }).length;
-    assert.ok(compressed <= COMPRESSED_MAX, `${compressed} bytes`);
+    assert.ok(compressed <= MAX_COMPRESSED_BYTES, `${compressed} bytes`);
     assert.doesNotMatch(text.toString("utf8"), /\bfrom\s*"|\bimport\s*[("]|\bprocess\.(hrtime|env|versions)/);
 
     const worker = new Worker(BROWSER_GLOBALS_SCRIPT, { eval: true, workerData: pathToFileURL(file).href });

@@ -12,7 +12,7 @@ import { RELEASE } from "../../src/runtime/release.js";
 
 const STEP_US = 50_000;
 /** Maximum simulated time for a move, in µs. */
-const MOVE_MAX_US = 60_000_000;
+const MAX_MOVE_US = 60_000_000;
 /**
  * Time that a learner needs to read before the next move, in µs. Nothing that the move forbids may
  * happen during that time.
@@ -171,7 +171,7 @@ export class ChapterPlayer implements ChapterHost {
    */
   private async advanceUntil(isSatisfied: () => boolean): Promise<boolean> {
     const { world, commands } = this;
-    const latest = world.us + MOVE_MAX_US;
+    const latest = world.us + MAX_MOVE_US;
     while (!isSatisfied() && world.us < latest) {
       for (const { path, body, onAnswer } of commands.splice(0)) {
         const { answer } = await world.do({ path, body });

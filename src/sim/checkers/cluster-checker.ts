@@ -22,7 +22,7 @@ import { Violation } from "./violation.js";
  * Topics that no scenario lists: the internal topics of the coordinators, and the topic to which
  * transactional producers write. Their min.insync.replicas is 2.
  */
-const UNLISTED: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
+const UNLISTED_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
 const METADATA_TOPIC = "__cluster_metadata";
 const DATA_DIRECTORY = "/data";
 
@@ -39,7 +39,7 @@ export class ClusterChecker {
   readonly replay: ReplayChecker;
   readonly groups: GroupChecker;
   readonly markers: MarkerChecker;
-  private readonly memberChecksDue: TrackedReplica[];
+  private readonly pendingMemberChecks: TrackedReplica[];
   private eventsUntilSweep: number;
 
   constructor(world: World) {
@@ -62,7 +62,7 @@ export class ClusterChecker {
     this.replay = new ReplayChecker();
     this.groups = new GroupChecker(world, this);
     this.markers = new MarkerChecker(this);
-    this.memberChecksDue = [];
+    this.pendingMemberChecks = [];
     this.eventsUntilSweep = 2000;
   }
 
@@ -149,7 +149,7 @@ export class ClusterChecker {
     for (const topic of image.topics.byId.values()) {
       const minInsync =
         this.world.scenario.topics.find((plan) => plan.name === topic.name)?.minInsync ??
-        (UNLISTED.has(topic.name) ? 2 : 1);
+        (UNLISTED_TOPICS.has(topic.name) ? 2 : 1);
       for (const partition of topic.partitions) {
         if (!partition.replicas.includes(node.id)) continue;
         if (partition.replicas.length < 3 || minInsync < 2)
@@ -192,20 +192,20 @@ export class ClusterChecker {
    */
   onLogSeen(log: LogProbe): void {
     const state = this.currentState();
-    if (state !== null) this.checkerOfLog(state, log);
+    if (state !== null) this.checkerForLog(state, log);
   }
 
   onLogAppend(log: LogProbe, batches: readonly ShadowBatch[], asLeader: boolean): void {
     const state = this.currentState();
     if (state === null) return;
-    const checker = this.checkerOfLog(state, log);
+    const checker = this.checkerForLog(state, log);
     for (const batch of batches) checker.onAppend(state.node.id, batch, asLeader);
   }
 
   onLogTruncate(log: LogProbe, offset: number, why: "truncate" | "refetch" | "restart"): void {
     const state = this.currentState();
     if (state === null) return;
-    const checker = this.checkerOfLog(state, log);
+    const checker = this.checkerForLog(state, log);
     const shadow = checker.shadow(state.node.id);
     if (why === "truncate" && offset < shadow.end) this.world.count("truncation");
     checker.onTruncate(state.node.id, offset, why);
@@ -220,7 +220,7 @@ export class ClusterChecker {
     const state = this.currentState();
     if (state === null) return;
     for (const tracked of state.tracked) {
-      if (tracked.log === log) this.inspect(state, tracked);
+      if (tracked.log === log) this.inspectReplica(state, tracked);
     }
   }
 
@@ -234,13 +234,13 @@ export class ClusterChecker {
    * Returns the checker of a log. A log that was just loaded is first compared with the checker's
    * copy.
    */
-  private checkerOfLog(state: NodeState, log: LogProbe): PartitionChecker {
+  private checkerForLog(state: NodeState, log: LogProbe): PartitionChecker {
     const known = state.known.get(log);
     if (known !== undefined) return known;
     const isMetadata = log.topic === METADATA_TOPIC;
     const checker = isMetadata ? this.metadata.log : this.checkerOf(log.topicId, log.topic, log.partition);
     state.known.set(log, checker);
-    this.reconcile(state, log, checker);
+    this.reconcileLoadedLog(state, log, checker);
     return checker;
   }
 
@@ -248,7 +248,7 @@ export class ClusterChecker {
    * Compares a log that was just loaded with the checker's copy. The log must contain all durable
    * records and none that were never written.
    */
-  private reconcile(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
+  private reconcileLoadedLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
     const { node } = state;
     const shadow = checker.shadow(node.id);
     const found = readLogDirectory(node.disk, `${DATA_DIRECTORY}/${log.topic}-${log.partition}`, log.logEndOffset);
@@ -322,7 +322,7 @@ export class ClusterChecker {
     if (probe === null) return;
     const raft = probe.raft;
     if (raft !== null) {
-      if (raft.log !== null) this.checkerOfLog(state, raft.log);
+      if (raft.log !== null) this.checkerForLog(state, raft.log);
       this.metadata.inspect(state.node, raft);
     }
     const image = probe.image;
@@ -333,12 +333,12 @@ export class ClusterChecker {
       this.images.onImage(image);
     }
     const partitions = probe.partitions();
-    if (partitions !== state.partitions) this.track(state, partitions);
-    for (const tracked of state.tracked) this.inspect(state, tracked);
-    if (this.memberChecksDue.length > 0) this.runMemberChecksDue();
+    if (partitions !== state.partitions) this.trackReplicas(state, partitions);
+    for (const tracked of state.tracked) this.inspectReplica(state, tracked);
+    if (this.pendingMemberChecks.length > 0) this.runPendingMemberChecks();
   }
 
-  private track(state: NodeState, partitions: readonly PartitionProbe[]): void {
+  private trackReplicas(state: NodeState, partitions: readonly PartitionProbe[]): void {
     state.partitions = partitions;
     const before = state.tracked;
     state.tracked = partitions.map((partition) => {
@@ -349,7 +349,7 @@ export class ClusterChecker {
     });
   }
 
-  private inspect(state: NodeState, tracked: TrackedReplica): void {
+  private inspectReplica(state: NodeState, tracked: TrackedReplica): void {
     const { partition, checker } = tracked;
     const log = partition.log;
     if (log === null) return;
@@ -357,7 +357,7 @@ export class ClusterChecker {
     if (log !== tracked.log) {
       tracked.log = log;
       tracked.highWatermark = partition.highWatermark;
-      this.checkerOfLog(state, log);
+      this.checkerForLog(state, log);
       this.images.checkMemberships(state, checker, partition);
     }
     const shadow = checker.shadow(id);
@@ -379,7 +379,7 @@ export class ClusterChecker {
       this.onBecameLeader(state, tracked);
     }
     tracked.wasLeader = partition.isLeader;
-    if (UNLISTED.has(partition.topic) && partition.isActiveLeader) {
+    if (UNLISTED_TOPICS.has(partition.topic) && partition.isActiveLeader) {
       const leader = this.images.committedPartition(partition)?.leader ?? -1;
       if (leader >= 0 && leader !== id) checker.deposedAtUs = this.world.simulation.nowUs;
     }
@@ -440,19 +440,19 @@ export class ClusterChecker {
     counted.add(id);
     checker.onLeaderHighWatermark(id, to, partition.leaderEpoch, counted, this.world.scenario.ackAfter === "fsync");
     this.world.count("high watermark advanced");
-    this.memberChecksDue.push(tracked);
+    this.pendingMemberChecks.push(tracked);
   }
 
   /**
    * Checks invariant 2 for the partitions whose high watermark moved during the event, using the
    * metadata image at the end of the event.
    */
-  private runMemberChecksDue(): void {
-    for (const { checker, partition } of this.memberChecksDue) {
+  private runPendingMemberChecks(): void {
+    for (const { checker, partition } of this.pendingMemberChecks) {
       const now = this.images.committedPartition(partition);
       if (now !== null) this.images.checkMembers(checker, now);
     }
-    this.memberChecksDue.length = 0;
+    this.pendingMemberChecks.length = 0;
   }
 
   private sweep(): void {

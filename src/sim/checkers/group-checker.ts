@@ -68,7 +68,7 @@ class OffsetsLog {
   }
 
   /** Continues the replay of a node's log. A log that was truncated is replayed from its start. */
-  replayOf(shadow: ShadowLog): GroupReplay {
+  replayLog(shadow: ShadowLog): GroupReplay {
     let known = this.replays.get(shadow.node);
     if (known === undefined || known.truncationCount !== shadow.truncationCount) {
       known = { truncationCount: shadow.truncationCount, applied: 0, replay: new GroupReplay() };
@@ -91,7 +91,7 @@ interface NodeReplay {
  * The true state of a group: the offset commits that its members sent, and the contents of the
  * committed log.
  */
-class GroupTruth {
+class ExpectedGroupState {
   readonly name: string;
   readonly log: OffsetsLog;
   /** Commits that members sent, by partition and stamp. */
@@ -120,7 +120,7 @@ export class GroupChecker {
   private readonly world: World;
   private readonly cluster: ClusterChecker;
   private readonly logs: OffsetsLog[];
-  private readonly groups: Map<string, GroupTruth>;
+  private readonly groups: Map<string, ExpectedGroupState>;
   readonly consumers: ConsumerGroupChecker;
 
   constructor(world: World, cluster: ClusterChecker) {
@@ -131,16 +131,16 @@ export class GroupChecker {
     this.consumers = new ConsumerGroupChecker(world);
   }
 
-  private groupOf(name: string): GroupTruth {
+  private getOrCreateGroup(name: string): ExpectedGroupState {
     let group = this.groups.get(name);
     if (group === undefined) {
-      group = new GroupTruth(name, this.logs[GROUP_COORDINATOR.partitionOf(name, OFFSETS_PARTITIONS)]);
+      group = new ExpectedGroupState(name, this.logs[GROUP_COORDINATOR.partitionOf(name, OFFSETS_PARTITIONS)]);
       this.groups.set(name, group);
     }
     return group;
   }
 
-  private checkerOf(log: OffsetsLog): PartitionChecker | null {
+  private partitionChecker(log: OffsetsLog): PartitionChecker | null {
     return this.cluster.checkerNamed(GROUP_COORDINATOR.topic, log.index);
   }
 
@@ -149,7 +149,7 @@ export class GroupChecker {
    * apply to the partition that stores its state.
    */
   isTainted(group: string): boolean {
-    return this.checkerOf(this.groupOf(group).log)?.tainted ?? false;
+    return this.partitionChecker(this.getOrCreateGroup(group).log)?.tainted ?? false;
   }
 
   /**
@@ -174,12 +174,12 @@ export class GroupChecker {
   // ---- Members' requests and responses
 
   onCommitSent(commit: SentCommit): void {
-    this.groupOf(commit.group).sent.set(`${commit.partition}/${commit.stamp}`, commit);
+    this.getOrCreateGroup(commit.group).sent.set(`${commit.partition}/${commit.stamp}`, commit);
   }
 
   /** Checks invariant 23: a commit that the coordinator accepted must be in the committed log. */
   onCommitAccepted(commit: SentCommit): void {
-    const group = this.truthOf(commit.group);
+    const group = this.upToDateGroup(commit.group);
     this.world.count("commit accepted");
     if (this.isTainted(commit.group)) return;
     if (group.committedStamps.get(commit.partition)?.includes(commit.stamp)) return;
@@ -190,7 +190,7 @@ export class GroupChecker {
   }
 
   beforeFetch(name: string): FetchTicket {
-    const group = this.truthOf(name);
+    const group = this.upToDateGroup(name);
     const commitCounts = new Map<string, number>();
     for (const [partition, stamps] of group.committedStamps) commitCounts.set(partition, stamps.length);
     const { leader, leaderEpoch } = this.cluster.leaderOf(GROUP_COORDINATOR.topic, group.log.index);
@@ -202,7 +202,7 @@ export class GroupChecker {
    * none.
    */
   onFetched(ticket: FetchTicket, broker: number, partition: string, offset: number, stamp: string): void {
-    const group = this.truthOf(ticket.group);
+    const group = this.upToDateGroup(ticket.group);
     if (this.isTainted(ticket.group)) return;
     this.world.count("position read");
     const stamps = group.committedStamps.get(partition) ?? [];
@@ -233,7 +233,7 @@ export class GroupChecker {
     assignment: Uint8Array,
     partitions: readonly string[],
   ): void {
-    const group = this.truthOf(name);
+    const group = this.upToDateGroup(name);
     if (this.isTainted(name)) return;
     const logged = group.generations.get(generation);
     const own = logged?.members.find((member) => (member.groupInstanceId ?? member.memberId) === owner);
@@ -266,7 +266,7 @@ export class GroupChecker {
    * "topic id:partition".
    */
   onConsumerAssigned(name: string, memberId: string, epoch: number, partitions: readonly string[]): void {
-    const group = this.truthOf(name);
+    const group = this.upToDateGroup(name);
     if (this.isTainted(name)) return;
     const logged = group.log.committed.groups.get(name)?.consumer ?? null;
     this.consumers.onAssigned(name, logged, memberId, epoch, partitions);
@@ -277,7 +277,7 @@ export class GroupChecker {
    * group.
    */
   onMixedAssigned(name: string, memberId: string, partitions: readonly string[]): void {
-    const group = this.truthOf(name);
+    const group = this.upToDateGroup(name);
     if (this.isTainted(name)) return;
     this.world.count("mixed group assigned");
     const logged = group.log.committed.groups.get(name)?.consumer ?? null;
@@ -289,7 +289,7 @@ export class GroupChecker {
    * Returns null if it has (see `LoggedConsumerGroup.describeUnsettled`).
    */
   describeUnsettled(name: string, memberCount: number, partitions: readonly string[]): string | null {
-    const logged = this.truthOf(name).log.committed.groups.get(name)?.consumer ?? null;
+    const logged = this.upToDateGroup(name).log.committed.groups.get(name)?.consumer ?? null;
     if (logged === null) return "it is not a consumer group";
     return logged.describeUnsettled(
       memberCount,
@@ -299,21 +299,21 @@ export class GroupChecker {
 
   /** Returns the committed offset of the group for a partition, or −1 if there is none. */
   committedOffset(name: string, partition: string): number {
-    const group = this.truthOf(name);
+    const group = this.upToDateGroup(name);
     return group.log.committed.groups.get(name)?.offsets.get(partition)?.offset ?? -1;
   }
 
   /** Applies all records committed so far, and returns the group's true state. */
-  private truthOf(name: string): GroupTruth {
-    const group = this.groupOf(name);
-    this.advance(group.log);
+  private upToDateGroup(name: string): ExpectedGroupState {
+    const group = this.getOrCreateGroup(name);
+    this.applyCommitted(group.log);
     return group;
   }
 
   // ---- The committed log
 
-  private advance(log: OffsetsLog): void {
-    const checker = this.checkerOf(log);
+  private applyCommitted(log: OffsetsLog): void {
+    const checker = this.partitionChecker(log);
     if (checker === null || checker.tainted) return;
     const { truth } = checker;
     if (log.appliedTo >= truth.end) return;
@@ -330,7 +330,7 @@ export class GroupChecker {
   }
 
   private onCommitted(record: GroupRecord, before: LoggedGroup | undefined): void {
-    const group = this.groupOf(record.group);
+    const group = this.getOrCreateGroup(record.group);
     if (record.kind === "generation") {
       if (record.value !== null) this.onGeneration(group, record.value, before?.generation ?? null);
       // A tombstone means that the group was deleted or changed its type, so generation numbers can
@@ -369,7 +369,7 @@ export class GroupChecker {
     this.recordCommit(group, record.partition, stamp);
   }
 
-  private recordCommit(group: GroupTruth, partition: string, stamp: string): void {
+  private recordCommit(group: ExpectedGroupState, partition: string, stamp: string): void {
     const stamps = group.committedStamps.get(partition);
     if (stamps === undefined) group.committedStamps.set(partition, [stamp]);
     else stamps.push(stamp);
@@ -379,7 +379,7 @@ export class GroupChecker {
    * Checks that each generation is assigned only once. A generation's record may be written again,
    * but only to give a static member a new id.
    */
-  private onGeneration(group: GroupTruth, value: GroupMetadataValue, before: GroupMetadataValue | null): void {
+  private onGeneration(group: ExpectedGroupState, value: GroupMetadataValue, before: GroupMetadataValue | null): void {
     const { generation } = value;
     if (before !== null && generation < before.generation) {
       throw new Violation(22, `group ${group.name}: generation ${generation} follows ${before.generation} in the log`);
@@ -398,14 +398,14 @@ export class GroupChecker {
     if (this.groups.size === 0 || coordinator === null) return;
     for (const coordinated of coordinator.coordinatedPartitions()) {
       const log = this.logs[coordinated.partition];
-      const checker = this.checkerOf(log);
+      const checker = this.partitionChecker(log);
       if (checker === null || checker.tainted) continue;
-      this.advance(log);
+      this.applyCommitted(log);
       const shadow = checker.shadow(nodeId);
       // Skip a coordinator that has not yet been notified that its broker no longer leads the
       // partition.
       if (shadow.end !== coordinated.endOffset) continue;
-      const differs = describeDifference(coordinated.shard, log.replayOf(shadow));
+      const differs = describeDifference(coordinated.shard, log.replayLog(shadow));
       this.world.count("coordinator compared");
       if (differs === null) continue;
       throw new Violation(

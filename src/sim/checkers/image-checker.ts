@@ -106,14 +106,14 @@ export class ImageChecker {
       if (old === topic) continue;
       for (const partition of topic.partitions) {
         const was = old?.partitions[partition.index] ?? null;
-        if (was !== partition) this.onPartition(topic, was, partition);
+        if (was !== partition) this.onPartitionChanged(topic, was, partition);
       }
     }
-    if (before !== null) this.onBrokers(before, image);
+    if (before !== null) this.onBrokersChanged(before, image);
     this.clearDamage();
   }
 
-  private onPartition(topic: TopicImage, was: PartitionImage | null, now: PartitionImage): void {
+  private onPartitionChanged(topic: TopicImage, was: PartitionImage | null, now: PartitionImage): void {
     const checker = this.owner.checkerOf(topic.id, topic.name, now.index);
     if (was === null) return;
     if (now.leaderEpoch < was.leaderEpoch || now.partitionEpoch < was.partitionEpoch) {
@@ -159,7 +159,7 @@ export class ImageChecker {
     }
   }
 
-  private onBrokers(before: MetadataImage, image: MetadataImage): void {
+  private onBrokersChanged(before: MetadataImage, image: MetadataImage): void {
     if (before.cluster.brokers === image.cluster.brokers) return;
     for (const broker of image.cluster.brokers.values()) {
       const was = before.cluster.brokers.get(broker.id);

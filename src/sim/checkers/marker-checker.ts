@@ -53,18 +53,18 @@ export class MarkerChecker {
   private readonly cluster: ClusterChecker;
   /** Decisions of each transactional id, in the order in which they were appended. */
   private readonly decisions: Map<string, Decision[]>;
-  private readonly byProducer: Map<number, string>;
-  private written: WrittenMarker[];
-  private completed: { readonly id: string; readonly log: PartitionChecker }[];
+  private readonly transactionalIdByProducerId: Map<number, string>;
+  private writtenMarkers: WrittenMarker[];
+  private completedTransactions: { readonly id: string; readonly log: PartitionChecker }[];
   /** Number of markers checked. */
   checkedCount: number;
 
   constructor(cluster: ClusterChecker) {
     this.cluster = cluster;
     this.decisions = new Map();
-    this.byProducer = new Map();
-    this.written = [];
-    this.completed = [];
+    this.transactionalIdByProducerId = new Map();
+    this.writtenMarkers = [];
+    this.completedTransactions = [];
     this.checkedCount = 0;
   }
 
@@ -83,7 +83,7 @@ export class MarkerChecker {
           if (cursor.key !== null && cursor.value !== null) this.onRecord(position, cursor.key, cursor.value);
           continue;
         }
-        this.written.push({
+        this.writtenMarkers.push({
           at: position,
           name: `${log.topic}-${log.partition}`,
           producerId: producerId(bytes, at),
@@ -105,27 +105,27 @@ export class MarkerChecker {
       // Keep old decisions, because an isolated leader may write their markers much later.
       if (known === undefined) this.decisions.set(id, [decision]);
       else known.push(decision);
-      this.byProducer.set(fields.producerId, id);
+      this.transactionalIdByProducerId.set(fields.producerId, id);
     } else if (fields.state === "CompleteCommit" || fields.state === "CompleteAbort") {
-      this.completed.push({ id, log: at.log });
+      this.completedTransactions.push({ id, log: at.log });
     }
   }
 
   afterEvent(): void {
-    if (this.written.length > 0) {
-      const { written } = this;
-      this.written = [];
+    if (this.writtenMarkers.length > 0) {
+      const written = this.writtenMarkers;
+      this.writtenMarkers = [];
       for (const marker of written) this.checkMarker(marker);
     }
-    if (this.completed.length > 0) {
-      const { completed } = this;
-      this.completed = [];
+    if (this.completedTransactions.length > 0) {
+      const completed = this.completedTransactions;
+      this.completedTransactions = [];
       for (const { id, log } of completed) if (!log.tainted) this.checkComplete(id);
     }
   }
 
   private checkMarker({ at, name, producerId, producerEpoch, isCommit }: WrittenMarker): void {
-    const known = this.decisions.get(this.byProducer.get(producerId) ?? "") ?? [];
+    const known = this.decisions.get(this.transactionalIdByProducerId.get(producerId) ?? "") ?? [];
     if (known.some((decision) => decision.at.log.tainted)) return;
     // An isolated leader may write markers of earlier transactions, whose outcome may differ from
     // the latest decision for the same producer epoch. These markers will be truncated, so they are

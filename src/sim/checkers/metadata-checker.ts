@@ -17,8 +17,8 @@ export class MetadataChecker {
   private latestLeaderEpoch: number;
   private readonly lastStates: { epoch: number; isLeader: boolean; highWatermark: number; leaderId: number | null }[];
   private readonly storedVotes: { epoch: number; votedId: number }[];
-  private readonly renamesSeen: number[];
-  private readonly filesSeen: (Inode | null)[];
+  private readonly lastRenameCounts: number[];
+  private readonly lastQuorumStateFiles: (Inode | null)[];
   private readonly deletedTopics: Map<string, number>;
   private readonly liveTopics: Map<string, number>;
   private readonly probes: (RaftProbe | null)[];
@@ -30,8 +30,8 @@ export class MetadataChecker {
     this.latestLeaderEpoch = 0;
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));
-    this.renamesSeen = world.nodes.map(() => 0);
-    this.filesSeen = world.nodes.map(() => null);
+    this.lastRenameCounts = world.nodes.map(() => 0);
+    this.lastQuorumStateFiles = world.nodes.map(() => null);
     this.deletedTopics = new Map();
     this.liveTopics = new Map();
     this.probes = world.nodes.map(() => null);
@@ -40,7 +40,7 @@ export class MetadataChecker {
   inspect(node: SimNode, raft: RaftProbe): void {
     this.probes[node.index] = raft;
     const last = this.lastStates[node.index];
-    if (node.disk.renames !== this.renamesSeen[node.index]) this.checkStored(node);
+    if (node.disk.renames !== this.lastRenameCounts[node.index]) this.checkQuorumStateFile(node);
     if (raft.epoch < last.epoch) {
       throw new Violation(25, `the raft epoch of node ${node.id} went back from ${last.epoch} to ${raft.epoch}`);
     }
@@ -100,14 +100,14 @@ export class MetadataChecker {
         `node ${node.id} leads quorum epoch ${raft.epoch} with end ${shadow.end}, below the committed ${this.log.trueHighWatermark}`,
       );
     }
-    this.asInvariant26(() => this.log.onLeader(node.id, raft.epoch));
+    this.runLogCheck(() => this.log.onLeader(node.id, raft.epoch));
   }
 
   private onHighWatermark(node: SimNode, raft: RaftProbe): void {
     const to = raft.highWatermark;
     const shadow = this.log.shadow(node.id);
     if (to <= this.log.trueHighWatermark) {
-      this.asInvariant26(() =>
+      this.runLogCheck(() =>
         this.log.onFollowerHighWatermark(node.id, Math.max(0, this.lastStates[node.index].highWatermark), to),
       );
       return;
@@ -132,7 +132,7 @@ export class MetadataChecker {
   }
 
   /** Runs a check of the metadata log, and reports any violation as a violation of invariant 26. */
-  private asInvariant26(check: () => void): void {
+  private runLogCheck(check: () => void): void {
     try {
       check();
     } catch (error) {
@@ -145,12 +145,12 @@ export class MetadataChecker {
    * Checks the quorum-state file. The stored epoch must never decrease, and the vote of an epoch
    * must never change.
    */
-  private checkStored(node: SimNode): void {
-    this.renamesSeen[node.index] = node.disk.renames;
+  private checkQuorumStateFile(node: SimNode): void {
+    this.lastRenameCounts[node.index] = node.disk.renames;
     const inode = node.disk.find("/data/__cluster_metadata-0/quorum-state");
     // Each write replaces the file, so an unchanged inode means unchanged contents.
-    if (inode === null || inode.isDirectory || inode === this.filesSeen[node.index]) return;
-    this.filesSeen[node.index] = inode;
+    if (inode === null || inode.isDirectory || inode === this.lastQuorumStateFiles[node.index]) return;
+    this.lastQuorumStateFiles[node.index] = inode;
     const bytes = new Uint8Array(inode.size);
     inode.read(0, bytes, 0, bytes.length);
     const text = String.fromCharCode(...bytes);
@@ -175,7 +175,7 @@ export class MetadataChecker {
   onVoteGranted(node: SimNode, epoch: number, candidate: number): void {
     this.world.count("vote granted");
     const stored = this.storedVotes[node.index];
-    this.checkStored(node);
+    this.checkQuorumStateFile(node);
     if (stored.epoch < epoch || (stored.epoch === epoch && stored.votedId !== candidate)) {
       throw new Violation(
         25,
@@ -226,7 +226,7 @@ export class MetadataChecker {
   }
 
   sweep(): void {
-    this.asInvariant26(() => this.log.checkExistence());
+    this.runLogCheck(() => this.log.checkExistence());
   }
 
   /**

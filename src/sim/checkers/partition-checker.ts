@@ -29,8 +29,8 @@ export class PartitionChecker {
    * tolerate.
    */
   tainted: boolean;
-  private readonly seen: Map<string, SeenBatch>;
-  private readonly appenders: Map<number, number>;
+  private readonly seenBatches: Map<string, SeenBatch>;
+  private readonly leaderByEpoch: Map<number, number>;
   truncations: number;
   /** Virtual time at which a deposed leader last acted as leader, in µs; −1 if none ever did. */
   deposedAtUs: number;
@@ -42,8 +42,8 @@ export class PartitionChecker {
     this.truth = new ShadowLog(0);
     this.trueHighWatermark = 0;
     this.tainted = false;
-    this.seen = new Map();
-    this.appenders = new Map();
+    this.seenBatches = new Map();
+    this.leaderByEpoch = new Map();
     this.truncations = 0;
     this.deposedAtUs = -1;
     this.checkedTruncationCount = -1;
@@ -56,8 +56,8 @@ export class PartitionChecker {
     copy.trueHighWatermark = this.trueHighWatermark;
     copy.tainted = this.tainted;
     for (const [node, shadow] of this.shadows) copy.shadows.set(node, shadow.copy());
-    for (const [place, seen] of this.seen) copy.seen.set(place, seen);
-    for (const [epoch, node] of this.appenders) copy.appenders.set(epoch, node);
+    for (const [place, seen] of this.seenBatches) copy.seenBatches.set(place, seen);
+    for (const [epoch, node] of this.leaderByEpoch) copy.leaderByEpoch.set(epoch, node);
     return copy;
   }
 
@@ -87,24 +87,24 @@ export class PartitionChecker {
         batch.base,
       );
     }
-    if (asLeader) this.checkAppender(node, batch);
-    this.checkSeen(node, batch, previous);
+    if (asLeader) this.checkSingleLeader(node, batch);
+    this.checkAgainstSeenBatch(node, batch, previous);
     shadow.append(batch);
   }
 
-  private checkAppender(node: number, batch: ShadowBatch): void {
-    const appender = this.appenders.get(batch.epoch);
-    if (appender === undefined) this.appenders.set(batch.epoch, node);
+  private checkSingleLeader(node: number, batch: ShadowBatch): void {
+    const appender = this.leaderByEpoch.get(batch.epoch);
+    if (appender === undefined) this.leaderByEpoch.set(batch.epoch, node);
     else if (appender !== node) {
       this.fail(6, `nodes ${appender} and ${node} both appended as leaders of epoch ${batch.epoch}`);
     }
   }
 
-  private checkSeen(node: number, batch: ShadowBatch, previous: ShadowBatch | null): void {
+  private checkAgainstSeenBatch(node: number, batch: ShadowBatch, previous: ShadowBatch | null): void {
     const key = `${batch.base}/${batch.epoch}`;
-    const seen = this.seen.get(key);
+    const seen = this.seenBatches.get(key);
     if (seen === undefined) {
-      this.seen.set(key, {
+      this.seenBatches.set(key, {
         last: batch.last,
         crc: batch.crc,
         previousBase: previous === null ? -1 : previous.base,

@@ -46,7 +46,7 @@ export class ReplayChecker {
     if (seen.nodeId === node.id && count >= FIRST_IMAGES) return;
     if (count >= FIRST_IMAGES && image.offset % COMPARISON_INTERVAL !== 0) return;
     this.compared++;
-    const part = differingPart(seen.image, image);
+    const part = findImageDifference(seen.image, image);
     if (part === null) return;
     throw new Violation(
       24,
@@ -62,7 +62,7 @@ export class ReplayChecker {
   compareController(nodeId: number, controller: ControllerProbe, image: MetadataImage): boolean {
     const { state } = controller;
     if (state === null || controller.stateOffset !== image.offset) return false;
-    const part = differingState(state, image);
+    const part = findStateDifference(state, image);
     if (part === null) return true;
     throw new Violation(
       24,
@@ -100,7 +100,7 @@ function describeProducers(log: LogProbe, start: number): string {
   return known.map((each) => `${each.producerId}/${each.epoch}: ${each.lastSequence} at ${each.lastOffset}`).join(", ");
 }
 
-function differingPart(a: MetadataImage, b: MetadataImage): string | null {
+function findImageDifference(a: MetadataImage, b: MetadataImage): string | null {
   // Skip kraft.version, because its level does not come from metadata records.
   if (a.features.metadataVersion !== b.features.metadataVersion) return "metadata versions";
   if (!deepEqual(a.features.finalized, b.features.finalized)) return "features";
@@ -112,7 +112,7 @@ function differingPart(a: MetadataImage, b: MetadataImage): string | null {
   return null;
 }
 
-function differingState(state: ControllerStateProbe, image: MetadataImage): string | null {
+function findStateDifference(state: ControllerStateProbe, image: MetadataImage): string | null {
   if (state.metadataVersion !== image.features.metadataVersion) return "metadata versions";
   if (!deepEqual(state.features, image.features.finalized)) return "features";
   if (!deepEqual(state.brokers, image.cluster.brokers)) return "brokers";

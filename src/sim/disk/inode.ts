@@ -25,7 +25,7 @@ export class Inode {
   readonly syncing: SyncRange[];
   modifiedMs: number;
   /** Whether clean pages differ from the medium because a sync failed. */
-  private diverged: boolean;
+  private hasDiverged: boolean;
 
   constructor(nowMs: number) {
     this.live = EMPTY;
@@ -36,7 +36,7 @@ export class Inode {
     this.dirtyTo = 0;
     this.syncing = [];
     this.modifiedMs = nowMs;
-    this.diverged = false;
+    this.hasDiverged = false;
   }
 
   /** Returns a copy whose contents are fully durable. */
@@ -125,7 +125,7 @@ export class Inode {
    */
   failSync(range: SyncRange, random: SeededRandom): void {
     this.dropSync(range);
-    this.diverged = true;
+    this.hasDiverged = true;
     const to = Math.min(range.to, this.live.length);
     for (let sector = sectorStart(range.from); sector < to; sector += SECTOR_BYTES) {
       if (random.below(2) === 0) continue;
@@ -155,7 +155,7 @@ export class Inode {
   /** Simulates a power loss: each unsynced sector is kept, lost or torn. Returns the outcome. */
   losePower(random: SeededRandom): "clean" | "lost" | "kept" | "mixed" {
     if (!this.unsynced) {
-      if (this.diverged) this.live = this.medium.slice();
+      if (this.hasDiverged) this.live = this.medium.slice();
       return "clean";
     }
     let from = this.dirtyFrom;

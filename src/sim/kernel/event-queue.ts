@@ -38,7 +38,7 @@ export const EVENT_WORLD = 6;
 export const EVENT_WORKER = 7;
 
 /** Minimum number of cancelled events before the queue removes them. */
-const CANCELLED_MIN = 128;
+const MIN_CANCELLED_TO_COMPACT = 128;
 
 /**
  * A binary heap ordered by (at, seq). Cancelled events stay until they reach the top or make up
@@ -105,17 +105,17 @@ export class EventQueue {
    */
   countCancelled(): void {
     this.cancelledCount++;
-    if (this.cancelledCount > CANCELLED_MIN && this.cancelledCount * 2 > this.heap.length) this.compact();
+    if (this.cancelledCount > MIN_CANCELLED_TO_COMPACT && this.cancelledCount * 2 > this.heap.length) this.compact();
   }
 
   private removeTop(): void {
     const heap = this.heap;
     const last = heap.pop() as SimEvent;
-    if (heap.length > 0) this.sink(0, last);
+    if (heap.length > 0) this.siftDown(0, last);
   }
 
   /** Inserts `event` at the free position `place`, or below it if a child is due earlier. */
-  private sink(place: number, event: SimEvent): void {
+  private siftDown(place: number, event: SimEvent): void {
     const heap = this.heap;
     const n = heap.length;
     let i = place;
@@ -137,7 +137,7 @@ export class EventQueue {
     for (let i = 0; i < heap.length; i++) if (!heap[i].cancelled) heap[kept++] = heap[i];
     heap.length = kept;
     this.cancelledCount = 0;
-    for (let i = (kept >> 1) - 1; i >= 0; i--) this.sink(i, heap[i]);
+    for (let i = (kept >> 1) - 1; i >= 0; i--) this.siftDown(i, heap[i]);
   }
 }
 

@@ -30,7 +30,7 @@ export class Simulation {
   /** The process whose turn is running; null between turns. */
   current: SimProcess | null;
   private processCount: number;
-  private readonly scheduling: SeededRandom;
+  private readonly schedulingRandom: SeededRandom;
 
   constructor(seed: number) {
     this.nowUs = 0;
@@ -41,7 +41,7 @@ export class Simulation {
     this.eventCount = 0;
     this.current = null;
     this.processCount = 0;
-    this.scheduling = this.random.fork();
+    this.schedulingRandom = this.random.fork();
   }
 
   schedule(event: SimEvent, delayUs: number): void {
@@ -117,7 +117,7 @@ export class Simulation {
     if (event.at > this.nowUs) this.nowUs = event.at;
     const process = event.process;
     if (process === null) {
-      this.note(event, 0);
+      this.addToTrace(event, 0);
       event.run();
     } else {
       if (!process.alive) return;
@@ -134,16 +134,16 @@ export class Simulation {
     this.current = process;
     process.inTurn = true;
     try {
-      this.note(event, process.id);
+      this.addToTrace(event, process.id);
       event.run();
       // Sometimes handle several events in one turn, like a real event loop that finds several
       // inputs ready.
       for (let more = 0; more < 8; more++) {
         const next = this.queue.peek();
         if (next === null || next.process !== process || next.at > this.nowUs) break;
-        if (!process.alive || process.stalled || this.scheduling.below(2) === 0) break;
+        if (!process.alive || process.stalled || this.schedulingRandom.below(2) === 0) break;
         this.queue.pop();
-        this.note(next, process.id);
+        this.addToTrace(next, process.id);
         next.run();
       }
       this.endTurn(process);
@@ -178,7 +178,7 @@ export class Simulation {
     }
   }
 
-  private note(event: SimEvent, processId: number): void {
+  private addToTrace(event: SimEvent, processId: number): void {
     this.eventCount++;
     const trace = this.trace;
     trace.mix(event.at);

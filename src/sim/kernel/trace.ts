@@ -3,22 +3,22 @@
  * core is not deterministic.
  */
 export class TraceHash {
-  private a: number;
-  private b: number;
+  private firstHalf: number;
+  private secondHalf: number;
   count: number;
 
   constructor() {
-    this.a = 0x811c9dc5;
-    this.b = 0x9e3779b9;
+    this.firstHalf = 0x811c9dc5;
+    this.secondHalf = 0x9e3779b9;
     this.count = 0;
   }
 
   mix(value: number): void {
     const low = value | 0;
-    this.a = Math.imul(this.a ^ low, 0x01000193);
-    this.a ^= this.a >>> 15;
-    this.b = Math.imul(this.b ^ (low + this.a), 0x85ebca6b);
-    this.b ^= this.b >>> 13;
+    this.firstHalf = Math.imul(this.firstHalf ^ low, 0x01000193);
+    this.firstHalf ^= this.firstHalf >>> 15;
+    this.secondHalf = Math.imul(this.secondHalf ^ (low + this.firstHalf), 0x85ebca6b);
+    this.secondHalf ^= this.secondHalf >>> 13;
     this.count++;
   }
 
@@ -27,6 +27,6 @@ export class TraceHash {
   }
 
   hex(): string {
-    return (this.a >>> 0).toString(16).padStart(8, "0") + (this.b >>> 0).toString(16).padStart(8, "0");
+    return (this.firstHalf >>> 0).toString(16).padStart(8, "0") + (this.secondHalf >>> 0).toString(16).padStart(8, "0");
   }
 }

@@ -13,7 +13,7 @@ const SOCKET_BUFFER_BYTES = 256 * 1024;
  * Byte that fills released buffers. Code that still reads such a buffer finds a batch length that
  * is too large and stops there.
  */
-export const RUBBISH = 1;
+export const POISON_BYTE = 1;
 /** Timeout of a connection attempt, in µs. */
 const CONNECT_TIMEOUT_US = 12_000_000;
 /** Time after which a connection fails if sent data is not acknowledged, in µs. */
@@ -140,7 +140,7 @@ export class Pair {
   }
 }
 
-type Parcel = { readonly bytes: Uint8Array | null; readonly reset: boolean };
+type Packet = { readonly bytes: Uint8Array | null; readonly reset: boolean };
 
 /** One end of a connection, as its process sees it. */
 class Endpoint implements Connection, ProcessResource {
@@ -157,23 +157,23 @@ class Endpoint implements Connection, ProcessResource {
   /** Chunks sent in the current turn. They are transmitted together at the end of the turn. */
   private outbox: Uint8Array[];
   private outboxBytes: number;
-  private flushPlanned: boolean;
-  private ending: boolean;
-  private paused: boolean;
-  private readonly unread: Parcel[];
+  private isFlushScheduled: boolean;
+  private isEnding: boolean;
+  private isPaused: boolean;
+  private readonly unreadPackets: Packet[];
   /**
    * Arrival time of the most recently sent data, in µs. Later data never arrives earlier, which
    * preserves the order.
    */
   private lastArrivalUs: number;
-  private readonly held: Parcel[];
-  private heldSinceUs: number;
+  private readonly blockedPackets: Packet[];
+  private blockedSinceUs: number;
   private inTransitBytes: number;
   private wasFull: boolean;
   /** Chunks received since the last call to `recycle`; null if `recycle` was never called. */
-  private latest: Uint8Array[] | null;
+  private latestChunks: Uint8Array[] | null;
   /** Chunks received between the last two calls to `recycle`. */
-  private earlier: Uint8Array[];
+  private earlierChunks: Uint8Array[];
 
   constructor(
     network: SimNetwork,
@@ -195,17 +195,17 @@ class Endpoint implements Connection, ProcessResource {
     this.remotePort = remotePort;
     this.outbox = [];
     this.outboxBytes = 0;
-    this.flushPlanned = false;
-    this.ending = false;
-    this.paused = false;
-    this.unread = [];
+    this.isFlushScheduled = false;
+    this.isEnding = false;
+    this.isPaused = false;
+    this.unreadPackets = [];
     this.lastArrivalUs = 0;
-    this.held = [];
-    this.heldSinceUs = -1;
+    this.blockedPackets = [];
+    this.blockedSinceUs = -1;
     this.inTransitBytes = 0;
     this.wasFull = false;
-    this.latest = null;
-    this.earlier = [];
+    this.latestChunks = null;
+    this.earlierChunks = [];
     process.resources.add(this);
   }
 
@@ -219,28 +219,28 @@ class Endpoint implements Connection, ProcessResource {
     if (this.closed) return;
     this.open = true;
     this.handler?.onOpen();
-    if (this.outbox.length > 0 || this.ending) this.planFlush();
+    if (this.outbox.length > 0 || this.isEnding) this.scheduleFlush();
   }
 
   send(chunks: readonly Uint8Array[]): void {
-    if (this.closed || this.ending) return;
+    if (this.closed || this.isEnding) return;
     for (const chunk of chunks) {
       this.outbox.push(chunk);
       this.outboxBytes += chunk.length;
     }
-    if (this.open) this.planFlush();
+    if (this.open) this.scheduleFlush();
   }
 
   pause(): void {
-    this.paused = true;
+    this.isPaused = true;
   }
 
   resume(): void {
-    if (!this.paused) return;
-    this.paused = false;
-    if (this.unread.length === 0) return;
-    const parcels = this.unread.splice(0);
-    for (const parcel of parcels) this.network.simulation.schedule(new Arrival(this, parcel, this.process), 1);
+    if (!this.isPaused) return;
+    this.isPaused = false;
+    if (this.unreadPackets.length === 0) return;
+    const parcels = this.unreadPackets.splice(0);
+    for (const packet of parcels) this.network.simulation.schedule(new ArrivalEvent(this, packet, this.process), 1);
   }
 
   /**
@@ -248,15 +248,15 @@ class Endpoint implements Connection, ProcessResource {
    * message into this memory, so overwriting exposes code that still reads it.
    */
   recycle(isUnused: boolean): void {
-    if (isUnused) for (const bytes of this.earlier) bytes.fill(RUBBISH);
-    this.earlier = (isUnused && this.latest) || [];
-    this.latest = [];
+    if (isUnused) for (const bytes of this.earlierChunks) bytes.fill(POISON_BYTE);
+    this.earlierChunks = (isUnused && this.latestChunks) || [];
+    this.latestChunks = [];
   }
 
   end(): void {
-    if (this.closed || this.ending) return;
-    this.ending = true;
-    if (this.open) this.planFlush();
+    if (this.closed || this.isEnding) return;
+    this.isEnding = true;
+    if (this.open) this.scheduleFlush();
     else this.fail(null, 1);
   }
 
@@ -266,9 +266,9 @@ class Endpoint implements Connection, ProcessResource {
     this.fail(null, 1);
   }
 
-  private planFlush(): void {
-    if (this.flushPlanned) return;
-    this.flushPlanned = true;
+  private scheduleFlush(): void {
+    if (this.isFlushScheduled) return;
+    this.isFlushScheduled = true;
     const process = this.process;
     if (process.inTurn) process.flushes.push(this);
     else this.network.simulation.schedule(new CallbackEvent(process, () => this.onTurnEnd()), 1);
@@ -276,7 +276,7 @@ class Endpoint implements Connection, ProcessResource {
 
   /** Transmits all chunks of the turn together. */
   onTurnEnd(): void {
-    this.flushPlanned = false;
+    this.isFlushScheduled = false;
     if (this.closed) return;
     if (this.outboxBytes > 0) {
       const bytes = this.network.allocate(this.outboxBytes);
@@ -296,26 +296,26 @@ class Endpoint implements Connection, ProcessResource {
         this.dispatch({ bytes: bytes.subarray(cut), reset: false });
       } else this.dispatch({ bytes, reset: false });
     }
-    if (this.ending) {
+    if (this.isEnding) {
       this.dispatch({ bytes: null, reset: false });
       this.fail(null, 1);
     }
   }
 
   /** Schedules the arrival of a packet at the other end, after all previous packets. */
-  private dispatch(parcel: Parcel): void {
+  private dispatch(packet: Packet): void {
     const pair = this.pair;
     if (pair === null) return;
     const network = this.network;
     const to = pair.other(this);
-    if (this.held.length > 0 || this.isBlocked(to)) {
-      this.hold(parcel);
+    if (this.blockedPackets.length > 0 || this.isBlocked(to)) {
+      this.hold(packet);
       return;
     }
     const now = network.simulation.nowUs;
     const arrival = Math.max(now + network.latencyUs(), this.lastArrivalUs + 1);
     this.lastArrivalUs = arrival;
-    network.simulation.schedule(new Transit(this, to, parcel), arrival - now);
+    network.simulation.schedule(new TransitEvent(this, to, packet), arrival - now);
   }
 
   private isBlocked(to: Endpoint): boolean {
@@ -328,16 +328,16 @@ class Endpoint implements Connection, ProcessResource {
    * Queues a packet that cannot reach the other machine. The packet is resent when the link is
    * restored, unless the connection times out first.
    */
-  hold(parcel: Parcel): void {
-    this.held.push(parcel);
-    if (this.held.length > 1) return;
+  hold(packet: Packet): void {
+    this.blockedPackets.push(packet);
+    if (this.blockedPackets.length > 1) return;
     const simulation = this.network.simulation;
     const since = simulation.nowUs;
-    this.heldSinceUs = since;
+    this.blockedSinceUs = since;
     simulation.schedule(
       new CallbackEvent(null, () => {
-        if (this.closed || this.held.length === 0 || this.heldSinceUs !== since) return;
-        this.held.length = 0;
+        if (this.closed || this.blockedPackets.length === 0 || this.blockedSinceUs !== since) return;
+        this.blockedPackets.length = 0;
         this.fail(new NetworkError("ETIMEDOUT", "sent data was never acknowledged"), 1);
       }),
       RETRANSMIT_TIMEOUT_US,
@@ -346,16 +346,16 @@ class Endpoint implements Connection, ProcessResource {
 
   resumeHeld(): void {
     const pair = this.pair;
-    if (pair === null || this.held.length === 0 || this.isBlocked(pair.other(this))) return;
+    if (pair === null || this.blockedPackets.length === 0 || this.isBlocked(pair.other(this))) return;
     const simulation = this.network.simulation;
     // The longer the link was down, the longer a real sender waits before its next retransmission.
-    const waited = simulation.nowUs - this.heldSinceUs;
+    const waited = simulation.nowUs - this.blockedSinceUs;
     const delay = this.network.random.below(Math.max(1, Math.min(waited, this.network.retransmitUsMax)));
-    const parcels = this.held.splice(0);
-    this.heldSinceUs = -1;
+    const parcels = this.blockedPackets.splice(0);
+    this.blockedSinceUs = -1;
     let arrival = Math.max(simulation.nowUs + delay + this.network.latencyUs(), this.lastArrivalUs + 1);
-    for (const parcel of parcels) {
-      simulation.schedule(new Transit(this, pair.other(this), parcel), arrival - simulation.nowUs);
+    for (const packet of parcels) {
+      simulation.schedule(new TransitEvent(this, pair.other(this), packet), arrival - simulation.nowUs);
       this.lastArrivalUs = arrival++;
     }
   }
@@ -384,26 +384,26 @@ class Endpoint implements Connection, ProcessResource {
     );
   }
 
-  onArrived(parcel: Parcel): void {
+  onArrived(packet: Packet): void {
     if (this.closed) return;
     if (this.handler === null) {
       // The kernel has accepted the connection but the program has not, so deliver the packet
       // later.
-      this.network.simulation.schedule(new Arrival(this, parcel, this.process), 10);
+      this.network.simulation.schedule(new ArrivalEvent(this, packet, this.process), 10);
       return;
     }
-    if (parcel.reset) {
+    if (packet.reset) {
       this.close(new NetworkError("ECONNRESET", "connection reset by the other side"));
       return;
     }
-    if (this.paused) {
-      this.unread.push(parcel);
+    if (this.isPaused) {
+      this.unreadPackets.push(packet);
       return;
     }
-    if (parcel.bytes === null) this.close(null);
+    if (packet.bytes === null) this.close(null);
     else {
-      this.latest?.push(parcel.bytes);
-      this.handler.onData(parcel.bytes);
+      this.latestChunks?.push(packet.bytes);
+      this.handler.onData(packet.bytes);
     }
   }
 
@@ -436,26 +436,26 @@ class Endpoint implements Connection, ProcessResource {
  * A packet in transit. If the receiving process has died, the kernel of its machine responds with a
  * reset.
  */
-class Transit extends SimEvent {
+class TransitEvent extends SimEvent {
   readonly kind: EventKind = EVENT_DATA;
   private readonly from: Endpoint;
   private readonly to: Endpoint;
-  private readonly parcel: Parcel;
+  private readonly packet: Packet;
 
-  constructor(from: Endpoint, to: Endpoint, parcel: Parcel) {
+  constructor(from: Endpoint, to: Endpoint, packet: Packet) {
     super(to.process.alive ? to.process : null);
     this.from = from;
     this.to = to;
-    this.parcel = parcel;
+    this.packet = packet;
   }
 
   override detail(): number {
-    return this.parcel.bytes === null ? -1 : this.parcel.bytes.length;
+    return this.packet.bytes === null ? -1 : this.packet.bytes.length;
   }
 
   run(): void {
-    const { from, to, parcel } = this;
-    if (parcel.bytes !== null) from.onDelivered(parcel.bytes.length);
+    const { from, to, packet } = this;
+    if (packet.bytes !== null) from.onDelivered(packet.bytes.length);
     if (!to.process.alive) {
       // The other machine no longer knows the connection, so its kernel resets it.
       if (!from.closed && to.process.machine.powered) {
@@ -463,26 +463,26 @@ class Transit extends SimEvent {
       }
       return;
     }
-    to.onArrived(parcel);
+    to.onArrived(packet);
   }
 }
 
-class Arrival extends SimEvent {
+class ArrivalEvent extends SimEvent {
   readonly kind: EventKind = EVENT_DATA;
   private readonly to: Endpoint;
-  private readonly parcel: Parcel;
+  private readonly packet: Packet;
 
-  constructor(to: Endpoint, parcel: Parcel, process: SimProcess) {
+  constructor(to: Endpoint, packet: Packet, process: SimProcess) {
     super(process);
     this.to = to;
-    this.parcel = parcel;
+    this.packet = packet;
   }
 
   override detail(): number {
-    return this.parcel.bytes === null ? -1 : this.parcel.bytes.length;
+    return this.packet.bytes === null ? -1 : this.packet.bytes.length;
   }
 
   run(): void {
-    this.to.onArrived(this.parcel);
+    this.to.onArrived(this.packet);
   }
 }

@@ -48,11 +48,11 @@ export class SimNetwork {
    * Number of faults that currently block the link from one machine to another. It is a count
    * because faults can overlap.
    */
-  private readonly cuts: number[][];
+  private readonly blockCounts: number[][];
   private nextPort: number;
-  private pairCount: number;
+  private connectionCount: number;
   private slab: Uint8Array;
-  private slabAt: number;
+  private slabOffset: number;
 
   constructor(simulation: Simulation, behaviour: NetworkBehaviour) {
     this.simulation = simulation;
@@ -63,18 +63,18 @@ export class SimNetwork {
     this.machines = [];
     this.listeners = new Map();
     this.connections = new Set();
-    this.cuts = [];
+    this.blockCounts = [];
     this.nextPort = 40000;
-    this.pairCount = 0;
+    this.connectionCount = 0;
     this.slab = new Uint8Array(SLAB_BYTES);
-    this.slabAt = 0;
+    this.slabOffset = 0;
   }
 
   addMachine(machine: Machine): void {
     assert(machine.index === this.machines.length, "machines must be added in the order of their index");
     this.machines.push(machine);
-    for (const row of this.cuts) row.push(0);
-    this.cuts.push(this.machines.map(() => 0));
+    for (const row of this.blockCounts) row.push(0);
+    this.blockCounts.push(this.machines.map(() => 0));
   }
 
   portFor(process: SimProcess): Network {
@@ -82,7 +82,7 @@ export class SimNetwork {
   }
 
   isCut(from: Machine, to: Machine): boolean {
-    return this.cuts[from.index][to.index] > 0;
+    return this.blockCounts[from.index][to.index] > 0;
   }
 
   /**
@@ -90,12 +90,12 @@ export class SimNetwork {
    * meantime arrives afterwards.
    */
   cut(from: Machine, to: Machine): void {
-    this.cuts[from.index][to.index]++;
+    this.blockCounts[from.index][to.index]++;
   }
 
   restore(from: Machine, to: Machine): void {
-    assert(this.cuts[from.index][to.index] > 0, "only a cut link can be restored");
-    this.cuts[from.index][to.index]--;
+    assert(this.blockCounts[from.index][to.index] > 0, "only a cut link can be restored");
+    this.blockCounts[from.index][to.index]--;
     this.resumeHeld();
   }
 
@@ -105,7 +105,7 @@ export class SimNetwork {
    */
   restoreAll(): void {
     this.spikeOneOf = 0;
-    for (const row of this.cuts) row.fill(0);
+    for (const row of this.blockCounts) row.fill(0);
     this.resumeHeld();
   }
 
@@ -181,7 +181,7 @@ export class SimNetwork {
 
   addPair(pair: Pair): number {
     this.connections.add(pair);
-    return ++this.pairCount;
+    return ++this.connectionCount;
   }
 
   removePair(pair: Pair): void {
@@ -194,12 +194,12 @@ export class SimNetwork {
    */
   allocate(bytes: number): Uint8Array {
     if (bytes > SLAB_BYTES / 4) return new Uint8Array(bytes);
-    if (this.slabAt + bytes > SLAB_BYTES) {
+    if (this.slabOffset + bytes > SLAB_BYTES) {
       this.slab = new Uint8Array(SLAB_BYTES);
-      this.slabAt = 0;
+      this.slabOffset = 0;
     }
-    this.slabAt += bytes;
-    return this.slab.subarray(this.slabAt - bytes, this.slabAt);
+    this.slabOffset += bytes;
+    return this.slab.subarray(this.slabOffset - bytes, this.slabOffset);
   }
 
   ephemeralPort(): number {

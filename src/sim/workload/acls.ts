@@ -23,12 +23,12 @@ const ALLOW = 3;
  */
 export class AclWorkload extends AdminChanges {
   /** Topics whose access control entry must exist. */
-  private readonly expected: Set<string>;
+  private readonly expectedTopics: Set<string>;
   private nextTopic: number;
 
   constructor(workload: Workload) {
     super(workload, "acl-admin");
-    this.expected = new Set();
+    this.expectedTopics = new Set();
     this.nextTopic = 0;
   }
 
@@ -37,16 +37,16 @@ export class AclWorkload extends AdminChanges {
   }
 
   protected change(client: ClusterClient, onDone: () => void): void {
-    const existing = [...this.expected];
+    const existing = [...this.expectedTopics];
     const isDeletion = existing.length > 0 && client.ports.random.below(5) < 2;
     const topic = isDeletion ? existing[client.ports.random.below(existing.length)] : `acl-${this.nextTopic++}`;
     // The change may take effect at any time before it is acknowledged, so the entry may or may not
     // exist until then.
-    this.expected.delete(topic);
+    this.expectedTopics.delete(topic);
     const done = (errorCode: number): void => {
       onDone();
       if (errorCode !== ErrorCode.NONE) return;
-      if (!isDeletion) this.expected.add(topic);
+      if (!isDeletion) this.expectedTopics.add(topic);
       this.world.count(isDeletion ? "ACL deleted" : "ACL created");
     };
     const failed = (): void => done(ErrorCode.REQUEST_TIMED_OUT);
@@ -76,7 +76,7 @@ export class AclWorkload extends AdminChanges {
     if (!this.isStarted) return;
     const acls = [...(this.world.checker.committed?.acls.values() ?? [])];
     const topics = new Set(acls.map(({ resourceName }) => resourceName));
-    for (const topic of this.expected) {
+    for (const topic of this.expectedTopics) {
       if (!topics.has(topic))
         throw new Violation(28, `the access control entry of ${topic} was created, but the metadata lacks it`);
     }

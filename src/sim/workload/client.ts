@@ -56,11 +56,11 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     const deadlineMs = this.ports.clock.monotonicMs() + timeoutMs;
     const pending = { api, version, onResponse: onResponse as (response: unknown) => void, onNoResponse, deadlineMs };
     this.session.send(pending, request);
-    this.watch(deadlineMs);
+    this.scheduleTimeout(deadlineMs);
   }
 
   /** Schedules the single timer that checks the deadlines of all requests. */
-  private watch(deadlineMs: number): void {
+  private scheduleTimeout(deadlineMs: number): void {
     if (this.timer !== null) {
       if (this.timerDueMs <= deadlineMs) return;
       this.timer.cancel();
@@ -75,14 +75,14 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     if (session === null || session.pending.size === 0) return;
     let earliestMs = Number.POSITIVE_INFINITY;
     for (const { deadlineMs } of session.pending.values()) earliestMs = Math.min(earliestMs, deadlineMs);
-    if (earliestMs > this.ports.clock.monotonicMs()) this.watch(earliestMs);
+    if (earliestMs > this.ports.clock.monotonicMs()) this.scheduleTimeout(earliestMs);
     else {
       session.close();
-      this.drop(session, "timeout");
+      this.dropSession(session, "timeout");
     }
   }
 
-  private drop(session: Session<PendingRequest>, why: NoResponse): void {
+  private dropSession(session: Session<PendingRequest>, why: NoResponse): void {
     this.session = null;
     for (const each of session.pending.values()) each.onNoResponse(why);
   }
@@ -99,7 +99,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   onSessionClosed(session: Session<PendingRequest>, error: NetworkError | null): void {
-    if (session === this.session) this.drop(session, error?.code === "ECONNREFUSED" ? "refused" : "disconnected");
+    if (session === this.session)
+      this.dropSession(session, error?.code === "ECONNREFUSED" ? "refused" : "disconnected");
   }
 }
 
@@ -123,7 +124,7 @@ const METADATA_VERSION = 12;
 export const FETCH_VERSION = 17;
 
 /** Returns a consumer's fetch request for one partition, without a session. */
-export function fetchRequestOf(
+export function buildFetchRequest(
   info: PartitionInfo,
   partition: number,
   fetchOffset: number,
@@ -155,7 +156,7 @@ export class ClusterClient {
   readonly links: readonly BrokerLink[];
   private readonly topics: readonly string[];
   private readonly partitions: Map<string, PartitionInfo>;
-  private refreshing: boolean;
+  private isRefreshing: boolean;
   private lastRefreshMs: number;
 
   constructor(ports: Ports, clientId: string, addresses: readonly string[], port: number, topics: readonly string[]) {
@@ -163,7 +164,7 @@ export class ClusterClient {
     this.links = addresses.map((address) => new BrokerLink(ports, clientId, address, port));
     this.topics = topics;
     this.partitions = new Map();
-    this.refreshing = false;
+    this.isRefreshing = false;
     this.lastRefreshMs = -1000;
   }
 
@@ -205,8 +206,8 @@ export class ClusterClient {
    */
   refresh(): void {
     const now = this.ports.clock.monotonicMs();
-    if (this.refreshing || now - this.lastRefreshMs < 100) return;
-    this.refreshing = true;
+    if (this.isRefreshing || now - this.lastRefreshMs < 100) return;
+    this.isRefreshing = true;
     this.lastRefreshMs = now;
     this.anyLink().send(
       Apis.Metadata,
@@ -214,11 +215,11 @@ export class ClusterClient {
       { topics: this.topics.map((name) => ({ name })), allowAutoTopicCreation: false },
       2000,
       (response) => {
-        this.refreshing = false;
+        this.isRefreshing = false;
         this.updateLeaders(response);
       },
       () => {
-        this.refreshing = false;
+        this.isRefreshing = false;
       },
     );
   }

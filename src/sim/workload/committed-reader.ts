@@ -3,9 +3,9 @@ import { Apis } from "../../core/protocol/apis.js";
 import { lastOffset } from "../../core/protocol/records/batch.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { Violation } from "../checkers/violation.js";
-import { type ClusterClient, FETCH_VERSION, fetchRequestOf } from "./client.js";
+import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
 import type { Ledger } from "./ledger.js";
-import { batchesOf, readRecords } from "./records.js";
+import { readRecords, splitBatches } from "./records.js";
 import { LEDGER } from "./transactional-producer.js";
 
 /**
@@ -58,7 +58,7 @@ export class CommittedReader {
     link.send(
       Apis.Fetch,
       FETCH_VERSION,
-      fetchRequestOf(info, this.partition, this.position, 1, 0),
+      buildFetchRequest(info, this.partition, this.position, 1, 0),
       4000,
       (response) => {
         const partition = response.responses[0]?.partitions[0];
@@ -82,7 +82,7 @@ export class CommittedReader {
 
   private readBatches(bytes: Uint8Array, abortedTransactions: readonly AbortedTransaction[]): void {
     const aborted = new AbortedBatches(abortedTransactions, this.cursor);
-    for (const batch of batchesOf(bytes)) {
+    for (const batch of splitBatches(bytes)) {
       const last = lastOffset(batch, 0);
       if (last >= this.lastStableOffset) {
         throw new Violation(

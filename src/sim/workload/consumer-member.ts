@@ -42,7 +42,7 @@ export class ConsumerProtocolMember {
   /** Link to the group's coordinator; null until the member has found the coordinator. */
   private link: BrokerLink | null;
   /** Broker id of the group's coordinator. */
-  private coordinator: number;
+  private coordinatorId: number;
   private isFindingCoordinator: boolean;
   private isHeartbeatPending: boolean;
   private isCommitPending: boolean;
@@ -53,11 +53,11 @@ export class ConsumerProtocolMember {
    */
   private needsFullHeartbeat: boolean;
   /** Whether the member's partitions have changed since its last heartbeat. */
-  private hasChanged: boolean;
+  private hasAssignmentChanged: boolean;
   /** Partitions that the member owns, by "topic id:partition". */
   private readonly owned: Map<string, OwnedPartition>;
-  private heartbeats: number;
-  private commits: number;
+  private heartbeatCount: number;
+  private commitCount: number;
 
   constructor(workload: Workload, client: ClusterClient, plan: GroupPlan, name: string, instanceId: string | null) {
     this.workload = workload;
@@ -69,17 +69,17 @@ export class ConsumerProtocolMember {
     this.generation = 0;
     this.memberId = randomUuid(client.ports.random);
     this.link = null;
-    this.coordinator = -1;
+    this.coordinatorId = -1;
     this.isFindingCoordinator = false;
     this.isHeartbeatPending = false;
     this.isCommitPending = false;
     this.isFetchPending = false;
     this.isLeaving = false;
     this.needsFullHeartbeat = true;
-    this.hasChanged = false;
+    this.hasAssignmentChanged = false;
     this.owned = new Map();
-    this.heartbeats = 0;
-    this.commits = 0;
+    this.heartbeatCount = 0;
+    this.commitCount = 0;
   }
 
   private get checker() {
@@ -93,8 +93,8 @@ export class ConsumerProtocolMember {
   onTimer(): void {
     if (this.isLeaving) return;
     this.client.ports.timers.schedule(this.plan.heartbeatMs, this);
-    this.heartbeats++;
-    if (this.heartbeats % HEARTBEATS_PER_COMMIT === 0) this.commit([...this.owned], this.generation);
+    this.heartbeatCount++;
+    if (this.heartbeatCount % HEARTBEATS_PER_COMMIT === 0) this.commit([...this.owned], this.generation);
     this.heartbeat();
     this.fetchOffsets();
   }
@@ -112,7 +112,7 @@ export class ConsumerProtocolMember {
       this.plan.name,
       ({ nodeId, host, port }) => {
         this.isFindingCoordinator = false;
-        this.coordinator = nodeId;
+        this.coordinatorId = nodeId;
         this.link = new BrokerLink(this.client.ports, this.name, host, port);
         this.heartbeat();
       },
@@ -123,7 +123,7 @@ export class ConsumerProtocolMember {
     return null;
   }
 
-  private loseCoordinator(link: BrokerLink): void {
+  private markCoordinatorUnknown(link: BrokerLink): void {
     this.needsFullHeartbeat = true;
     if (this.link === link) this.link = null;
   }
@@ -140,10 +140,10 @@ export class ConsumerProtocolMember {
       memberEpoch: generation,
       instanceId: this.instanceId,
       ...(isFullHeartbeat ? { rebalanceTimeoutMs: plan.rebalanceMs, subscribedTopicNames: [...plan.topics] } : {}),
-      topicPartitions: isFullHeartbeat || this.hasChanged ? this.ownPartitions() : null,
+      topicPartitions: isFullHeartbeat || this.hasAssignmentChanged ? this.ownedTopicPartitions() : null,
     };
     this.needsFullHeartbeat = false;
-    this.hasChanged = false;
+    this.hasAssignmentChanged = false;
     link.send(
       Apis.ConsumerGroupHeartbeat,
       1,
@@ -157,12 +157,12 @@ export class ConsumerProtocolMember {
       },
       () => {
         this.isHeartbeatPending = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
 
-  private ownPartitions(): { topicId: string; partitions: number[] }[] {
+  private ownedTopicPartitions(): { topicId: string; partitions: number[] }[] {
     const topics = new Map<string, number[]>();
     for (const { topicId, partition } of this.owned.values()) {
       topics.set(topicId, [...(topics.get(topicId) ?? []), partition]);
@@ -196,7 +196,7 @@ export class ConsumerProtocolMember {
         this.needsFullHeartbeat = true;
       }
     }
-    if (added.length > 0) this.onChanged();
+    if (added.length > 0) this.onAssignmentChanged();
     this.fetchOffsets();
     this.updatePhase();
   }
@@ -211,11 +211,11 @@ export class ConsumerProtocolMember {
       reader?.stop();
       this.owned.delete(key);
     }
-    this.onChanged();
+    this.onAssignmentChanged();
   }
 
-  private onChanged(): void {
-    this.hasChanged = true;
+  private onAssignmentChanged(): void {
+    this.hasAssignmentChanged = true;
     this.checker.consumers.onConsuming(this.plan.name, this.memberId, this.owned.keys());
     this.heartbeat();
   }
@@ -232,7 +232,7 @@ export class ConsumerProtocolMember {
     if (missing.length === 0 || link === null || this.isFetchPending || this.isLeaving) return;
     this.isFetchPending = true;
     const ticket = this.checker.beforeFetch(this.plan.name);
-    const { coordinator } = this;
+    const { coordinatorId } = this;
     const topics = missing.map(({ topic, partition }) => ({ name: topic, partitionIndexes: [partition] }));
     link.send(
       Apis.OffsetFetch,
@@ -247,7 +247,13 @@ export class ConsumerProtocolMember {
         }
         for (const { name: topic, partitions } of group.topics) {
           for (const { partitionIndex, committedOffset, metadata } of partitions) {
-            this.checker.onFetched(ticket, coordinator, `${topic}-${partitionIndex}`, committedOffset, metadata ?? "");
+            this.checker.onFetched(
+              ticket,
+              coordinatorId,
+              `${topic}-${partitionIndex}`,
+              committedOffset,
+              metadata ?? "",
+            );
             const owned = missing.find((each) => each.topic === topic && each.partition === partitionIndex);
             const isOwned = owned !== undefined && this.owned.get(`${owned.topicId}:${partitionIndex}`) === owned;
             if (isOwned && !this.isLeaving) this.startReader(owned, committedOffset);
@@ -257,7 +263,7 @@ export class ConsumerProtocolMember {
       },
       () => {
         this.isFetchPending = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -274,7 +280,7 @@ export class ConsumerProtocolMember {
     const { link, memberId } = this;
     if (link === null || epoch <= 0 || this.isCommitPending) return;
     const { name: group } = this.plan;
-    const stamp = `${memberId}|${epoch}|${++this.commits}`;
+    const stamp = `${memberId}|${epoch}|${++this.commitCount}`;
     const sent = partitions.flatMap(([, { topic, partition, reader, committed }]): SentCommit[] => {
       const offset = reader?.position ?? -1;
       if (offset < 0 || offset === committed) return [];
@@ -310,7 +316,7 @@ export class ConsumerProtocolMember {
       },
       () => {
         this.isCommitPending = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -325,7 +331,7 @@ export class ConsumerProtocolMember {
    * Stops consuming because the coordinator fenced the member, and joins again under the same
    * member id.
    */
-  private abandon(): void {
+  private onFenced(): void {
     for (const { reader } of this.owned.values()) reader?.stop();
     this.owned.clear();
     this.checker.consumers.onConsuming(this.plan.name, this.memberId, []);
@@ -339,7 +345,7 @@ export class ConsumerProtocolMember {
     switch (error) {
       case ErrorCode.NOT_COORDINATOR:
       case ErrorCode.COORDINATOR_NOT_AVAILABLE:
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
         return;
       case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
         this.needsFullHeartbeat = true;
@@ -349,12 +355,12 @@ export class ConsumerProtocolMember {
       case ErrorCode.GROUP_ID_NOT_FOUND:
         // The coordinator removed this member, and the mixed group became a classic one.
         if (this.plan.protocol !== "mixed") break;
-        this.abandon();
+        this.onFenced();
         return;
       case ErrorCode.UNKNOWN_MEMBER_ID:
       case ErrorCode.FENCED_MEMBER_EPOCH:
       case ErrorCode.FENCED_INSTANCE_ID:
-        this.abandon();
+        this.onFenced();
         return;
       case ErrorCode.UNRELEASED_INSTANCE_ID:
         // The previous process of this static member crashed, and its session has not expired yet.

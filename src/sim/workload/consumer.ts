@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import { type ClusterClient, FETCH_VERSION, fetchRequestOf } from "./client.js";
+import { buildFetchRequest, type ClusterClient, FETCH_VERSION } from "./client.js";
 import type { PartitionHistory } from "./history.js";
 import { type ReadRecord, readRecords } from "./records.js";
 import type { Workload } from "./workload.js";
@@ -76,7 +76,7 @@ export class PartitionReader {
       // A verifier reads all partitions over one connection, on which the broker responds to
       // requests in order. Its requests must not wait for new records, or they would delay each
       // other.
-      fetchRequestOf(info, this.partition, this.position, 0, this.kind === "verifies" ? 0 : 500),
+      buildFetchRequest(info, this.partition, this.position, 0, this.kind === "verifies" ? 0 : 500),
       5000,
       (response) => {
         if (response.throttleTimeMs > 0) this.workload.world.count("client throttled");

@@ -42,12 +42,12 @@ export class GroupMember {
   readonly name: string;
   private readonly instanceId: string | null;
   /** Number of partitions of each topic that the group consumes. */
-  private readonly counts: ReadonlyMap<string, number>;
+  private readonly partitionCounts: ReadonlyMap<string, number>;
   private readonly protocolName: string;
   /** Link to the group's coordinator; null until the member has found the coordinator. */
   private link: BrokerLink | null;
   /** Broker id of the group's coordinator. */
-  private coordinator: number;
+  private coordinatorId: number;
   phase: Phase;
   private memberId: string;
   generation: number;
@@ -66,8 +66,8 @@ export class GroupMember {
    * Whether the member must rejoin, because it revoked partitions that will move to other members.
    */
   private mustRejoin: boolean;
-  private heartbeats: number;
-  private commits: number;
+  private heartbeatCount: number;
+  private commitCount: number;
 
   constructor(
     workload: Workload,
@@ -82,10 +82,10 @@ export class GroupMember {
     this.plan = plan;
     this.name = name;
     this.instanceId = instanceId;
-    this.counts = counts;
+    this.partitionCounts = counts;
     this.protocolName = plan.cooperative ? "cooperative-sticky" : "roundrobin";
     this.link = null;
-    this.coordinator = -1;
+    this.coordinatorId = -1;
     this.phase = "join";
     this.memberId = "";
     this.generation = -1;
@@ -98,8 +98,8 @@ export class GroupMember {
     this.readers = new Map();
     this.committed = new Map();
     this.mustRejoin = false;
-    this.heartbeats = 0;
-    this.commits = 0;
+    this.heartbeatCount = 0;
+    this.commitCount = 0;
   }
 
   private get checker() {
@@ -116,9 +116,9 @@ export class GroupMember {
     if (this.isLeaving) return;
     this.client.ports.timers.schedule(this.plan.heartbeatMs, this);
     if (this.phase !== "run" || this.link === null) return;
-    this.heartbeats++;
+    this.heartbeatCount++;
     this.heartbeat();
-    if (this.heartbeats % HEARTBEATS_PER_COMMIT === 0) this.commit(this.generation);
+    if (this.heartbeatCount % HEARTBEATS_PER_COMMIT === 0) this.commit(this.generation);
   }
 
   private retryLater(): void {
@@ -153,7 +153,7 @@ export class GroupMember {
       this.plan.name,
       ({ nodeId, host, port }) => {
         this.isBusy = false;
-        this.coordinator = nodeId;
+        this.coordinatorId = nodeId;
         this.link = new BrokerLink(this.client.ports, this.name, host, port);
         this.step();
       },
@@ -164,7 +164,7 @@ export class GroupMember {
     );
   }
 
-  private loseCoordinator(link: BrokerLink): void {
+  private markCoordinatorUnknown(link: BrokerLink): void {
     if (this.link !== link) return;
     this.link = null;
     this.retryLater();
@@ -198,7 +198,7 @@ export class GroupMember {
       },
       () => {
         this.isBusy = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -213,7 +213,7 @@ export class GroupMember {
     // The coordinator converts a classic group to the consumer protocol only if its assignments
     // have no user data.
     const stamp = this.plan.protocol === "mixed" ? "" : unique;
-    this.assignments = isLeader ? assign(this.counts, response.members, this.plan.cooperative, stamp) : [];
+    this.assignments = isLeader ? assign(this.partitionCounts, response.members, this.plan.cooperative, stamp) : [];
     this.phase = "sync";
     this.step();
   }
@@ -245,7 +245,7 @@ export class GroupMember {
       () => {
         this.isBusy = false;
         this.phase = "join";
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -312,7 +312,7 @@ export class GroupMember {
       },
       (error) => {
         this.isBusy = false;
-        if (error === null) this.loseCoordinator(link);
+        if (error === null) this.markCoordinatorUnknown(link);
         else this.onError("offsets", error, link);
       },
     );
@@ -325,7 +325,7 @@ export class GroupMember {
     onFailed: (error: number | null) => void,
   ): void {
     const ticket = this.checker.beforeFetch(this.plan.name);
-    const { coordinator } = this;
+    const { coordinatorId } = this;
     const topics = partitions.map(({ topic, partition }) => ({ name: topic, partitionIndexes: [partition] }));
     link.send(
       Apis.OffsetFetch,
@@ -343,7 +343,7 @@ export class GroupMember {
           for (const { partitionIndex, committedOffset, metadata } of found) {
             const partition = `${name}-${partitionIndex}`;
             offsets.set(partition, committedOffset);
-            this.checker.onFetched(ticket, coordinator, partition, committedOffset, metadata ?? "");
+            this.checker.onFetched(ticket, coordinatorId, partition, committedOffset, metadata ?? "");
           }
         }
         onRead(offsets);
@@ -407,7 +407,7 @@ export class GroupMember {
       },
       () => {
         this.isHeartbeatPending = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -422,7 +422,7 @@ export class GroupMember {
     const isCurrent = generation === this.generation;
     if (isCurrent && this.isCommitPending) return;
     const { name: group } = this.plan;
-    const stamp = `${this.memberId}|${generation}|${++this.commits}`;
+    const stamp = `${this.memberId}|${generation}|${++this.commitCount}`;
     const sent: SentCommit[] = [];
     const topics: {
       name: string;
@@ -462,12 +462,12 @@ export class GroupMember {
         if (error !== 0) this.workload.world.count(`commit: ${errorName(error)}`);
         if (!isCurrent || generation !== this.generation || this.phase !== "run") return;
         if (error !== 0) this.onError("commit", error, link);
-        else this.verify(link);
+        else this.verifyOffsets(link);
       },
       () => {
         if (!isCurrent) return;
         this.isCommitPending = false;
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
       },
     );
   }
@@ -480,8 +480,8 @@ export class GroupMember {
   }
 
   /** Occasionally fetches the committed offsets, so that the checker can verify them. */
-  private verify(link: BrokerLink): void {
-    if (this.commits % COMMITS_PER_VERIFICATION !== 0 || this.owned.size === 0) return;
+  private verifyOffsets(link: BrokerLink): void {
+    if (this.commitCount % COMMITS_PER_VERIFICATION !== 0 || this.owned.size === 0) return;
     this.fetchOffsets(
       link,
       [...this.owned.values()],
@@ -499,7 +499,7 @@ export class GroupMember {
     if (isTransient && this.phase === "sync") this.phase = "join";
     switch (recovery) {
       case "find-coordinator":
-        this.loseCoordinator(link);
+        this.markCoordinatorUnknown(link);
         return;
       case "retry":
         this.retryLater();

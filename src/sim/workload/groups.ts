@@ -20,8 +20,8 @@ interface Member {
 }
 
 /** A slot for one member of a group. The member can stop and restart several times. */
-interface Seat {
-  readonly group: GroupSeats;
+interface MemberSlot {
+  readonly group: GroupSlots;
   readonly name: string;
   readonly instanceId: string | null;
   process: SimProcess | null;
@@ -30,11 +30,11 @@ interface Seat {
   changeCount: number;
 }
 
-interface GroupSeats {
+interface GroupSlots {
   readonly plan: GroupPlan;
   /** Number of partitions of each topic that the group consumes. */
   readonly counts: ReadonlyMap<string, number>;
-  readonly seats: Seat[];
+  readonly slots: MemberSlot[];
   /** Virtual time at which the group was last seen to be stable, in µs; −1 if never. */
   stableAtUs: number;
 }
@@ -46,7 +46,7 @@ interface GroupSeats {
 export class GroupWorkload {
   private readonly world: World;
   private readonly workload: Workload;
-  private readonly groups: GroupSeats[];
+  private readonly groups: GroupSlots[];
   private healedAtUs: number;
 
   constructor(workload: Workload) {
@@ -57,11 +57,11 @@ export class GroupWorkload {
     this.groups = groups.map((plan) => {
       const consumed = topics.filter(({ name }) => plan.topics.includes(name));
       const counts = new Map(consumed.map(({ name, partitions }) => [name, partitions]));
-      const group: GroupSeats = { plan, counts, seats: [], stableAtUs: -1 };
+      const group: GroupSlots = { plan, counts, slots: [], stableAtUs: -1 };
       for (let i = 0; i < plan.members; i++) {
         const name = `${plan.name}-m${i}`;
         const instanceId = i < plan.staticMembers ? name : null;
-        group.seats.push({ group, name, instanceId, process: null, member: null, changeCount: 0 });
+        group.slots.push({ group, name, instanceId, process: null, member: null, changeCount: 0 });
       }
       return group;
     });
@@ -70,59 +70,59 @@ export class GroupWorkload {
   start(): void {
     const { world } = this;
     for (const group of this.groups) {
-      for (const seat of group.seats) this.startMember(seat);
+      for (const slot of group.slots) this.startMember(slot);
       for (const fault of group.plan.faults) {
-        world.later(fault.atMs * 1000, () => this.apply(group.seats[fault.member], fault));
+        world.later(fault.atMs * 1000, () => this.injectFault(group.slots[fault.member], fault));
       }
     }
     if (this.groups.length === 0) return;
     world.later(world.scenario.chaosToMs * 1000, () => {
       this.healedAtUs = world.simulation.nowUs;
-      for (const { seats } of this.groups) {
-        for (const seat of seats) {
-          if (seat.process !== null) world.simulation.unstall(seat.process);
-          this.startMember(seat);
+      for (const { slots } of this.groups) {
+        for (const slot of slots) {
+          if (slot.process !== null) world.simulation.unstall(slot.process);
+          this.startMember(slot);
         }
       }
     });
   }
 
-  private startMember(seat: Seat): void {
-    if (seat.process !== null) return;
+  private startMember(slot: MemberSlot): void {
+    if (slot.process !== null) return;
     const { simulation, clientMachines } = this.world;
-    const process = simulation.startProcess(clientMachines[seat.changeCount % 2], seat.name);
-    const client = this.workload.clientFor(process, seat.name);
-    const { plan, counts } = seat.group;
+    const process = simulation.startProcess(clientMachines[slot.changeCount % 2], slot.name);
+    const client = this.workload.clientFor(process, slot.name);
+    const { plan, counts } = slot.group;
     const isConsumer =
-      plan.protocol === "consumer" || (plan.protocol === "mixed" && seat.group.seats.indexOf(seat) % 2 === 0);
+      plan.protocol === "consumer" || (plan.protocol === "mixed" && slot.group.slots.indexOf(slot) % 2 === 0);
     const member: Member = isConsumer
-      ? new ConsumerProtocolMember(this.workload, client, plan, seat.name, seat.instanceId)
-      : new GroupMember(this.workload, client, plan, seat.name, seat.instanceId, counts);
-    seat.process = process;
-    seat.member = member;
-    seat.changeCount++;
+      ? new ConsumerProtocolMember(this.workload, client, plan, slot.name, slot.instanceId)
+      : new GroupMember(this.workload, client, plan, slot.name, slot.instanceId, counts);
+    slot.process = process;
+    slot.member = member;
+    slot.changeCount++;
     simulation.runAs(process, () => member.start());
   }
 
-  private stopMember(seat: Seat): void {
-    seat.member?.stop?.();
-    if (seat.process !== null) this.world.simulation.killProcess(seat.process, false);
-    seat.process = null;
-    seat.member = null;
-    seat.changeCount++;
+  private stopMember(slot: MemberSlot): void {
+    slot.member?.stop?.();
+    if (slot.process !== null) this.world.simulation.killProcess(slot.process, false);
+    slot.process = null;
+    slot.member = null;
+    slot.changeCount++;
   }
 
-  private apply(seat: Seat, fault: MemberFault): void {
+  private injectFault(slot: MemberSlot, fault: MemberFault): void {
     const { world } = this;
-    const { process, member } = seat;
+    const { process, member } = slot;
     if (process === null || member === null || process.stalled) return;
-    world.note(`member ${seat.name}: ${fault.kind} for ${fault.durationMs} ms`);
+    world.note(`member ${slot.name}: ${fault.kind} for ${fault.durationMs} ms`);
     world.count(`member: ${fault.kind}`);
     const later = (body: () => void) => world.later(fault.durationMs * 1000, body);
     switch (fault.kind) {
       case "crash":
-        this.stopMember(seat);
-        later(() => this.startMember(seat));
+        this.stopMember(slot);
+        later(() => this.startMember(slot));
         return;
       case "stall":
         world.simulation.stall(process);
@@ -133,8 +133,8 @@ export class GroupWorkload {
           member.leave(() => {
             // Wait for the end of the current turn, so that no handler is interrupted.
             world.later(1, () => {
-              if (seat.process === process) this.stopMember(seat);
-              later(() => this.startMember(seat));
+              if (slot.process === process) this.stopMember(slot);
+              later(() => this.startMember(slot));
             });
           });
         });
@@ -153,9 +153,9 @@ export class GroupWorkload {
    * Describes why a group is not stable, or returns null if it is. All members must consume in the
    * same generation. A group on the consumer protocol must also have settled in its log.
    */
-  private describeUnstable({ plan, counts, seats }: GroupSeats): string | null {
-    const generation = seats[0].member?.generation;
-    if (!seats.every(({ member }) => member?.phase === "run" && member.generation === generation))
+  private describeUnstable({ plan, counts, slots }: GroupSlots): string | null {
+    const generation = slots[0].member?.generation;
+    if (!slots.every(({ member }) => member?.phase === "run" && member.generation === generation))
       return `its ${plan.members} members are not in the same generation`;
     if (plan.protocol === "classic") return null;
     return this.world.checker.groups.describeUnsettled(plan.name, plan.members, allPartitions(counts).map(nameOf));

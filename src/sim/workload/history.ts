@@ -80,7 +80,7 @@ export class History {
     return history;
   }
 
-  private truthOf(history: PartitionHistory): PartitionChecker | null {
+  private partitionChecker(history: PartitionHistory): PartitionChecker | null {
     history.truth ??= this.world.checker.checkerNamed(history.topic, history.partition);
     return history.truth;
   }
@@ -92,51 +92,59 @@ export class History {
 
   /** Called when values are acknowledged. `offset` is that of the first value, or −1 if unknown. */
   onAcknowledged(history: PartitionHistory, values: readonly string[], offset: number): void {
-    const truth = this.truthOf(history);
+    const truth = this.partitionChecker(history);
     const tainted = truth?.tainted ?? false;
     if (truth !== null && !tainted && offset >= 0 && offset + values.length > truth.trueHighWatermark) {
-      throw violationIn(
+      throw partitionViolation(
         history,
         1,
         `offsets ${offset} to ${offset + values.length - 1} were acknowledged, but the true high watermark is ${truth.trueHighWatermark}`,
       );
     }
     values.forEach((value, i) => {
-      if (!history.sent.has(value)) throw violationIn(history, 30, `${value} was acknowledged but never sent`);
+      if (!history.sent.has(value)) throw partitionViolation(history, 30, `${value} was acknowledged but never sent`);
       const valueOffset = offset < 0 ? -1 : offset + i;
       history.acknowledged.set(value, valueOffset);
       const seenAt = history.offsetByValue.get(value);
       if (!tainted && valueOffset >= 0 && seenAt !== undefined && seenAt !== valueOffset) {
-        throw violationIn(history, 16, `${value} was acknowledged at ${valueOffset} but is at ${seenAt}`);
+        throw partitionViolation(history, 16, `${value} was acknowledged at ${valueOffset} but is at ${seenAt}`);
       }
     });
   }
 
   /** Called when a consumer reads a record from a broker. */
   onRead(history: PartitionHistory, offset: number, value: string, broker: number): void {
-    const truth = this.truthOf(history);
+    const truth = this.partitionChecker(history);
     if (truth?.tainted) return;
     const before = history.valueByOffset.get(offset);
     if (before !== undefined) {
       if (before === value) return;
-      throw violationIn(history, 10, `offset ${offset} contained ${before}, but now broker ${broker} serves ${value}`);
+      throw partitionViolation(
+        history,
+        10,
+        `offset ${offset} contained ${before}, but now broker ${broker} serves ${value}`,
+      );
     }
     if (!history.sent.has(value))
-      throw violationIn(history, 30, `broker ${broker} serves ${value}, which was never sent`);
+      throw partitionViolation(history, 30, `broker ${broker} serves ${value}, which was never sent`);
     const valueOffset = history.offsetByValue.get(value);
     if (valueOffset !== undefined) {
-      throw violationIn(history, 16, `${value} exists twice, at ${valueOffset} and at ${offset} (broker ${broker})`);
+      throw partitionViolation(
+        history,
+        16,
+        `${value} exists twice, at ${valueOffset} and at ${offset} (broker ${broker})`,
+      );
     }
     const acknowledged = history.acknowledged.get(value);
     if (acknowledged !== undefined && acknowledged >= 0 && acknowledged !== offset) {
-      throw violationIn(
+      throw partitionViolation(
         history,
         30,
         `${value} was acknowledged at ${acknowledged}, but broker ${broker} serves it at ${offset}`,
       );
     }
     if (truth !== null && offset >= truth.trueHighWatermark) {
-      throw violationIn(
+      throw partitionViolation(
         history,
         10,
         `broker ${broker} serves offset ${offset}, but the true high watermark is ${truth.trueHighWatermark}`,
@@ -177,7 +185,7 @@ export class History {
       let ageMs = nowMs - sentMs;
       for (const { atMs, ms } of skipped.skips) if (atMs > sentMs) ageMs += ms;
       if (ageMs > retentionMs) continue;
-      throw violationIn(
+      throw partitionViolation(
         history,
         29,
         `${value} at ${offset} was deleted within ${Math.round(ageMs / 1000)} s of being sent`,
@@ -191,13 +199,13 @@ export class History {
    */
   onReadToEnd(topic: string, partition: number, start: number, end: number): void {
     const history = this.of(topic, partition);
-    if (this.truthOf(history)?.tainted) return;
+    if (this.partitionChecker(history)?.tainted) return;
     this.checkRetention(history, start);
     for (const [value, offset] of history.acknowledged) {
       const valueOffset = history.offsetByValue.get(value);
       if (valueOffset !== undefined) continue;
       if (offset >= 0 ? offset < Math.max(start, history.deletedBelow) : start > 0) continue;
-      throw violationIn(history, 30, `${value}, acknowledged at ${offset}, is not in [${start}, ${end})`);
+      throw partitionViolation(history, 30, `${value}, acknowledged at ${offset}, is not in [${start}, ${end})`);
     }
     this.checkOrder(history, Math.max(start, history.deletedBelow));
   }
@@ -216,13 +224,17 @@ export class History {
       const number = Number.parseInt(value.slice(colon + 1), 10);
       const before = last.get(lane);
       if (before !== undefined && number !== before + 1) {
-        throw violationIn(history, 16, `at offset ${offset}, the values of ${lane} jump from ${before} to ${number}`);
+        throw partitionViolation(
+          history,
+          16,
+          `at offset ${offset}, the values of ${lane} jump from ${before} to ${number}`,
+        );
       }
       last.set(lane, number);
     }
   }
 }
 
-function violationIn(history: PartitionHistory, invariant: number, what: string): Violation {
+function partitionViolation(history: PartitionHistory, invariant: number, what: string): Violation {
   return new Violation(invariant, `${history.name}: ${what}`, history.name);
 }

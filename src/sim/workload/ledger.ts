@@ -39,7 +39,7 @@ export class Ledger {
   }
 
   /** Returns the transaction of a value, which has the form `<transaction>/<number>`. */
-  private entryOf(value: string): LedgerEntry {
+  private findEntry(value: string): LedgerEntry {
     const entry = this.entries.get(value.slice(0, value.indexOf("/")));
     if (entry === undefined) throw new Violation(30, `ledger: ${value} is served but was never sent`);
     return entry;
@@ -47,7 +47,7 @@ export class Ledger {
 
   /** Called when a read_committed consumer reads a value. */
   onRead(partition: number, value: string): void {
-    const entry = this.entryOf(value);
+    const entry = this.findEntry(value);
     if (!entry.isCommitRequested) {
       throw new Violation(
         19,
@@ -64,7 +64,7 @@ export class Ledger {
     read.forEach((values, partition) => {
       const byEntry = new Map<LedgerEntry, string[]>();
       for (const value of values) {
-        const entry = this.entryOf(value);
+        const entry = this.findEntry(value);
         const found = byEntry.get(entry);
         if (found === undefined) byEntry.set(entry, [value]);
         else found.push(value);

@@ -41,7 +41,7 @@ export class ProducerLane {
   private producerEpoch: number;
   private nextSequence: number;
   private nextValue: number;
-  private nextNumber: number;
+  private nextBatchNumber: number;
   private readonly queue: Batch[];
   private inFlightCount: number;
   /**
@@ -49,7 +49,7 @@ export class ProducerLane {
    */
   private isDraining: boolean;
   private backoffUntilMs: number;
-  private failures: number;
+  private consecutiveFailures: number;
   private isRequestingId: boolean;
 
   constructor(workload: Workload, client: ClusterClient, topic: string, partition: number, name: string) {
@@ -63,12 +63,12 @@ export class ProducerLane {
     this.producerEpoch = -1;
     this.nextSequence = 0;
     this.nextValue = 0;
-    this.nextNumber = 0;
+    this.nextBatchNumber = 0;
     this.queue = [];
     this.inFlightCount = 0;
     this.isDraining = false;
     this.backoffUntilMs = 0;
-    this.failures = 0;
+    this.consecutiveFailures = 0;
     this.isRequestingId = false;
   }
 
@@ -86,7 +86,7 @@ export class ProducerLane {
     const values: string[] = [];
     for (let i = 0; i < count; i++) values.push(`${this.name}:${this.nextValue++}${".".repeat(pad)}`);
     this.queue.push({
-      number: this.nextNumber++,
+      number: this.nextBatchNumber++,
       baseSequence: this.nextSequence,
       values,
       bytes: writeBatch({
@@ -158,7 +158,7 @@ export class ProducerLane {
       this.retryAfterBackoff();
     } else if (error === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch !== this.queue[0]) {
       this.retryAfterBackoff(); // An earlier batch was not appended.
-    } else this.onUnexpected(batch, error);
+    } else this.onUnexpectedError(batch, error);
     this.sendBatches();
   }
 
@@ -177,14 +177,14 @@ export class ProducerLane {
       }
     }
     this.queue.splice(at, 1);
-    this.failures = 0;
+    this.consecutiveFailures = 0;
     if (batch.attempts > 1) this.workload.world.count("retry acknowledged");
     if (offset < 0) this.workload.world.count("duplicate acknowledged without its offset");
     this.workload.history.onAcknowledged(this.history, batch.values, offset);
     this.workload.onAcknowledged();
   }
 
-  private onUnexpected(batch: Batch, error: number): void {
+  private onUnexpectedError(batch: Batch, error: number): void {
     const truth = this.workload.world.checker.checkerNamed(this.topic, this.partition);
     if (truth?.tainted) {
       // The partition may have lost the producer state along with its records, so start over with a
@@ -212,7 +212,7 @@ export class ProducerLane {
 
   private retryAfterBackoff(): void {
     this.isDraining = this.inFlightCount > 0;
-    const wait = Math.min(BACKOFF_MAX_MS, BACKOFF_MS * 2 ** this.failures++);
+    const wait = Math.min(BACKOFF_MAX_MS, BACKOFF_MS * 2 ** this.consecutiveFailures++);
     this.backOff(wait / 2 + this.client.ports.random.below(wait));
   }
 

@@ -16,12 +16,12 @@ const THROTTLED = ["producer-0", "consumer-0"];
  */
 export class QuotaWorkload extends AdminChanges {
   /** Users whose quota must exist. */
-  private readonly expected: string[];
+  private readonly expectedUsers: string[];
   private nextUser: number;
 
   constructor(workload: Workload) {
     super(workload, "quota-admin");
-    this.expected = [];
+    this.expectedUsers = [];
     this.nextUser = 0;
   }
 
@@ -42,7 +42,7 @@ export class QuotaWorkload extends AdminChanges {
     }
     const user = `user-${this.nextUser++}`;
     const isSet = (): void => {
-      this.expected.push(user);
+      this.expectedUsers.push(user);
       world.count("quota set");
     };
     this.send(client, [entry("user", user, 1000)], isSet, onDone);
@@ -67,7 +67,7 @@ export class QuotaWorkload extends AdminChanges {
     if (!this.isStarted) return;
     const quotas = [...(this.world.checker.committed?.clientQuotas.values() ?? [])];
     const users = new Set(quotas.map(({ entity }) => entity[0].entityName));
-    for (const user of this.expected) {
+    for (const user of this.expectedUsers) {
       if (!users.has(user)) throw new Violation(28, `the quota of ${user} was set, but the metadata lacks it`);
     }
   }

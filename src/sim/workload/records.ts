@@ -50,7 +50,7 @@ export function writeBatch(plan: BatchPlan): Uint8Array {
 }
 
 /** Returns the complete batches in `bytes`. */
-export function batchesOf(bytes: Uint8Array): Uint8Array[] {
+export function splitBatches(bytes: Uint8Array): Uint8Array[] {
   const batches: Uint8Array[] = [];
   for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
     const end = at + 12 + readInt32(bytes, at + 8);
@@ -99,7 +99,7 @@ function readBatchRecords(bytes: Uint8Array, at: number, into: ReadRecord[], fro
       const keyLength = readVarint(bytes);
       if (keyLength > 0) cursor.at += keyLength;
       const valueLength = readVarint(bytes);
-      into.push({ offset, value: textOf(bytes, cursor.at, cursor.at + valueLength) });
+      into.push({ offset, value: decodeString(bytes, cursor.at, cursor.at + valueLength) });
     }
     cursor.at = end;
   }
@@ -109,7 +109,7 @@ function readBatchRecords(bytes: Uint8Array, at: number, into: ReadRecord[], fro
  * Decodes bytes into a string in one call. A string built character by character is slow as a map
  * key, because every map lookup has to walk its parts.
  */
-function textOf(bytes: Uint8Array, from: number, to: number): string {
+function decodeString(bytes: Uint8Array, from: number, to: number): string {
   return String.fromCharCode.apply(null, bytes.subarray(from, to) as unknown as number[]);
 }
 

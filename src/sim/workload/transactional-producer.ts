@@ -40,12 +40,12 @@ export class TransactionalProducer {
   /** Number of earlier producers with the same transactional id. */
   readonly incarnation: number;
   private readonly random: SeededRandom;
-  private coordinator: number;
-  private groupCoordinator: number;
+  private coordinatorId: number;
+  private groupCoordinatorId: number;
   private producerId: number;
   private producerEpoch: number;
   private sequences: Map<number, number>;
-  private transactions: number;
+  private transactionCount: number;
   private entry: LedgerEntry | null;
   private startedAtUs: number;
   /** Total skipped time when the transaction began, in ms. */
@@ -65,12 +65,12 @@ export class TransactionalProducer {
     this.incarnation = incarnation;
     this.isOver = false;
     this.random = new SeededRandom(client.ports.random.below(1 << 30));
-    this.coordinator = -1;
-    this.groupCoordinator = -1;
+    this.coordinatorId = -1;
+    this.groupCoordinatorId = -1;
     this.producerId = -1;
     this.producerEpoch = -1;
     this.sequences = new Map();
-    this.transactions = 0;
+    this.transactionCount = 0;
     this.entry = null;
     this.startedAtUs = 0;
     this.skippedMsAtStart = 0;
@@ -113,10 +113,10 @@ export class TransactionalProducer {
     onDone: (error: number, response: ResponseOf<A>) => void,
   ): void {
     const retry = () => this.request(api, version, body, errorOf, onDone);
-    const link = this.client.link(this.coordinator);
+    const link = this.client.link(this.coordinatorId);
     if (link === null) {
       const found = (nodeId: number) => {
-        this.coordinator = nodeId;
+        this.coordinatorId = nodeId;
         retry();
       };
       this.findCoordinator(1, this.plan.name, found, retry);
@@ -130,14 +130,14 @@ export class TransactionalProducer {
       (response) => {
         const error = errorOf(response);
         this.world.count(`${api.name}: ${errorName(error)}`);
-        if (error === ErrorCode.NOT_COORDINATOR) this.coordinator = -1;
+        if (error === ErrorCode.NOT_COORDINATOR) this.coordinatorId = -1;
         if (error === ErrorCode.COORDINATOR_NOT_AVAILABLE) this.isUncertain = true;
         if (isRetried(error)) this.later(retry);
         else onDone(error, response);
       },
       () => {
         this.isUncertain = true;
-        this.coordinator = -1;
+        this.coordinatorId = -1;
         this.later(retry);
       },
     );
@@ -154,7 +154,7 @@ export class TransactionalProducer {
         if (error !== 0) throw new Violation(31, `${this.plan.name}: InitProducerId failed with ${errorName(error)}`);
         this.setProducerId(producerId, producerEpoch);
         this.isUncertain = false;
-        this.startNext();
+        this.startNextTransaction();
       },
     );
   }
@@ -165,7 +165,7 @@ export class TransactionalProducer {
     this.producerEpoch = producerEpoch;
   }
 
-  private startNext(): void {
+  private startNextTransaction(): void {
     this.entry = null;
     if (this.isStopping) this.isOver = true;
     else this.later(() => this.begin(), 600);
@@ -174,7 +174,7 @@ export class TransactionalProducer {
   private begin(): void {
     const { random } = this;
     const { name, partitions, isV2 } = this.plan;
-    const entry = this.ledger.begin(`${name}.${this.incarnation}.${this.transactions++}`);
+    const entry = this.ledger.begin(`${name}.${this.incarnation}.${this.transactionCount++}`);
     this.entry = entry;
     this.startedAtUs = this.world.simulation.nowUs;
     this.skippedMsAtStart = this.world.skipped.totalMs;
@@ -284,17 +284,17 @@ export class TransactionalProducer {
   private sendOffset(onDone: (error: number) => void): void {
     const retry = () => this.sendOffset(onDone);
     const { name } = this.plan;
-    const link = this.client.link(this.groupCoordinator);
+    const link = this.client.link(this.groupCoordinatorId);
     if (link === null) {
       const found = (nodeId: number) => {
-        this.groupCoordinator = nodeId;
+        this.groupCoordinatorId = nodeId;
         retry();
       };
       this.findCoordinator(0, name, found, retry);
       return;
     }
     const entry = this.entry as LedgerEntry;
-    entry.offset = this.incarnation * 1_000_000 + this.transactions;
+    entry.offset = this.incarnation * 1_000_000 + this.transactionCount;
     const committed = { partitionIndex: 0, committedOffset: entry.offset, committedMetadata: "" };
     const topics = [{ name: LEDGER, partitions: [committed] }];
     link.send(
@@ -305,12 +305,12 @@ export class TransactionalProducer {
       ({ topics: [topic] }) => {
         const { errorCode } = topic.partitions[0];
         this.world.count(`TxnOffsetCommit: ${errorName(errorCode)}`);
-        if (errorCode === ErrorCode.NOT_COORDINATOR) this.groupCoordinator = -1;
+        if (errorCode === ErrorCode.NOT_COORDINATOR) this.groupCoordinatorId = -1;
         if (isRetried(errorCode)) this.later(retry, 100);
         else onDone(errorCode);
       },
       () => {
-        this.groupCoordinator = -1;
+        this.groupCoordinatorId = -1;
         this.later(retry, 100);
       },
     );
@@ -353,8 +353,8 @@ export class TransactionalProducer {
         } else if (error === 0) this.world.count("transaction aborted");
         if (error === 0 && this.plan.isV2) {
           this.setProducerId(producerId, producerEpoch);
-          this.startNext();
-        } else if (error === 0 && !this.isUncertain && isCommit) this.startNext();
+          this.startNextTransaction();
+        } else if (error === 0 && !this.isUncertain && isCommit) this.startNextTransaction();
         else this.startOver(error);
       },
     );

@@ -53,16 +53,16 @@ export class Workload {
   private verifiers: PartitionReader[];
   private readonly producerIds: Set<number>;
   /** Prefix of the producers' names, which must be unique in a run. */
-  private readonly prefix: string;
+  private readonly producerNamePrefix: string;
   private topicsReady: boolean;
-  private extraTopics: number;
+  private extraTopicCount: number;
   private readonly clients: ClusterClient[];
   /**
    * Number of batches that had been acknowledged shortly after healing; −1 until then. More batches
    * must be acknowledged afterwards.
    */
   private acknowledgedAfterHealing: number;
-  private producing: boolean;
+  private isProducing: boolean;
 
   constructor(world: World, earlier?: EarlierClients) {
     this.world = world;
@@ -73,16 +73,16 @@ export class Workload {
     this.quotas = new QuotaWorkload(this);
     this.inFlight = world.scenario.inFlight;
     this.acknowledged = earlier?.workload.acknowledged ?? 0;
-    this.prefix = earlier === undefined ? "" : "restored/";
+    this.producerNamePrefix = earlier === undefined ? "" : "restored/";
     this.lanes = [];
     this.readers = [];
     this.verifiers = [];
     this.producerIds = earlier?.workload.producerIds ?? new Set();
     this.topicsReady = false;
-    this.extraTopics = 0;
+    this.extraTopicCount = 0;
     this.clients = [];
     this.acknowledgedAfterHealing = -1;
-    this.producing = true;
+    this.isProducing = true;
     this.adminProcess = world.simulation.startProcess(world.clientMachines[0], "admin");
     this.clientProcess = world.simulation.startProcess(world.clientMachines[1], "client");
     this.admin = this.newClient(this.adminProcess, "admin");
@@ -129,7 +129,9 @@ export class Workload {
     for (let i = 0; i < scenario.producers; i++) {
       const client = this.newClient(this.clientProcess, `producer-${i}`);
       for (const { topic, partition } of partitions) {
-        this.lanes.push(new ProducerLane(this, client, topic, partition, `${this.prefix}p${i}/${topic}-${partition}`));
+        this.lanes.push(
+          new ProducerLane(this, client, topic, partition, `${this.producerNamePrefix}p${i}/${topic}-${partition}`),
+        );
       }
     }
     for (let i = 0; i < scenario.consumers; i++) {
@@ -150,7 +152,7 @@ export class Workload {
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
     const everyUs = Math.floor(1_000_000 / scenario.batchesPerSecond);
     const tick = () => {
-      if (!this.producing) return;
+      if (!this.isProducing) return;
       this.world.later(Math.floor((everyUs * (0.5 + random.fraction())) / (this.isBehind() ? 8 : 1)), tick);
       if (this.lanes.length === 0) return;
       const lane = random.pick(this.lanes);
@@ -159,13 +161,13 @@ export class Workload {
       this.run(() => lane.produce(count, pad));
     };
     this.world.later(FIRST_BATCH_US, tick);
-    this.at((scenario.chaosToMs + 6000) * 1000, () => {
+    this.runAt((scenario.chaosToMs + 6000) * 1000, () => {
       this.acknowledgedAfterHealing = this.acknowledged;
     });
-    this.at(scenario.endMs * 1000 - LAST_BATCH_US, () => {
-      this.producing = false;
+    this.runAt(scenario.endMs * 1000 - LAST_BATCH_US, () => {
+      this.isProducing = false;
     });
-    this.at((scenario.endMs - 7000) * 1000, () => this.startVerifiers(partitions));
+    this.runAt((scenario.endMs - 7000) * 1000, () => this.startVerifiers(partitions));
   }
 
   /**
@@ -190,7 +192,7 @@ export class Workload {
   }
 
   /** Runs `body` at a virtual time of the run, in µs, unless the clients have stopped by then. */
-  private at(timeUs: number, body: () => void): void {
+  private runAt(timeUs: number, body: () => void): void {
     this.world.later(timeUs - this.world.simulation.nowUs, () => {
       if (this.clientProcess.alive) body();
     });
@@ -203,7 +205,7 @@ export class Workload {
 
   /** Stops all clients because the cluster is being restored. */
   end(): void {
-    this.producing = false;
+    this.isProducing = false;
     for (const process of [this.adminProcess, this.clientProcess]) this.world.simulation.killProcess(process, false);
   }
 
@@ -298,7 +300,7 @@ export class Workload {
 
   createExtraTopic(choice: number): boolean {
     if (!this.topicsReady) return false;
-    const name = `extra-${this.extraTopics++}`;
+    const name = `extra-${this.extraTopicCount++}`;
     this.runAdmin(() => {
       this.admin.anyLink().send(
         Apis.CreateTopics,
