@@ -12,7 +12,7 @@ import { clearScratch, removeScratch } from "./scratch.mjs";
  * Time limit for each test file, in ms. It is several times the duration of the longest file, but
  * less than the time limits in CI, so that a hanging file is reported by name.
  */
-const FILE_MS_MAX = 420_000;
+const FILE_TIMEOUT_MS = 420_000;
 
 /**
  * Duration above which a test file is listed, in ms. These files are the first candidates for
@@ -36,7 +36,7 @@ const LONG_SIMULATIONS = /^test\/sim\/(planted|production|raft|raft-voters|silen
  * The test suites. `npm test` runs those that are `quick`. `needs` names the tools that a suite
  * requires. If a tool is missing, the suite fails in CI (CI=true). Elsewhere, the suite is reported
  * as skipped with the reason, or runs without the tool if `optionalNeeds` is set. `concurrency` is
- * the number of test files that run in parallel, and `fileMsMax` is the time limit for each file.
+ * the number of test files that run in parallel, and `fileTimeoutMs` is the time limit for each file.
  * `environment` is added to the environment of this process.
  */
 const SUITES = [
@@ -53,7 +53,7 @@ const SUITES = [
     name: "sim",
     quick: false,
     // These tests need a lot of CPU time, and in CI they share the processor with other steps.
-    fileMsMax: 1_200_000,
+    fileTimeoutMs: 1_200_000,
     files: (path) => LONG_SIMULATIONS.test(path),
   },
   {
@@ -140,7 +140,7 @@ const SUITES = [
     quick: false,
     concurrency: 1,
     // The tests install and build clones with several Node versions.
-    fileMsMax: 1_500_000,
+    fileTimeoutMs: 1_500_000,
     files: (path) => path.startsWith("test/package/"),
   },
   {
@@ -149,7 +149,7 @@ const SUITES = [
     concurrency: 1,
     needs: ["chromium"],
     // The site's tests play every chapter in two browsers, and in CI they share the processor.
-    fileMsMax: 1_200_000,
+    fileTimeoutMs: 1_200_000,
     files: (path) => path.startsWith("test/browser/"),
   },
 ];
@@ -248,7 +248,7 @@ async function runSuite(suite, files) {
     files.map((path) => join("dist", path)),
     suite,
     result,
-    suite.fileMsMax,
+    suite.fileTimeoutMs,
   );
   result.ms = Date.now() - begin;
   return result;
@@ -256,17 +256,17 @@ async function runSuite(suite, files) {
 
 /**
  * Runs test files (paths from the root), and adds the results of their tests to `result`. A file
- * that takes longer than `fileMsMax`, because a test or a handle hangs, is terminated and reported
+ * that takes longer than `fileTimeoutMs`, because a test or a handle hangs, is terminated and reported
  * as failed, and the other files continue. Since Node 24, the limit applies to each test instead,
  * so a handle that keeps a file from ending is not detected.
  */
-export async function runFiles(files, suite, result, fileMsMax = FILE_MS_MAX) {
+export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOUT_MS) {
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
   const report = join(scratch, "report.jsonl");
   const args = [
     "--test",
     "--enable-source-maps",
-    `--test-timeout=${fileMsMax}`,
+    `--test-timeout=${fileTimeoutMs}`,
     `--test-concurrency=${suite.concurrency ?? (suite.quick ? 3 : 2)}`,
     `--test-reporter=${process.stdout.isTTY ? "spec" : "dot"}`,
     "--test-reporter-destination=stdout",

@@ -56,7 +56,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   constructor(address: Address, timeoutMs: number, clientId = CLIENT_ID, runtime = THIS_PROCESS) {
     this.runtime = runtime;
     this.address = address;
-    const peer = { ...address, clientId, responseBytesMax: MAX_RESPONSE_BYTES };
+    const peer = { ...address, clientId, maxResponseBytes: MAX_RESPONSE_BYTES };
     this.session = new Session<PendingRequest>(runtime.network, peer, this);
     this.opened = this.open(timeoutMs);
     // Callers that await `opened` receive the error, so it must not count as unhandled.

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { PropertyValues } from "../core/config/file-config.js";
-import { fileText } from "../core/config/file-text.js";
+import { decodeTextFile } from "../core/config/file-text.js";
 import { parseJaas } from "../core/config/jaas.js";
 import type { NamedValues } from "../core/config/listener-values.js";
 import { MECHANISMS, type PeerLogin } from "../core/config/login-settings.js";
@@ -36,7 +36,7 @@ class ClientValues extends PropertyValues implements NamedValues {
 export function runtimeFromFile(path: string): ClientRuntime {
   let text: string;
   try {
-    text = fileText(readFileSync(path));
+    text = decodeTextFile(readFileSync(path));
   } catch (error) {
     throw new Failure(`The client properties file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }

@@ -1,10 +1,10 @@
-import { groupedByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorMessage } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import { retry } from "./groups.js";
-import { allEligibleReplicasOf, logEndOf } from "./replica-state.js";
+import { fetchAllEligibleReplicas, fetchReplicaEndOffset } from "./replica-state.js";
 import type { ElectionKind, ElectionPlan, PartitionReport } from "./reports.js";
 import { describeTopics } from "./topics.js";
 
@@ -33,7 +33,7 @@ export async function planElections(
     return requested.filter(({ leader, replicas }) => leader !== replicas[0]).map((each) => preferredPlan(topic, each));
   const leaderless = requested.filter(({ leader }) => leader === null);
   if (leaderless.length === 0) return [];
-  const eligibleReplicas = await allEligibleReplicasOf(admin, topic);
+  const eligibleReplicas = await fetchAllEligibleReplicas(admin, topic);
   return Promise.all(
     leaderless.map((each) =>
       uncleanPlan(admin, topic, each, [...each.isr, ...(eligibleReplicas.get(each.partition) ?? [])]),
@@ -97,7 +97,7 @@ async function fetchLogEndOffset(
   { topic, partition }: TopicPartition,
 ): Promise<number | null> {
   try {
-    return await logEndOf(await admin.broker(broker), topic, partition);
+    return await fetchReplicaEndOffset(await admin.broker(broker), topic, partition);
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     return null;
@@ -114,7 +114,7 @@ export async function electLeaders(
   places: readonly TopicPartition[],
 ): Promise<{ readonly topic: string; readonly partition: number; readonly leader: number }[]> {
   if (places.length === 0) return [];
-  const topicPartitions = [...groupedByTopic(places)].map(([topic, partitions]) => ({ topic, partitions }));
+  const topicPartitions = [...groupPartitionsByTopic(places)].map(([topic, partitions]) => ({ topic, partitions }));
   const request = { electionType: ELECTION_TYPES[kind], topicPartitions, timeoutMs: ELECTION_TIMEOUT_MS };
   for (const deadline = admin.runtime.wallMs() + admin.retryLimitMs; ; await admin.runtime.pause(RETRY_PAUSE_MS)) {
     const link = await admin.anyWithController();

@@ -1,4 +1,4 @@
-import { groupedByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { decodeAssignment } from "../core/client/consumer-protocol.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
@@ -267,7 +267,7 @@ async function withLags(
 
 async function existingPartitions(admin: Admin, partitions: readonly TopicPartition[]): Promise<TopicPartition[]> {
   if (partitions.length === 0) return [];
-  const { topics } = await admin.metadata([...groupedByTopic(partitions).keys()]);
+  const { topics } = await admin.metadata([...groupPartitionsByTopic(partitions).keys()]);
   return partitions.filter(({ topic, partition }) =>
     topics.some(({ name, partitions: each }) => name === topic && each.some((p) => p.partitionIndex === partition)),
   );

@@ -4,7 +4,7 @@ import type { Admin } from "../admin/admin.js";
 import { Failure } from "../admin/failure.js";
 import { type Api, Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
-import { lagsOf } from "./group-lags.js";
+import { fetchGroupLags } from "./group-lags.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 const MAX_GROUPS = 40;
@@ -98,7 +98,7 @@ test("requesting the lags of many groups takes one request per coordinator and o
     committed: { a: { "t-0": 10, "t-1": 5 }, b: { "t-0": 90 }, c: {} },
     ends: { t: [100, 50] },
   });
-  const lags = await lagsOf(
+  const lags = await fetchGroupLags(
     fake,
     [
       { group: "a", coordinator: 1 },
@@ -118,7 +118,7 @@ test("requesting the lags of many groups takes one request per coordinator and o
 test("the lag of a share group is counted from its start offset", async () => {
   const { admin: fake } = fakeAdmin({ committed: { a: { "t-0": 1 }, b: {} }, ends: { t: [9] }, shared: { s: 4 } });
   const wanted = ["a", "b", "s"].map((group) => ({ group, coordinator: 1 }));
-  const lags = await lagsOf(fake, wanted, MAX_GROUPS);
+  const lags = await fetchGroupLags(fake, wanted, MAX_GROUPS);
   assert.deepEqual(
     lags.map(({ group, lag, partitions }) => [group, lag, partitions]),
     [
@@ -137,7 +137,7 @@ test("brokers that support only one group per request get several requests", asy
     offsetFetch: 7,
   });
   assert.deepEqual(
-    (await lagsOf(fake, wanted, MAX_GROUPS)).map(({ lag }) => lag),
+    (await fetchGroupLags(fake, wanted, MAX_GROUPS)).map(({ lag }) => lag),
     [2, 1],
   );
   assert.deepEqual(requests, ["OffsetFetch 1", "OffsetFetch 1", "ListOffsets 1"]);
@@ -151,7 +151,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
     errors: { moved: ErrorCode.NOT_COORDINATOR },
   });
   assert.deepEqual(
-    await lagsOf(
+    await fetchGroupLags(
       fake,
       [
         { group: "a", coordinator: 1 },
@@ -171,7 +171,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
 test("groups beyond a round's group or partition limit are left for the next round", async () => {
   const many = Array.from({ length: MAX_GROUPS + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
   const few = fakeAdmin({ committed: {}, ends: {} });
-  assert.equal((await lagsOf(few.admin, many, MAX_GROUPS)).length, MAX_GROUPS);
+  assert.equal((await fetchGroupLags(few.admin, many, MAX_GROUPS)).length, MAX_GROUPS);
   const partitions = 15_000;
   const wide = (topic: string) =>
     Object.fromEntries(Array.from({ length: partitions }, (_, index) => [`${topic}-${index}`, 0]));
@@ -179,7 +179,7 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const { admin: fake } = fakeAdmin({ committed: { a: wide("t"), b: wide("u"), c: { "t-0": 0 } }, ends });
   const wanted = ["a", "b", "c"].map((group) => ({ group, coordinator: 1 }));
   assert.deepEqual(
-    (await lagsOf(fake, wanted, MAX_GROUPS)).map(({ group }) => group),
+    (await fetchGroupLags(fake, wanted, MAX_GROUPS)).map(({ group }) => group),
     ["a", "c"],
   );
   // The first group is never postponed. Otherwise, a group that exceeds the limit on its own would
@@ -187,5 +187,5 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const endless = { t: new Array<number>(25_000).fill(1) };
   const wider = Object.fromEntries(endless.t.map((_, index) => [`t-${index}`, 0]));
   const alone = fakeAdmin({ committed: { a: wider }, ends: endless });
-  assert.equal((await lagsOf(alone.admin, [{ group: "a", coordinator: 1 }], MAX_GROUPS))[0]?.lag, 25_000);
+  assert.equal((await fetchGroupLags(alone.admin, [{ group: "a", coordinator: 1 }], MAX_GROUPS))[0]?.lag, 25_000);
 });

@@ -5,7 +5,7 @@ import { ErrorCode } from "../core/protocol/errors.js";
 import type { FetchRequest } from "../core/protocol/messages/01-fetch.js";
 import type { Admin } from "./admin.js";
 import { Failure } from "./failure.js";
-import { readingOf } from "./group-reading.js";
+import { fetchGroupProgress } from "./group-reading.js";
 import { recordPorts } from "./record-ports.js";
 import { THIS_PROCESS } from "./this-process.js";
 
@@ -72,7 +72,7 @@ const member = (memberId: string, ...partitions: number[]) => ({
 test("reading a group's state takes one request per leader and includes partitions without an owner", async () => {
   const { admin, requests } = cluster();
   const members = [member("m1", 0), member("m2", 1)];
-  const found = await readingOf(admin, [at(0, 40), at(1, 15), at(2, 30)], members, await recordPorts(), 7);
+  const found = await fetchGroupProgress(admin, [at(0, 40), at(1, 15), at(2, 30)], members, await recordPorts(), 7);
   assert.deepEqual(
     found.map(({ partition, committed, lag, owners }) => [partition, committed, lag, owners.join()]),
     [
@@ -87,13 +87,13 @@ test("reading a group's state takes one request per leader and includes partitio
   assert.deepEqual([found[3].start, found[3].end], [LOG.start, LOG.end]);
   assert.deepEqual(requests, ["Metadata", "Fetch 1", "Fetch 2", "ListOffsets 2", "ListOffsets 2"]);
   requests.length = 0;
-  await readingOf(admin, [at(0, 40), at(1, 15), at(2, 30)], [], await recordPorts(), 0);
+  await fetchGroupProgress(admin, [at(0, 40), at(1, 15), at(2, 30)], [], await recordPorts(), 0);
   assert.deepEqual(requests, ["Metadata", "Fetch 1", "Fetch 2"]);
 });
 
 test("an offset outside the log is reported with the log's bounds", async () => {
   const { admin } = cluster();
-  const found = await readingOf(admin, [at(0, 3), at(1, 90)], [], await recordPorts(), 0);
+  const found = await fetchGroupProgress(admin, [at(0, 3), at(1, 90)], [], await recordPorts(), 0);
   assert.deepEqual(
     found.map(({ start, end, lag }) => [start, end, lag]),
     [
@@ -106,7 +106,7 @@ test("an offset outside the log is reported with the log's bounds", async () => 
 test("an unresponsive leader or a deleted topic affects only its own partitions", async () => {
   const { admin } = cluster(2);
   const committed = [at(0, 20), at(1, 20), { topic: "gone", partition: 0, committed: 5 }];
-  const found = await readingOf(admin, committed, [], await recordPorts(), 0);
+  const found = await fetchGroupProgress(admin, committed, [], await recordPorts(), 0);
   assert.deepEqual(
     found.map(({ topic, partition, end, lag }) => [topic, partition, end, lag]),
     [

@@ -37,7 +37,7 @@ interface ReadPartition extends PartitionWithLeader {
  * comes first in the request. The order matters because only the first batch is exempt from the
  * size limit.
  */
-export async function readingOf(
+export async function fetchGroupProgress(
   admin: Admin,
   committed: readonly CommittedOffset[],
   members: readonly Pick<GroupMember, "memberId" | "partitions">[],

@@ -1,4 +1,4 @@
-import { groupedByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
@@ -132,7 +132,7 @@ export async function planResets(
 
 /** Commits offsets as an administrator. Fails if the group has members. */
 export async function commitOffsets(admin: Admin, group: string, resets: readonly Reset[]): Promise<void> {
-  const topics = [...groupedByTopic(resets)].map(([name, indexes]) => ({
+  const topics = [...groupPartitionsByTopic(resets)].map(([name, indexes]) => ({
     name,
     partitions: indexes.map((partitionIndex) => ({
       partitionIndex,

@@ -23,7 +23,7 @@ export interface LogDirectory {
 }
 
 /** Returns the log directories of a broker, with all logs in them. */
-export async function logDirectoriesOf(link: BrokerLink): Promise<LogDirectory[]> {
+export async function describeLogDirectories(link: BrokerLink): Promise<LogDirectory[]> {
   const { results } = await link.call(Apis.DescribeLogDirs, { topics: null }, TIMEOUT_MS);
   return results.map(({ logDir: path, errorCode, totalBytes, usableBytes, topics }) => {
     const logs = topics.flatMap(({ name: topic, partitions }) =>

@@ -1,4 +1,4 @@
-import { groupedByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
 import type { Admin } from "./admin.js";
@@ -72,7 +72,7 @@ export async function listOffsets(
   options: { readonly replicaId?: number; readonly timeoutMs?: number; readonly isolation?: Isolation } = {},
 ): Promise<Map<string, ListedOffset & { readonly errorCode: number }>> {
   const { replicaId = -1, timeoutMs = RESPONSE_TIMEOUT_MS, isolation } = options;
-  const topics = [...groupedByTopic(partitions)].map(([name, indexes]) => ({
+  const topics = [...groupPartitionsByTopic(partitions)].map(([name, indexes]) => ({
     name,
     partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp })),
   }));

@@ -71,7 +71,7 @@ export async function reassign(admin: Admin, topic: string, placements: readonly
  * cancelled reassignments.
  */
 export async function cancelReassignments(admin: Admin, topic: string): Promise<number> {
-  const open = await reassignmentsOf(admin, topic);
+  const open = await fetchReassignments(admin, topic);
   if (open.length > 0)
     await alter(
       admin,
@@ -98,7 +98,7 @@ async function alter(
 }
 
 /** Returns the reassignments of a topic that are in progress. */
-export async function reassignmentsOf(admin: Admin, topic: string): Promise<Reassignment[]> {
+export async function fetchReassignments(admin: Admin, topic: string): Promise<Reassignment[]> {
   const [{ partitions }] = await describeTopics(admin, [topic]);
   const link = await admin.anyWithController();
   const request = {

@@ -4,7 +4,7 @@ import type { CommittedOffset } from "./committed-offsets.js";
 import { Failure } from "./failure.js";
 import { committedOffsetsByGroup, type WantedGroup } from "./group-lags.js";
 import { listGroups } from "./groups.js";
-import { logDirectoriesOf } from "./log-directories.js";
+import { describeLogDirectories } from "./log-directories.js";
 import { logOffsets } from "./partition-offsets.js";
 import type { TopicFigures, TopicGroup, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topic-configs.js";
@@ -97,7 +97,7 @@ async function leaderSizes(admin: Admin, topics: readonly TopicReport[]): Promis
   await Promise.all(
     brokers.map(async (id) => {
       try {
-        for (const { logs } of await logDirectoriesOf(await admin.broker(id)))
+        for (const { logs } of await describeLogDirectories(await admin.broker(id)))
           for (const each of logs)
             if (!each.isFuture && leaders.get(nameOf(each)) === id)
               sizes.set(each.topic, (sizes.get(each.topic) ?? 0) + each.bytes);

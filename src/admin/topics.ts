@@ -120,7 +120,7 @@ const POLL_MS = 5;
  * Deletes a topic and waits until its former leaders have stopped serving it. Until then, they
  * could still return deleted records.
  */
-export async function deleteTopicForAll(admin: Admin, name: string): Promise<void> {
+export async function deleteTopicAndWait(admin: Admin, name: string): Promise<void> {
   const { topics } = await admin.metadata([name]);
   const leaders = topics.flatMap(({ partitions }) => partitions.map(({ leaderId }) => leaderId));
   await deleteTopics(admin, [name]);

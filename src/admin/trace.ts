@@ -23,7 +23,7 @@ import { fetchFrom } from "./fetch-records.js";
 import { committedOffsets, listGroups } from "./groups.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
-import { eligibleReplicasOf, logEndOf } from "./replica-state.js";
+import { fetchEligibleReplicas, fetchReplicaEndOffset } from "./replica-state.js";
 import type { PartitionReport } from "./reports.js";
 import { describeTopics } from "./topics.js";
 
@@ -128,7 +128,7 @@ export async function tracePartition(
       `Topic ${topic} has no partition ${partition}; its last partition is ${described.partitions.length - 1}.`,
     );
   const [elr, copies] = await Promise.all([
-    eligibleReplicasOf(admin, topic, partition),
+    fetchEligibleReplicas(admin, topic, partition),
     Promise.all(found.replicas.map((broker) => traceReplica(admin, ports, topic, found, broker, offset))),
   ]);
   const batch = copies.find((copy) => copy.batch !== null)?.batch ?? null;
@@ -176,7 +176,7 @@ async function traceReplica(
   };
   try {
     const link = await admin.broker(broker);
-    const end = await logEndOf(link, topic, partition);
+    const end = await fetchReplicaEndOffset(link, topic, partition);
     const place = { partition, offset: offset ?? 0, bytes: COPY_BYTES };
     let [fetched] = await fetchFrom(link, topic, [place], {
       bytes: COPY_BYTES,

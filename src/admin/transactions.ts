@@ -1,4 +1,4 @@
-import { groupedByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorMessage, isRetriable } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
@@ -203,7 +203,7 @@ export async function openTransactions(
   const unreportedPartitions: string[] = [];
   if (wanted?.length === 0) return { open, unreportedPartitions };
   const names = wanted === null ? null : new Set(wanted.map(nameOf));
-  const { topics } = await admin.metadata(wanted === null ? null : [...groupedByTopic(wanted).keys()]);
+  const { topics } = await admin.metadata(wanted === null ? null : [...groupPartitionsByTopic(wanted).keys()]);
   const byLeader = new Map<number, TopicPartition[]>();
   for (const { name, partitions } of topics) {
     for (const { partitionIndex, leaderId } of partitions) {
@@ -217,7 +217,7 @@ export async function openTransactions(
   }
   await Promise.all(
     [...byLeader].map(async ([leader, places]) => {
-      const request = [...groupedByTopic(places)].map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
+      const request = [...groupPartitionsByTopic(places)].map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
       try {
         const link = await admin.broker(leader);
         const response = await link.call(Apis.DescribeProducers, { topics: request });

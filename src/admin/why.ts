@@ -11,7 +11,7 @@ import type { Isolation } from "./isolation.js";
 import { describeIfExists, type ExistingGroup, isRebalancing, topicExists } from "./lookups.js";
 import { logOffsets, offsetsAt } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
-import { logEndOf } from "./replica-state.js";
+import { fetchReplicaEndOffset } from "./replica-state.js";
 import type { Explanation } from "./reports.js";
 import { describeTopics } from "./topics.js";
 import { reportTransactions } from "./transaction-report.js";
@@ -97,7 +97,7 @@ class Investigation {
 
   private async explainMissing(leader: number, highWatermark: number): Promise<Explanation> {
     const { topic, partition, offset } = this.question;
-    const logEnd = await logEndOf(await this.admin.broker(leader), topic, partition);
+    const logEnd = await fetchReplicaEndOffset(await this.admin.broker(leader), topic, partition);
     this.addEvidence("ListOffsets", `the leader's log ends at ${logEnd ?? "an unknown offset"}`);
     if (logEnd === null || offset >= logEnd)
       return this.explanation(

@@ -34,7 +34,7 @@ export async function brokerPropertiesFrom(options: PropertyOptions): Promise<Re
 }
 
 async function collectSources(options: PropertyOptions): Promise<Sources> {
-  const [{ badEscapeReason, parseProperties }, { fileText }, { environmentProperties }] = await Promise.all([
+  const [{ badEscapeReason, parseProperties }, { decodeTextFile }, { environmentProperties }] = await Promise.all([
     import("../core/config/properties.js"),
     import("../core/config/file-text.js"),
     import("../core/config/environment.js"),
@@ -42,7 +42,7 @@ async function collectSources(options: PropertyOptions): Promise<Sources> {
   const sources: Sources = new Map();
   if (options.config !== undefined) {
     const where = `--config ${options.config}:`;
-    for (const [name, property] of parseProperties(fileText(await readConfigFile(options.config)))) {
+    for (const [name, property] of parseProperties(decodeTextFile(await readConfigFile(options.config)))) {
       const { line, badEscape } = property;
       if (badEscape !== undefined) {
         throw new Failure(`${where} ${name} (line ${line}): ${badEscapeReason(badEscape)}.`, "", ExitCode.usage);
@@ -104,7 +104,7 @@ async function validateAndWarn(sources: Sources, engine: UpOptions["engine"]): P
   // Apache Kafka supports all properties, and checks combinations of them itself.
   if (engine === "holdfast") {
     removed.push(...(await validateTogether(sources)));
-    const ignored = (await import("../core/config/unsupported.js")).ignoredSentence(sources.keys());
+    const ignored = (await import("../core/config/unsupported.js")).describeIgnoredConfigs(sources.keys());
     if (ignored !== null) note(ignored);
   }
   if (removed.length > 0) note(`Ignored environment variables: ${removed.join("; ")}.`);
@@ -115,7 +115,7 @@ async function validateAndWarn(sources: Sources, engine: UpOptions["engine"]): P
  * to another application, and returns descriptions of them for the warning.
  */
 async function removeInvalidVariables(sources: Sources, engine: UpOptions["engine"]): Promise<string[]> {
-  const [{ brokerDefinitions }, { parseValue }, { unknownReason }] = await Promise.all([
+  const [{ brokerDefinitions }, { parseValue }, { describeUnknownConfig }] = await Promise.all([
     import("../core/config/catalogue.js"),
     import("../core/config/values.js"),
     import("../core/config/unsupported.js"),
@@ -131,7 +131,7 @@ async function removeInvalidVariables(sources: Sources, engine: UpOptions["engin
       messages.push(`${variable}=${definition.isSensitive ? "[hidden]" : property.value} (${reason})`);
     } else {
       // Plugins of Apache Kafka may define their own properties.
-      const why = engine === "kafka" ? null : unknownReason(name);
+      const why = engine === "kafka" ? null : describeUnknownConfig(name);
       if (why === null) continue;
       unknown.set(why, [...(unknown.get(why) ?? []), variable]);
     }

@@ -5,7 +5,7 @@ import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import { THIS_PROCESS } from "../admin/this-process.js";
 import { type RegistryAccess, registryAccess } from "../console/server/registry/registry-access.js";
 import type { NamedCluster } from "../console/server/serve.js";
-import { fileText } from "../core/config/file-text.js";
+import { decodeTextFile } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
 import { brokerListeners } from "./broker-listeners.js";
 import { httpUrl, httpUrls } from "./options.js";
@@ -41,7 +41,7 @@ export function registryFromFile(urls: readonly URL[], path: string): RegistryAc
 function readProperties(option: string, path: string): Map<string, string> {
   let text: string;
   try {
-    text = fileText(readFileSync(path));
+    text = decodeTextFile(readFileSync(path));
   } catch (error) {
     throw new Failure(`${option} ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }

@@ -1,6 +1,6 @@
 import type { GroupMember, GroupReport } from "../admin/group-description.js";
 import { type RebalanceReport, rebalanceText } from "../admin/group-rebalance-report.js";
-import { groupedByTopic } from "../core/base/topic-partition.js";
+import { groupPartitionsByTopic } from "../core/base/topic-partition.js";
 import { formatTime } from "./instant.js";
 import { counted, table } from "./output.js";
 
@@ -53,7 +53,7 @@ function memberTable(members: readonly GroupMember[], hasEpochs: boolean): strin
     clientId,
     host,
     ...(hasEpochs ? [epoch ?? "-"] : []),
-    Array.from(groupedByTopic(partitions), ([topic, each]) => `${topic}:${each.toSorted((a, b) => a - b)}`).join(" ") ||
+    Array.from(groupPartitionsByTopic(partitions), ([topic, each]) => `${topic}:${each.toSorted((a, b) => a - b)}`).join(" ") ||
       "-",
   ]);
   const header = ["member", ...(hasInstances ? ["instance"] : []), "client", "host", ...(hasEpochs ? ["epoch"] : [])];

@@ -4,7 +4,7 @@ import type { BrokerEvent } from "../core/base/events.js";
 import { Play } from "../learn/story/play.js";
 import { parseRun } from "../learn/story/run-file.js";
 import { Story } from "../learn/story/story.js";
-import { pageTextsOf } from "../learn/story/telling.js";
+import { buildPageTexts } from "../learn/story/telling.js";
 import { Violation } from "../sim/checkers/violation.js";
 import type { SimNode } from "../sim/sim-node.js";
 import { SeedRecording } from "./seed-recording.js";
@@ -38,7 +38,7 @@ test("the recording of a simulated run follows one record up to the violated inv
     story.transcript.at(-1)?.text ?? "",
     /An invariant was violated here: invariant 4 .*committed record at 1/,
   );
-  const { heading, why } = pageTextsOf(new Play(-1), story, run.base);
+  const { heading, why } = buildPageTexts(new Play(-1), story, run.base);
   assert.equal(heading, "An invariant was violated here: every acknowledged record exists on some broker.");
   assert.equal(why, "What was found: orders-2: the committed record at 1 is on no broker.");
 });

@@ -62,7 +62,7 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
     throw new Failure("--replication-factor needs --brokers.", "", ExitCode.usage);
   await withAdmin(options, async (admin) => {
     const [
-      { cancelReassignments, reassign, reassignmentsOf, spreadReplicas },
+      { cancelReassignments, reassign, fetchReassignments, spreadReplicas },
       { describeTopics },
       { counted, note, print, printJson },
     ] = await Promise.all([import("../admin/reassignments.js"), import("../admin/topics.js"), import("./output.js")]);
@@ -106,7 +106,7 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
       );
       let remaining = moves.length;
       while (options.wait && remaining > 0) {
-        const open = (await reassignmentsOf(admin, topic)).length;
+        const open = (await fetchReassignments(admin, topic)).length;
         if (open < remaining) note(`${moves.length - open} of ${moves.length} partitions moved.`);
         remaining = open;
         if (remaining > 0) await admin.runtime.pause(POLL_MS);

@@ -4,7 +4,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { withFormerNames } from "../admin/former-names.js";
 import type { RecordPorts } from "../admin/record-sender.js";
 import type { PartitionTrace } from "../admin/trace.js";
-import { momentIso } from "../console/moment.js";
+import { formatTimestampIso } from "../console/moment.js";
 import { addresses, nonEmpty } from "./options.js";
 import { textOf, withExactTimestamp } from "./record-text.js";
 import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
@@ -176,7 +176,7 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   }
   if (record !== null) {
     lines.push(
-      `Record timestamped ${record.exactTimestamp ?? momentIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
+      `Record timestamped ${record.exactTimestamp ?? formatTimestampIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
     );
   }
   if (trace.groups === null)

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
-import { jaasValue } from "../core/config/jaas.js";
+import { quoteJaasValue } from "../core/config/jaas.js";
 import { formatProperties } from "../core/config/properties.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
@@ -164,7 +164,7 @@ export function javaSettings({ authority, directory, username, password }: Clien
   return {
     "security.protocol": "SASL_SSL",
     "sasl.mechanism": CLIENT_MECHANISM,
-    "sasl.jaas.config": `${SCRAM_MODULE} username=${jaasValue(username)} password=${jaasValue(password)};`,
+    "sasl.jaas.config": `${SCRAM_MODULE} username=${quoteJaasValue(username)} password=${quoteJaasValue(password)};`,
     "ssl.truststore.type": "PEM",
     ...(directory === null
       ? { "ssl.truststore.certificates": authority }

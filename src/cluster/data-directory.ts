@@ -4,7 +4,7 @@ import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from
 import { tmpdir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
 import { Failure, messageOf } from "../admin/failure.js";
-import { fileText } from "../core/config/file-text.js";
+import { decodeTextFile } from "../core/config/file-text.js";
 import type { DiskLock } from "../core/ports/index.js";
 import { lockDirectory } from "../runtime/disk/directory-lock.js";
 import { isHeld, replaceFile } from "../runtime/disk/held-files.js";
@@ -163,7 +163,7 @@ async function readClusterState(directory: string): Promise<SavedClusterState | 
   let saved: SavedClusterState;
   try {
     // Users edit the ports in this file, and some editors save it in another encoding.
-    saved = JSON.parse(fileText(await readFile(path))) as SavedClusterState;
+    saved = JSON.parse(decodeTextFile(await readFile(path))) as SavedClusterState;
   } catch (error) {
     throw new Failure(
       `${path} cannot be read: ${messageOf(error)}.`,

@@ -1,7 +1,7 @@
 import { Admin } from "../admin/admin.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
 import { Failure } from "../admin/failure.js";
-import { allEligibleReplicasOf } from "../admin/replica-state.js";
+import { fetchAllEligibleReplicas } from "../admin/replica-state.js";
 import type { Loss } from "../admin/reports.js";
 import { describeTopics } from "../admin/topics.js";
 
@@ -43,7 +43,7 @@ export async function findOnlyCopies(cluster: InspectedCluster, broker: number):
         ({ replicas, isr }) => replicas.includes(broker) && isr.every((id) => id === broker),
       );
       if (atRisk.length === 0) continue;
-      const eligibleReplicas = await allEligibleReplicasOf(admin, topic);
+      const eligibleReplicas = await fetchAllEligibleReplicas(admin, topic);
       for (const { partition, isr } of atRisk) {
         const completeReplicas = [...isr, ...(eligibleReplicas.get(partition) ?? [])];
         if (completeReplicas.length === 0 || completeReplicas.some((id) => id !== broker)) continue;

@@ -30,7 +30,7 @@ function localIso(ms: number): string | null {
 }
 
 /** Formats ms since 1970 as an ISO timestamp in UTC. */
-export function momentIso(ms: number): string {
+export function formatTimestampIso(ms: number): string {
   const moment = new Date(ms);
   return Number.isNaN(moment.getTime()) ? String(ms) : moment.toISOString();
 }

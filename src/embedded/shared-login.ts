@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "../admin/failure.js";
 import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/cluster-security.js";
-import { fileText } from "../core/config/file-text.js";
+import { decodeTextFile } from "../core/config/file-text.js";
 import { parseJaas } from "../core/config/jaas.js";
 import { formatProperties, parseProperties } from "../core/config/properties.js";
 import { HoldfastError } from "./error.js";
@@ -60,7 +60,7 @@ export function sharedClientSettings(): ClientSettings {
 
 function readText(path: string): string {
   try {
-    return fileText(readFileSync(path));
+    return decodeTextFile(readFileSync(path));
   } catch (error) {
     const text = `The settings in ${CONFIG_VARIABLE} cannot be read: ${messageOf(error)}.`;
     throw new HoldfastError("FAILED", text, { cause: error });

@@ -61,10 +61,10 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
     };
   });
   replaceMethod(MemoryTail, "add", (original) => {
-    return function add(this: { writtenMax: number; slabs: Slabs }, entry: TailEntry): unknown {
+    return function add(this: { maxWrittenBytes: number; slabs: Slabs }, entry: TailEntry): unknown {
       if (segmentBytes >= SMALL_SLABS_MIN_SEGMENT_BYTES && this.slabs.slabBytes !== SMALL_SLAB_BYTES) {
         this.slabs = new Slabs(SMALL_SLAB_BYTES);
-        this.writtenMax = SMALL_SLAB_BYTES;
+        this.maxWrittenBytes = SMALL_SLAB_BYTES;
       }
       return original.call(this, entry as never);
     };

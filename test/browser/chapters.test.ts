@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { describeTopics } from "../../src/admin/topics.js";
-import { chapterOf } from "../../src/learn/chapters/chapters.js";
+import { findChapter } from "../../src/learn/chapters/chapters.js";
 import { until, withAdmin } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
 
@@ -25,7 +25,7 @@ for (const { id, choice } of [
   { id: "half", choice: 0 },
 ]) {
   test(`the chapter “${id}” can be played to its end`, async () => {
-    const chapter = chapterOf(id);
+    const chapter = findChapter(id);
     assert.ok(chapter);
     const { title, steps, end } = chapter;
     const page = await stage.page(`?chapter=${id}`);

@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import { alterConfigs } from "../../src/admin/configs.js";
 import { recordPorts } from "../../src/admin/record-ports.js";
 import { RecordSender } from "../../src/admin/record-sender.js";
-import { addPartitions, deleteTopicForAll } from "../../src/admin/topics.js";
+import { addPartitions, deleteTopicAndWait } from "../../src/admin/topics.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
 
@@ -93,7 +93,7 @@ test("the live tail includes new partitions, and restarts at the first record if
   await withAdmin(stage.cluster, (admin) => addPartitions(admin, "again", 2));
   await send("again", 1, [{ value: "in the second" }]);
   await pages[1].locator(".record .value", { hasText: "in the second" }).waitFor();
-  await withAdmin(stage.cluster, (admin) => deleteTopicForAll(admin, "again"));
+  await withAdmin(stage.cluster, (admin) => deleteTopicAndWait(admin, "again"));
   await makeTopic(stage.cluster, "again:1:3");
   await send("again", 0, [{ value: "new 0" }, { value: "new 1" }]);
   for (const page of pages) {

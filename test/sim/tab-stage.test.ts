@@ -4,9 +4,9 @@ import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type ChapterRun, topicOf } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
-import { logViewOf, newestOf, watermarkIn } from "../../src/learn/story/log-cells.js";
+import { buildLogView, newestPerOffset, watermarkIn } from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
-import { answersOf } from "../../src/learn/story/telling.js";
+import { answerQuestions } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
 import { logOn } from "../support/simulated-logs.js";
 
@@ -83,7 +83,7 @@ function checkLogs({ run, story, disks, view, isDeleted, isCompacted }: Scene): 
   const { play } = player;
   for (const lane of story.allBrokers) {
     const { id } = lane;
-    const { cells, role } = logViewOf(play, story, lane, newestOf(play));
+    const { cells, role } = buildLogView(play, story, lane, newestPerOffset(play));
     const { state } = player.cluster.broker(id);
     if (state !== "running") assert.equal(role, state);
     else assert.equal(role.startsWith("leader"), id === view?.leader, `broker ${id} is shown as ${role}`);
@@ -134,7 +134,7 @@ function checkAnswers(scene: Scene): void {
   const { story, view } = scene;
   const isRunning = (id: number): boolean => player.cluster.broker(id).state === "running";
   const holders = brokersWithLastMessage(scene);
-  const [lastMessage, inSync] = answersOf(story);
+  const [lastMessage, inSync] = answerQuestions(story);
   assert.deepEqual(lastMessage.brokers, holders.filter(isRunning), "running brokers with the last message");
   assert.deepEqual(
     (lastMessage.says.match(/\d/g) ?? []).map(Number),
@@ -144,7 +144,7 @@ function checkAnswers(scene: Scene): void {
   if (view === null) return;
   if (inSync.question === "In-sync replicas (ISR)") assert.deepEqual(inSync.brokers, [...view.isr].sort(), "the ISR");
   if (view.leader !== null && isRunning(view.leader))
-    assert.equal(watermarkIn(story, newestOf(player.play))?.offset, view.highWatermark, "the high watermark");
+    assert.equal(watermarkIn(story, newestPerOffset(player.play))?.offset, view.highWatermark, "the high watermark");
 }
 
 /**

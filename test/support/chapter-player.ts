@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { type Chapter, ChapterRun, castOf, type Move, topicOf } from "../../src/learn/chapters/chapter.js";
+import { type Chapter, ChapterRun, assignRoles, type Move, topicOf } from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
@@ -70,7 +70,7 @@ export class ChapterPlayer implements ChapterHost {
     await this.until(this.command("/api/chapter", { topic, copies, configs }));
     const { body } = await world.query("GET", `/api/story?topic=${topic}&partition=${partition}`);
     const base = body as StoryBase;
-    const run = new ChapterRun(chapter, castOf(base));
+    const run = new ChapterRun(chapter, assignRoles(base));
     const story = new Story(base, topic, partition);
     const play = new Play(story.leader);
     this.play = play;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { imageOfSnapshot } from "../../core/metadata/snapshot.js";
+import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import { MemoryTree } from "../../core/storage/memory-tree.js";
 import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
@@ -55,7 +55,7 @@ function snapshot(): ClusterSnapshot {
     skips: [],
     disks,
     members: new Map([["billing", ["member-1"]]]),
-    image: imageOfSnapshot(RECORDS, 4, 1),
+    image: imageFromSnapshot(RECORDS, 4, 1),
   };
 }
 

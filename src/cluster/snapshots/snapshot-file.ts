@@ -5,7 +5,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
-import { imageOfSnapshot, snapshotRecords } from "../../core/metadata/snapshot.js";
+import { imageFromSnapshot, snapshotRecords } from "../../core/metadata/snapshot.js";
 import { BOOTSTRAP_FILE, decodeBootstrap, encodeBootstrap } from "../../core/server/bootstrap-file.js";
 import { isDeletedDirectoryName, METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/file-names.js";
 import { FileBytes, MemoryTree } from "../../core/storage/memory-tree.js";
@@ -226,7 +226,7 @@ class SnapshotReader {
       skips: [...skips, { atMs, ms: takenAt - skippedMs - atMs }],
       disks: disksOf(manifest, contents),
       members: new Map(Object.entries(manifest.members)),
-      image: imageOfSnapshot(records.filter(isPortableRecord), 0, 0),
+      image: imageFromSnapshot(records.filter(isPortableRecord), 0, 0),
     };
   }
 }

@@ -5,7 +5,7 @@ import { alterQuotas, describeQuotas } from "../../admin/quotas.js";
 import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
 import { deleteUser, describeUsers, setPassword } from "../../admin/users.js";
 import { accessSentences } from "../access.js";
-import { expectTyped, FieldFailure } from "./request-fields.js";
+import { requireTypedName, FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 const EVERY_ENTRY: Acl = {
@@ -60,7 +60,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
   app.post("/api/users/:name/delete", async (context) => {
     const name = context.req.param("name");
     const { typed } = await context.req.json<{ typed: string }>();
-    expectTyped(typed, name, "user");
+    requireTypedName(typed, name, "user");
     await target.ask((admin) => deleteUser(admin, name));
     audit(feed, `deleted user ${name}`);
     return context.json({ deleted: name });

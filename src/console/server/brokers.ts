@@ -2,7 +2,7 @@ import { type Admin, connectToBroker } from "../../admin/admin.js";
 import type { BrokerLink } from "../../admin/broker-link.js";
 import { versionsOf } from "../../admin/broker-versions.js";
 import { Failure } from "../../admin/failure.js";
-import { logDirectoriesOf } from "../../admin/log-directories.js";
+import { describeLogDirectories } from "../../admin/log-directories.js";
 import type { BrokerReport } from "../shapes.js";
 import { detectSoftware } from "./software.js";
 import type { Target } from "./target.js";
@@ -56,7 +56,7 @@ async function describeBroker(
 }
 
 async function directories(link: BrokerLink): Promise<BrokerReport["dirs"]> {
-  return (await logDirectoriesOf(link)).map(({ logs, ...directory }) => ({
+  return (await describeLogDirectories(link)).map(({ logs, ...directory }) => ({
     ...directory,
     bytes: logs.reduce((sum, { bytes }) => sum + bytes, 0),
   }));

@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { ConnectClient } from "./connect/connect-client.js";
-import { expectTyped } from "./request-fields.js";
+import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** The actions that a page can request, each with the verb that describes it in the event feed. */
@@ -46,7 +46,7 @@ export function addConnectRoutes(app: Hono, { connect, feed }: ServedCluster): v
   app.post(`${path}/delete`, async (context) => {
     const name = context.req.param("name");
     const { typed } = await context.req.json<{ typed: string }>();
-    expectTyped(typed, name, "connector");
+    requireTypedName(typed, name, "connector");
     await client().delete(name);
     audit(feed, `deleted connector ${name}`);
     return context.json({ deleted: name });

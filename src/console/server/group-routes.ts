@@ -1,11 +1,11 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
-import { lagsOf, type WantedGroup } from "../../admin/group-lags.js";
+import { fetchGroupLags, type WantedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
 import { GROUPS_PER_ROUND_MAX } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
 import { describeGroup, describeReset, listGroups, parseReset, resetGroup } from "./groups.js";
-import { expectTyped } from "./request-fields.js";
+import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** Adds the routes that list, show, delete and reset consumer groups. */
@@ -16,7 +16,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
     const { groups } = await context.req.json<{ groups: WantedGroup[] }>();
     if (!Array.isArray(groups)) throw new Failure("`groups` must be a list.");
     const wanted = groups.map(({ group, coordinator }) => ({ group: String(group), coordinator: Number(coordinator) }));
-    return context.json(await target.ask((admin) => lagsOf(admin, wanted, GROUPS_PER_ROUND_MAX)));
+    return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, GROUPS_PER_ROUND_MAX)));
   });
   app.get("/api/groups/:group", async (context) => {
     const group = context.req.param("group");
@@ -28,7 +28,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
   app.post("/api/groups/:group/delete", async (context) => {
     const group = context.req.param("group");
     const { typed } = await context.req.json<{ typed: string }>();
-    expectTyped(typed, group, "group");
+    requireTypedName(typed, group, "group");
     await target.ask((admin) => deleteGroup(admin, group));
     audit(feed, `deleted group ${group}`);
     return context.json({ deleted: group });

@@ -1,6 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
 import { describeGroupWithoutLags } from "../../admin/group-description.js";
-import { readingOf } from "../../admin/group-reading.js";
+import { fetchGroupProgress } from "../../admin/group-reading.js";
 import {
   commitOffsets,
   committedOffsets,
@@ -10,7 +10,7 @@ import {
   type ResetTarget,
 } from "../../admin/groups.js";
 import type { PartitionReading } from "../../admin/reports.js";
-import { groupedByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import { FieldFailure } from "./request-fields.js";
 
 export interface GroupSummary {
@@ -50,7 +50,7 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
         partitions,
         otherBytes,
       } = member;
-      const assigned = [...groupedByTopic(partitions)]
+      const assigned = [...groupPartitionsByTopic(partitions)]
         .map(([topic, each]) => `${topic}: ${each.join(", ")}`)
         .join("; ");
       return {
@@ -62,7 +62,7 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
         assigned: otherBytes > 0 ? `unknown format (${otherBytes} bytes)` : assigned,
       };
     }),
-    partitions: await readingOf(admin, committed, members, await ports, at),
+    partitions: await fetchGroupProgress(admin, committed, members, await ports, at),
   };
 }
 

@@ -2,7 +2,7 @@ import type { Admin } from "../../admin/admin.js";
 import { configEntries } from "../../admin/configs.js";
 import { Failure, NoResponseFailure } from "../../admin/failure.js";
 import { logOffsets } from "../../admin/partition-offsets.js";
-import { eligibleReplicasOf, logEndOf } from "../../admin/replica-state.js";
+import { fetchEligibleReplicas, fetchReplicaEndOffset } from "../../admin/replica-state.js";
 import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { PartitionView } from "../event.js";
@@ -18,7 +18,7 @@ export async function partitionView(admin: Admin, topic: string, partition: numb
   const [offsets, ends, elr, minInsync] = await Promise.all([
     logOffsets(admin, [{ topic, partition, leader: each.leader }]),
     fetchReplicaEndOffsets(admin, each.replicas, topic, partition),
-    eligibleReplicasOf(admin, topic, partition),
+    fetchEligibleReplicas(admin, topic, partition),
     fetchNumericConfig(admin, topic, "min.insync.replicas"),
   ]);
   const { start = -1, end = -1 } = offsets.get(nameOf({ topic, partition })) ?? {};
@@ -48,7 +48,7 @@ async function fetchReplicaEndOffsets(
   await Promise.all(
     replicas.map(async (id) => {
       try {
-        const end = await logEndOf(await admin.broker(id), topic, partition);
+        const end = await fetchReplicaEndOffset(await admin.broker(id), topic, partition);
         if (end !== null) ends[id] = end;
       } catch (error) {
         if (!(error instanceof Failure)) throw error;

@@ -1,5 +1,5 @@
 import type { Hono } from "hono";
-import { cancelReassignments, reassign, reassignmentsOf, spreadReplicas } from "../../admin/reassignments.js";
+import { cancelReassignments, reassign, fetchReassignments, spreadReplicas } from "../../admin/reassignments.js";
 import { describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import { FieldFailure } from "./request-fields.js";
@@ -10,7 +10,7 @@ export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster
   const path = "/api/topics/:name/reassignments";
   app.get(path, async (context) => {
     const name = context.req.param("name");
-    return context.json(await target.ask((admin) => reassignmentsOf(admin, name)));
+    return context.json(await target.ask((admin) => fetchReassignments(admin, name)));
   });
   app.post(path, async (context) => {
     const name = context.req.param("name");

@@ -2,7 +2,7 @@ import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { NewSchema } from "../shapes.js";
 import { type Subjects, schemaFrom } from "./registry/subjects.js";
-import { expectTyped } from "./request-fields.js";
+import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** Adds the routes that list, compare, check, register and delete schemas. */
@@ -32,7 +32,7 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
   app.post(`${path}/delete`, async (context) => {
     const name = context.req.param("name");
     const { typed, version = null } = await context.req.json<{ typed: string; version?: number | null }>();
-    expectTyped(typed, name, "subject");
+    requireTypedName(typed, name, "subject");
     await subjects().delete(name, version);
     audit(feed, `deleted ${version === null ? "all versions" : `version ${version}`} of subject ${name}`);
     return context.json({ deleted: name });

@@ -25,7 +25,7 @@ export function wholeNumber(context: Context, name: string, fallback: number): n
  * Throws a `Failure` unless the user typed the item's name, which is required before an
  * irreversible change.
  */
-export function expectTyped(
+export function requireTypedName(
   typed: string,
   name: string,
   kind: "group" | "topic" | "subject" | "connector" | "user",

@@ -1,9 +1,9 @@
 import type { Admin } from "../../admin/admin.js";
 import { configEntries } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
-import { logDirectoriesOf } from "../../admin/log-directories.js";
+import { describeLogDirectories } from "../../admin/log-directories.js";
 import { logOffsets } from "../../admin/partition-offsets.js";
-import { allEligibleReplicasOf } from "../../admin/replica-state.js";
+import { fetchAllEligibleReplicas } from "../../admin/replica-state.js";
 import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { TopicDetail } from "../shapes.js";
@@ -18,7 +18,7 @@ export async function topicDetail(admin: Admin, name: string): Promise<TopicDeta
   const brokers = [...new Set(topic.partitions.map(({ leader }) => leader))].filter((id) => id !== null);
   const [offsets, elrs, ...sizes] = await Promise.all([
     logOffsets(admin, places),
-    allEligibleReplicasOf(admin, name),
+    fetchAllEligibleReplicas(admin, name),
     ...brokers.map((id) => sizesOn(admin, id, name)),
   ]);
   const byBroker = new Map(brokers.map((id, index) => [id, sizes[index]]));
@@ -34,7 +34,7 @@ export async function topicDetail(admin: Admin, name: string): Promise<TopicDeta
 async function sizesOn(admin: Admin, broker: number, topic: string): Promise<Map<number, number>> {
   const found = new Map<number, number>();
   try {
-    for (const { logs } of await logDirectoriesOf(await admin.broker(broker)))
+    for (const { logs } of await describeLogDirectories(await admin.broker(broker)))
       for (const { topic: name, partition, bytes, isFuture } of logs)
         if (name === topic && !isFuture) found.set(partition, bytes);
   } catch (error) {

@@ -4,10 +4,10 @@ import { type DeletionTarget, deleteRecords, planDeletion } from "../../admin/de
 import { electLeaders, planElections } from "../../admin/elections.js";
 import { Failure } from "../../admin/failure.js";
 import { groupsOfTopic, topicFigures } from "../../admin/topic-figures.js";
-import { addPartitions, createTopic, deleteTopicForAll, describeTopics } from "../../admin/topics.js";
+import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
-import { expectTyped, FieldFailure } from "./request-fields.js";
+import { requireTypedName, FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { topicDetail } from "./topic-detail.js";
 
@@ -60,7 +60,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
     const current = await target.ask((admin) => planDeletion(admin, name, partitions, wanted));
     const plan = body.previewed === undefined ? current : limitToPreview(current, body.previewed);
     if (body.dryRun !== false) return context.json({ plan, done: false });
-    expectTyped(body.typed, name, "topic");
+    requireTypedName(body.typed, name, "topic");
     await target.ask((admin) => deleteRecords(admin, plan));
     const count = plan.reduce((sum, { start, before }) => sum + before - start, 0);
     audit(feed, `deleted ${counted(count)} from topic ${name}`);
@@ -69,8 +69,8 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   app.post("/api/topics/:name/delete", async (context) => {
     const name = context.req.param("name");
     const { typed } = await context.req.json<{ typed: string }>();
-    expectTyped(typed, name, "topic");
-    await target.ask((admin) => deleteTopicForAll(admin, name));
+    requireTypedName(typed, name, "topic");
+    await target.ask((admin) => deleteTopicAndWait(admin, name));
     audit(feed, `deleted topic ${name}`);
     return context.json({ deleted: name });
   });
@@ -90,7 +90,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
     const topic = context.req.param("name");
     const body = await context.req.json<{ kind: string; typed: string; partitions: number[] }>();
     const kind = electionKind(body.kind);
-    if (kind === "unclean") expectTyped(body.typed, topic, "topic");
+    if (kind === "unclean") requireTypedName(body.typed, topic, "topic");
     if (!Array.isArray(body.partitions)) throw new Failure("`partitions` must be a list of partition numbers.");
     const places = body.partitions.map((partition) => ({ topic, partition: Number(partition) }));
     const elected = await target.ask((admin) => electLeaders(admin, kind, places));

@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { reportTransactions } from "../../admin/transaction-report.js";
 import { abortHanging, placeName } from "../../admin/transactions.js";
-import { expectTyped } from "./request-fields.js";
+import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** Adds the routes that list transactions and abort hanging ones. */
@@ -14,7 +14,7 @@ export function addTransactionRoutes(app: Hono, { target, feed }: ServedCluster)
       startOffset: number;
       typed: string;
     }>();
-    expectTyped(typed, topic, "topic");
+    requireTypedName(typed, topic, "topic");
     const place = { topic: String(topic), partition: Number(partition), startOffset: Number(startOffset) };
     const ended = await target.ask((admin) => abortHanging(admin, place));
     audit(feed, `aborted the transaction of producer ${ended.producerId} at ${placeName(ended)}`);

@@ -9,7 +9,7 @@ export function nameOf({ topic, partition }: TopicPartition): string {
 }
 
 /** Returns partition numbers by topic. */
-export function groupedByTopic(partitions: Iterable<TopicPartition>): Map<string, number[]> {
+export function groupPartitionsByTopic(partitions: Iterable<TopicPartition>): Map<string, number[]> {
   const topics = new Map<string, number[]>();
   for (const { topic, partition } of partitions) {
     const indexes = topics.get(topic);

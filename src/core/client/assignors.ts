@@ -98,14 +98,14 @@ function assignSticky(
     const least = subscribers.reduce((a, b) => (sizeOf(assignment, b) < sizeOf(assignment, a) ? b : a));
     assignment.get(least)?.push(each);
   }
-  return withoutOwned(assignment, owners);
+  return withoutOwnedPartitions(assignment, owners);
 }
 
 /**
  * Removes from `assignment` the partitions that another member still owns. They become free once
  * their owners have revoked them and rejoined (KIP-429).
  */
-export function withoutOwned(
+export function withoutOwnedPartitions(
   assignment: ReadonlyMap<string, readonly TopicPartition[]>,
   owners: ReadonlyMap<string, string>,
 ): Map<string, TopicPartition[]> {

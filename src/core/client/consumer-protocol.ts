@@ -1,5 +1,5 @@
 import { readUint16 } from "../base/bytes.js";
-import { groupedByTopic, type TopicPartition } from "../base/topic-partition.js";
+import { groupPartitionsByTopic, type TopicPartition } from "../base/topic-partition.js";
 import { decode } from "../protocol/codec.js";
 import { ConsumerProtocolAssignment } from "../protocol/consumer-protocol/assignment.js";
 import { ConsumerProtocolSubscription } from "../protocol/consumer-protocol/subscription.js";
@@ -54,7 +54,7 @@ export function decodeAssignment(bytes: Uint8Array): TopicPartition[] {
 }
 
 function byTopic(partitions: Iterable<TopicPartition>): { topic: string; partitions: number[] }[] {
-  return Array.from(groupedByTopic(partitions), ([topic, indexes]) => ({ topic, partitions: indexes }));
+  return Array.from(groupPartitionsByTopic(partitions), ([topic, indexes]) => ({ topic, partitions: indexes }));
 }
 
 function partitionsIn(

@@ -9,7 +9,7 @@ export interface ControllerCallOptions {
   /** Timeout of the call including retries, in ms; `request.timeout.ms` by default. */
   readonly timeoutMs?: number;
   /** Newest API version to use. */
-  readonly versionMax?: number;
+  readonly maxVersion?: number;
 }
 
 /**
@@ -60,7 +60,7 @@ export class ControllerChannel {
     options: ControllerCallOptions = {},
   ): void {
     const link = api.key === Apis.Envelope.key ? this.forwarding : this.requests;
-    link.call(api, body, handler, options.timeoutMs ?? this.timeoutMs, options.versionMax);
+    link.call(api, body, handler, options.timeoutMs ?? this.timeoutMs, options.maxVersion);
   }
 
   /** Called when the quorum has elected a new leader or lost its leader. */

@@ -66,10 +66,10 @@ export class ControllerLink implements TimerTask {
     body: Input<A["request"]>,
     handler: CallHandler<A>,
     timeoutMs: number,
-    versionMax = api.maxVersion,
+    maxVersion = api.maxVersion,
   ): void {
     const deadlineMs = this.ports.clock.monotonicMs() + timeoutMs;
-    const call = new ControllerCall(this, api, body, handler as CallHandler, deadlineMs, versionMax);
+    const call = new ControllerCall(this, api, body, handler as CallHandler, deadlineMs, maxVersion);
     this.waiting.push(call);
     if (this.waiting.length === 1 && !this.isClosed) this.flush();
     else this.retryLater();
@@ -151,7 +151,7 @@ export class ControllerLink implements TimerTask {
         call.api,
         call.body as Input<Api["request"]>,
         call,
-        call.versionMax,
+        call.maxVersion,
         Math.max(1, call.deadlineMs - now),
       );
     }
@@ -204,7 +204,7 @@ class ControllerCall implements CallHandler {
   readonly body: unknown;
   readonly handler: CallHandler;
   readonly deadlineMs: number;
-  readonly versionMax: number;
+  readonly maxVersion: number;
   private readonly link: ControllerLink;
 
   constructor(
@@ -213,14 +213,14 @@ class ControllerCall implements CallHandler {
     body: unknown,
     handler: CallHandler,
     deadlineMs: number,
-    versionMax: number,
+    maxVersion: number,
   ) {
     this.link = link;
     this.api = api;
     this.body = body;
     this.handler = handler;
     this.deadlineMs = deadlineMs;
-    this.versionMax = versionMax;
+    this.maxVersion = maxVersion;
   }
 
   onResponse(response: ResponseOf<Api>, version: number): void {

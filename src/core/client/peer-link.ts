@@ -33,7 +33,7 @@ export interface PeerLinkOptions {
   /** Default timeout of calls, in ms. */
   readonly requestTimeoutMs: number;
   /** Maximum size of a response, in bytes. */
-  readonly responseBytesMax?: number;
+  readonly maxResponseBytes?: number;
   /**
    * Whether to send ApiVersions first on each connection, so that `callNewest` can choose versions.
    */
@@ -67,7 +67,7 @@ interface PendingCall extends SentRequest {
 interface QueuedCall {
   readonly api: Api;
   readonly minVersion: number;
-  readonly versionMax: number;
+  readonly maxVersion: number;
   readonly body: unknown;
   readonly handler: CallHandler;
   readonly timeoutMs: number;
@@ -131,8 +131,8 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    */
   connect(): void {
     if (this.session !== null) return;
-    const { clientId, responseBytesMax = RESPONSE_BYTES_MAX, requestTimeoutMs, negotiates } = this.options;
-    const peer = { host: this.host, port: this.port, clientId, responseBytesMax };
+    const { clientId, maxResponseBytes = RESPONSE_BYTES_MAX, requestTimeoutMs, negotiates } = this.options;
+    const peer = { host: this.host, port: this.port, clientId, maxResponseBytes };
     this.session = new Session<PendingCall>(this.ports.network, peer, this);
     if (this.options.isUrgent === true) this.startConnectTimeout();
     if (negotiates === true) {
@@ -154,19 +154,19 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   }
 
   /**
-   * Sends a request in the newest common version from `minVersion` to `versionMax`. Requires
+   * Sends a request in the newest common version from `minVersion` to `maxVersion`. Requires
    * `negotiates`.
    */
   callNewest<A extends Api>(
     api: A,
     body: Input<A["request"]>,
     handler: CallHandler<A>,
-    versionMax = api.maxVersion,
+    maxVersion = api.maxVersion,
     timeoutMs = this.options.requestTimeoutMs,
     minVersion = api.minVersion,
   ): void {
     this.connect();
-    const queued = { api, minVersion, versionMax, body, handler: handler as CallHandler, timeoutMs };
+    const queued = { api, minVersion, maxVersion, body, handler: handler as CallHandler, timeoutMs };
     if (this.session?.knowsVersions === true) this.sendQueued(queued);
     else this.queued.push(queued);
   }
@@ -202,7 +202,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
 
   private sendQueued(queued: QueuedCall): void {
     const newest = this.versionOf(queued.api) as number;
-    const version = Math.min(newest, queued.versionMax);
+    const version = Math.min(newest, queued.maxVersion);
     if (newest < 0 || version < queued.minVersion) queued.handler.onNoResponse("unsupported");
     else this.send(queued.api, version, queued.body, queued.handler, queued.timeoutMs);
   }

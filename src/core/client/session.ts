@@ -41,7 +41,7 @@ export interface Peer {
   readonly port: number;
   readonly clientId: string;
   /** Maximum size of a response, in bytes. */
-  readonly responseBytesMax: number;
+  readonly maxResponseBytes: number;
 }
 
 /**
@@ -70,7 +70,7 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
     this.pending = new Map();
     this.owner = owner;
     this.clientId = peer.clientId;
-    this.reader = new FrameReader(peer.responseBytesMax);
+    this.reader = new FrameReader(peer.maxResponseBytes);
     this.versions = null;
     this.nextCorrelationId = 0;
     this.isClosed = false;

@@ -20,7 +20,7 @@ import {
   NO_OVERRIDES,
   type Overrides,
 } from "./settings.js";
-import { isTlsStore, isTlsStoreOfListener, listenerOverrideOf } from "./synonyms.js";
+import { isTlsStore, isListenerTlsStore, listenerOverrideOf } from "./synonyms.js";
 import { parseValue } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */
@@ -263,7 +263,7 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
       return `This config can only be updated for the whole cluster, not for one broker: ${name}`;
     }
     // A config that has no effect may change in any way.
-    const isFixed = isOfListener ? !definition.isIgnored && !isTlsStoreOfListener(name) : FIXED_WHILE_RUNNING.has(name);
+    const isFixed = isOfListener ? !definition.isIgnored && !isListenerTlsStore(name) : FIXED_WHILE_RUNNING.has(name);
     if (isFixed || ACCEPTED_CLASSES.get(name)?.test(text) === false) {
       return `A Holdfast broker cannot change this config while it runs: ${name}`;
     }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { environmentProperties, listenersOfAdvertised } from "./environment.js";
+import { environmentProperties, listenersFromAdvertised } from "./environment.js";
 
 function read(environment: Record<string, string>): Record<string, string> {
   return Object.fromEntries([...environmentProperties(environment)].map(([name, { value }]) => [name, value]));
@@ -32,7 +32,7 @@ test("a KAFKA_CFG_ variable applies only if the KAFKA_ variable for the same pro
 
 test("listeners default to the advertised ports", () => {
   assert.equal(
-    listenersOfAdvertised("PLAINTEXT://broker-1:9092,OUT://[fe80::1]:19092,IN://:29092"),
+    listenersFromAdvertised("PLAINTEXT://broker-1:9092,OUT://[fe80::1]:19092,IN://:29092"),
     "PLAINTEXT://0.0.0.0:9092,OUT://0.0.0.0:19092,IN://0.0.0.0:29092",
   );
 });

@@ -59,6 +59,6 @@ export function environmentProperties(
  * Derives a broker's listeners from its advertised listeners. As in the apache/kafka image, the
  * listeners bind to all addresses and use the advertised ports.
  */
-export function listenersOfAdvertised(advertised: string): string {
+export function listenersFromAdvertised(advertised: string): string {
   return advertised.replace(/:\/\/(?:\[[^\]]*\]|[^:,]*):/g, "://0.0.0.0:");
 }

@@ -5,7 +5,7 @@ import { readText, textBytes } from "../protocol/text.js";
  * the zero byte next to the first character, because the files read here start with ASCII. Other
  * files are read as UTF-8 if they are valid UTF-8, otherwise as Latin-1, which Java uses.
  */
-export function fileText(bytes: Uint8Array): string {
+export function decodeTextFile(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return decodeUtf16(bytes.subarray(2), 0);
   if (first === 0xfe && second === 0xff) return decodeUtf16(bytes.subarray(2), 1);

@@ -58,7 +58,7 @@ export function parseJaas(line: string): JaasEntry | string {
 }
 
 /** Quotes a value for a JAAS line, so that Java and `parseJaas` can read it. */
-export function jaasValue(text: string): string {
+export function quoteJaasValue(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
 }
 

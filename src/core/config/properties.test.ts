@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../base/random.js";
-import { fileText } from "./file-text.js";
+import { decodeTextFile } from "./file-text.js";
 import { formatProperties, parseProperties } from "./properties.js";
 
 function read(text: string): Record<string, string> {
@@ -67,7 +67,7 @@ test("any file content can be parsed, in time proportional to its size", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const random = new SeededRandom(seed);
     const bytes = Uint8Array.from({ length: random.below(60) }, () => random.below(256));
-    for (const [name, { value }] of parseProperties(fileText(bytes))) {
+    for (const [name, { value }] of parseProperties(decodeTextFile(bytes))) {
       assert.deepEqual(read(formatProperties({ [name]: value })), { [name]: value }, `seed ${seed}`);
     }
   }
@@ -91,7 +91,7 @@ test("files in the encodings of common editors and of Java are decoded", () => {
     "UTF-16 BE with a mark": Buffer.concat([Buffer.from([0xfe, 0xff]), utf16(true)]),
   };
   for (const [encoding, bytes] of Object.entries(files)) {
-    assert.deepEqual(read(fileText(bytes)), { "broker.rack": "München" }, encoding);
+    assert.deepEqual(read(decodeTextFile(bytes)), { "broker.rack": "München" }, encoding);
   }
-  assert.equal(fileText(Buffer.from("\ufffd")), "\ufffd");
+  assert.equal(decodeTextFile(Buffer.from("\ufffd")), "\ufffd");
 });

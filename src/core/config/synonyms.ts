@@ -55,7 +55,7 @@ export function isTlsStore(name: string): boolean {
  * Returns whether the name is that of a listener's key or trust store config, such as
  * `listener.name.NAME.ssl.keystore.location`.
  */
-export function isTlsStoreOfListener(name: string): boolean {
+export function isListenerTlsStore(name: string): boolean {
   return isTlsStore(listenerOverrideOf(name) ?? "");
 }
 

@@ -23,7 +23,7 @@ const THREAD_COUNTS = [
  * Returns the reason why a running broker rejects a change of overrides, or null if the change is
  * allowed. A change may at most double a thread count or halve it.
  */
-export function threadCountReason(before: BrokerOverrides, after: BrokerOverrides, node: NodeConfig): string | null {
+export function validateThreadCounts(before: BrokerOverrides, after: BrokerOverrides, node: NodeConfig): string | null {
   const current = new EffectiveBroker(before, node);
   const next = new EffectiveBroker(after, node);
   for (const name of THREAD_COUNTS) {

@@ -99,7 +99,7 @@ export function warnAboutUnknown(names: readonly string[], problems: Problems): 
   for (const name of names) {
     if (!REMOVED.has(name) && !hasForeignPrefix(name) && ++reported > MAX_UNKNOWN_WARNINGS) unreported.push(name);
     else {
-      const why = unknownReason(name);
+      const why = describeUnknownConfig(name);
       if (why !== null) problems.warn(name, `${why}${why.endsWith("?") ? " It" : "; it"} is ignored`);
     }
   }
@@ -109,7 +109,7 @@ export function warnAboutUnknown(names: readonly string[], problems: Problems): 
 }
 
 /** Returns a sentence that lists the ignored configs among `names`, or null if there are none. */
-export function ignoredSentence(names: Iterable<string>): string | null {
+export function describeIgnoredConfigs(names: Iterable<string>): string | null {
   const ignored = [...names].filter((name) => brokerDefinitions.get(name)?.isIgnored === true);
   return ignored.length === 0 ? null : `Accepted for compatibility, without effect: ${ignored.join(", ")}.`;
 }
@@ -117,7 +117,7 @@ export function ignoredSentence(names: Iterable<string>): string | null {
 /**
  * Returns the reason why the name is unknown, or null if it may belong to a plug-in or a listener.
  */
-export function unknownReason(name: string): string | null {
+export function describeUnknownConfig(name: string): string | null {
   if (REMOVED.has(name)) return "Apache Kafka removed it";
   if (hasForeignPrefix(name)) return null;
   const suggestion = similarName(name, brokerDefinitions.keys());

@@ -5,7 +5,7 @@ import { SeededRandom } from "../base/random.js";
 import { registration, TestCluster, testUuid } from "./controller.test.support.js";
 import { MetadataDelta } from "./delta.js";
 import { ConfigResource, configKey, emptyImage, type MetadataImage } from "./image.js";
-import { imageOfSnapshot, snapshotRecords } from "./snapshot.js";
+import { imageFromSnapshot, snapshotRecords } from "./snapshot.js";
 import { deltaToSnapshot } from "./snapshot-delta.js";
 
 const BROKERS = [1, 2, 3, 4, 5];
@@ -183,7 +183,7 @@ test("the image, the replayed log, the controller state and the snapshot match a
     const all = replayLog(c);
     assert.ok(deepEqual(c.image, all), `seed ${seed}: live image and replayed log`);
     assertStateIs(c, all);
-    const snapshot = imageOfSnapshot(snapshotRecords(c.image), c.image.offset, c.image.epoch);
+    const snapshot = imageFromSnapshot(snapshotRecords(c.image), c.image.offset, c.image.epoch);
     assert.ok(deepEqual(c.image, snapshot), `seed ${seed}: image and snapshot`);
     const caughtUp = deltaToSnapshot(earlier, snapshot).apply(snapshot.offset, snapshot.epoch);
     assert.ok(deepEqual(caughtUp, snapshot), `seed ${seed}: an earlier image updated by a snapshot`);
@@ -282,7 +282,7 @@ test("a snapshot preserves ACLs, SCRAM credentials, quotas, delegation tokens an
   const records = [...snapshotRecords(image)];
   assert.deepEqual(records[0].value, { name: "metadata.version", featureLevel: 30 });
   assert.equal(records.length, 7);
-  assert.ok(deepEqual(imageOfSnapshot(records, 9, 1), image));
+  assert.ok(deepEqual(imageFromSnapshot(records, 9, 1), image));
 
   const undone = new MetadataDelta(image);
   undone.replay({ kind: "RemoveAccessControlEntryRecord", version: 0, value: { id } });

@@ -165,7 +165,7 @@ export function configKey(type: number, name: string): string {
   return `${type}:${name}`;
 }
 
-export function configResourceOf(key: string): { type: number; name: string } {
+export function parseConfigKey(key: string): { type: number; name: string } {
   const colon = key.indexOf(":");
   return { type: Number(key.slice(0, colon)), name: key.slice(colon + 1) };
 }

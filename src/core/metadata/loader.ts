@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { MetadataDelta } from "./delta.js";
 import { emptyImage, type MetadataImage } from "./image.js";
-import { imageOfSnapshot } from "./snapshot.js";
+import { imageFromSnapshot } from "./snapshot.js";
 import { deltaToSnapshot } from "./snapshot-delta.js";
 
 /** A committed batch of the metadata log. Raft delivers each batch once, in log order. */
@@ -84,7 +84,7 @@ export class MetadataLoader {
   onLoadSnapshot(snapshot: LoadedSnapshot): void {
     this.transaction = null;
     const before = this.current;
-    const loaded = imageOfSnapshot(snapshot.records, snapshot.offset - 1, snapshot.epoch);
+    const loaded = imageFromSnapshot(snapshot.records, snapshot.offset - 1, snapshot.epoch);
     const delta = deltaToSnapshot(before, loaded);
     this.appendTimestamp = snapshot.timestamp;
     // Applying the delta reuses the unchanged parts of the previous image, so publishers and later

@@ -1,7 +1,7 @@
 import type { EventFeed } from "../base/events.js";
 import type { Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "./delta.js";
-import { ConfigResource, configResourceOf, type MetadataImage, type PartitionImage, RECOVERING } from "./image.js";
+import { ConfigResource, parseConfigKey, type MetadataImage, type PartitionImage, RECOVERING } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
 import { causesOf } from "./partition-causes.js";
 
@@ -64,7 +64,7 @@ export class MetadataEvents implements MetadataPublisher {
   }
 
   private emitConfig(key: string, delta: MetadataDelta, image: MetadataImage): void {
-    const { type, name } = configResourceOf(key);
+    const { type, name } = parseConfigKey(key);
     const before = delta.image.configs.of(type, name);
     const after = image.configs.of(type, name);
     const isTopic = type === ConfigResource.topic;

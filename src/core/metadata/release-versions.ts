@@ -21,7 +21,7 @@ const RELEASES: ReadonlyMap<string, { readonly first: number; readonly count: nu
  * Returns the level of metadata.version for a version such as `4.2`, `4.2.1` or `4.2-IV0`, like
  * Apache Kafka. Returns null if the version is unknown.
  */
-export function metadataVersionOf(version: string): number | null {
+export function parseMetadataVersion(version: string): number | null {
   const match = /^(\d+\.\d+)(?:-IV(\d+)|(?:\.\d+)*)$/.exec(version);
   const release = match === null ? undefined : RELEASES.get(match[1]);
   if (match === null || release === undefined) return null;

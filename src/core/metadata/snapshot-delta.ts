@@ -1,7 +1,7 @@
 import { deepEqual } from "../base/deep-equal.js";
 import { MetadataDelta } from "./delta.js";
 import { METADATA_VERSION } from "./feature-levels.js";
-import { ConfigResource, configKey, configResourceOf, type MetadataImage } from "./image.js";
+import { ConfigResource, configKey, parseConfigKey, type MetadataImage } from "./image.js";
 import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
 
 /**
@@ -70,7 +70,7 @@ function changeTopics(delta: MetadataDelta, before: MetadataImage, loaded: Metad
 
 function changeConfigs(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
   const set = (key: string, name: string, value: string | null) => {
-    const { type, name: resourceName } = configResourceOf(key);
+    const { type, name: resourceName } = parseConfigKey(key);
     delta.replay({ kind: "ConfigRecord", version: 0, value: { resourceType: type, resourceName, name, value } });
   };
   // Deleting a topic also deletes its configs, even if another topic now has the same name.

@@ -9,7 +9,7 @@ import {
 import {
   type BrokerRegistration,
   type ControllerRegistration,
-  configResourceOf,
+  parseConfigKey,
   type Endpoint,
   emptyImage,
   type MetadataImage,
@@ -35,7 +35,7 @@ export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecord
     for (const partition of topic.partitions) yield partitionRecord(topic.id, partition, features.metadataVersion);
   }
   for (const [key, values] of image.configs.byResource) {
-    const { type, name: resourceName } = configResourceOf(key);
+    const { type, name: resourceName } = parseConfigKey(key);
     for (const [name, value] of values) {
       yield { kind: "ConfigRecord", version: 0, value: { resourceType: type, resourceName, name, value } };
     }
@@ -58,7 +58,7 @@ export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecord
  * Returns the image that a snapshot contains. `offset` and `epoch` belong to the snapshot's last
  * record.
  */
-export function imageOfSnapshot(records: Iterable<MetadataRecord>, offset: number, epoch: number): MetadataImage {
+export function imageFromSnapshot(records: Iterable<MetadataRecord>, offset: number, epoch: number): MetadataImage {
   const delta = new MetadataDelta(emptyImage());
   for (const record of records) delta.replay(record);
   return delta.apply(offset, epoch);

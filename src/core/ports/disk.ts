@@ -38,7 +38,7 @@ export interface Disk {
    * Maximum number of idle files to keep open, so that enough file descriptors remain for other
    * purposes. The limit changes with the number of connections.
    */
-  readonly openFilesMax: number;
+  readonly maxIdleFiles: number;
   /**
    * Registers `closeOne`, which is called when a file cannot be opened because too many are open.
    * It must close one file that was kept open, or return false if there is none.

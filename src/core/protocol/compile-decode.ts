@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../base/bytes.js";
 import { compileFunction, Source } from "./compile-source.js";
 import { type FieldLayout, fixedBytes, layoutOf, type StructLayout } from "./layout.js";
 import type { Field, Fields, Primitive, Schema } from "./schema.js";
-import { readText, TEXT_BYTES_MAX } from "./text.js";
+import { readText, MAX_TEXT_BYTES } from "./text.js";
 import {
   invalidLengthError,
   invalidTagError,
@@ -197,7 +197,7 @@ function finishUvarint(s: Source, variable: string, path: string, end: string): 
 }
 
 function decodeBytes(s: Source, type: Field["type"], path: string, value: string, length: string, end: string): void {
-  const tooLong = type === "string" ? `${length} > ${TEXT_BYTES_MAX} || ` : "";
+  const tooLong = type === "string" ? `${length} > ${MAX_TEXT_BYTES} || ` : "";
   s.add(`if (${tooLong}${length} > ${end} - p) throw invalidLengthError(${quote(path)}, ${length});`);
   if (type === "string") s.add(`${value} = readText(b, p, ${length});`);
   else s.add(`${value} = b.subarray(p, p + ${length});`);

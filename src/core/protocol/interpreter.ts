@@ -10,7 +10,7 @@ import {
 } from "../base/bytes.js";
 import { defaultOf, type FieldLayout, fixedBytes, isDefault, layoutOf, type StructLayout } from "./layout.js";
 import type { Primitive, RecordsInput, Schema } from "./schema.js";
-import { readText, TEXT_BYTES_MAX } from "./text.js";
+import { readText, MAX_TEXT_BYTES } from "./text.js";
 import {
   bytesSize,
   copyBytes,
@@ -152,7 +152,7 @@ function decodePrimitive(type: Primitive, layout: FieldLayout, c: Cursor, isNull
     case "string": {
       const length = decodeLength(layout, c, 2, isNullable);
       if (length < 0) return null;
-      if (length > TEXT_BYTES_MAX || length > c.end - c.at) throw invalidLengthError(path, length);
+      if (length > MAX_TEXT_BYTES || length > c.end - c.at) throw invalidLengthError(path, length);
       return readText(c.b, take(c, length, path), length);
     }
     case "bytes":

@@ -1,7 +1,7 @@
 import { ProtocolError } from "./protocol-error.js";
 
 /** Maximum size of a string in Kafka's protocol, in bytes. */
-export const TEXT_BYTES_MAX = 0x7fff;
+export const MAX_TEXT_BYTES = 0x7fff;
 
 /**
  * Number of entries in the cache of decoded strings. A hash of the string's bytes selects the
@@ -171,5 +171,5 @@ export function textBytes(text: string): Uint8Array {
 
 /** Throws ProtocolError if a string of `size` bytes is too long. */
 export function checkTextSize(size: number, field: string): void {
-  if (size > TEXT_BYTES_MAX) throw new ProtocolError(`${field}: a string of ${size} bytes is too long`);
+  if (size > MAX_TEXT_BYTES) throw new ProtocolError(`${field}: a string of ${size} bytes is too long`);
 }

@@ -1,5 +1,5 @@
 import type { Log } from "../storage/log.js";
-import type { ShownGuard } from "../storage/verification-guard.js";
+import type { BatchGuard } from "../storage/verification-guard.js";
 
 /**
  * Reports changes in the partitions of an internal topic to its coordinator (groups, transactions,
@@ -44,7 +44,7 @@ export interface CoordinatorAppend {
 export interface TransactionOptions {
   /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion?: number;
-  readonly guard?: ShownGuard;
+  readonly guard?: BatchGuard;
 }
 
 /** Access to replicated logs for a coordinator. See `ReplicaManager.coordinatorPort`. */

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../protocol/errors.js";
 import type { CheckedBatch, RecordError } from "../protocol/records/validate.js";
 import type { AppendOrigin } from "../storage/log.js";
-import type { ShownGuard } from "../storage/verification-guard.js";
+import type { BatchGuard } from "../storage/verification-guard.js";
 import type { RejectedBatches, SentBatch } from "./operations/rejected-batches.js";
 import type { Partition } from "./partition.js";
 import type { AppendWaits } from "./partition-waits.js";
@@ -9,7 +9,7 @@ import type { AppendWaits } from "./partition-waits.js";
 /** A batch to append to a partition that this broker leads. */
 export interface BatchToAppend extends SentBatch {
   readonly records: Uint8Array;
-  readonly guard: ShownGuard;
+  readonly guard: BatchGuard;
   readonly verifiedEpoch: number;
   readonly checked: CheckedBatch | null;
 }

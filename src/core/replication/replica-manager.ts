@@ -3,7 +3,7 @@ import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import {
   ConfigResource,
-  configResourceOf,
+  parseConfigKey,
   emptyImage,
   findTopic,
   type MetadataImage,
@@ -146,7 +146,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
 
   private onConfigsChanged(delta: MetadataDelta): void {
     for (const key of delta.configsChanged) {
-      const { type, name } = configResourceOf(key);
+      const { type, name } = parseConfigKey(key);
       if (type === ConfigResource.topic) {
         for (const partition of this.partitionSet.ofTopic(name)) if (partition !== undefined) this.configure(partition);
       } else if (type === ConfigResource.broker && (name === "" || name === String(this.nodeId))) {

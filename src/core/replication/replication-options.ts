@@ -19,7 +19,7 @@ export interface ControllerRequests {
     api: A,
     body: Input<A["request"]>,
     handler: CallHandler<A>,
-    options?: { readonly timeoutMs?: number; readonly versionMax?: number },
+    options?: { readonly timeoutMs?: number; readonly maxVersion?: number },
   ): void;
 }
 

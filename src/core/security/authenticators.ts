@@ -27,7 +27,7 @@ const SALT_KEY_BYTES = 16;
 const ANONYMOUS_AUTHENTICATION = new FixedAuthentication(ANONYMOUS);
 
 /** Creates the authenticator of a listener from its configs, which must be valid. */
-export function authenticatorOf(
+export function createAuthenticator(
   { name, securityProtocol }: Pick<ListenerConfig, "name" | "securityProtocol">,
   ports: Ports,
   config: NodeConfig,

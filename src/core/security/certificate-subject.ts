@@ -1,5 +1,5 @@
 import { readText } from "../protocol/text.js";
-import { type DerValue, derValues, objectIdText } from "./der.js";
+import { type DerValue, decodeDerValues, objectIdText } from "./der.js";
 
 /**
  * Attribute types that Java writes by name, with their object identifiers. Java writes all other
@@ -31,19 +31,19 @@ export function certificateSubject(certificate: Uint8Array): string {
   // The subject follows the serial number, algorithm, issuer and validity. Old certificates omit
   // the version that precedes these fields.
   const subject = fields[fields[0].tag === VERSION_TAG ? 5 : 4];
-  return derValues(subject.content)
+  return decodeDerValues(subject.content)
     .reverse()
-    .map((part) => derValues(part.content).map(attributeText).join("+"))
+    .map((part) => decodeDerValues(part.content).map(attributeText).join("+"))
     .join(",");
 }
 
 function childrenOf(value: Pick<DerValue, "content">, at?: number): DerValue[] {
-  const children = derValues(value.content);
-  return at === undefined ? children : derValues(children[at].content);
+  const children = decodeDerValues(value.content);
+  return at === undefined ? children : decodeDerValues(children[at].content);
 }
 
 function attributeText(attribute: DerValue): string {
-  const [type, value] = derValues(attribute.content);
+  const [type, value] = decodeDerValues(attribute.content);
   const id = objectIdText(type.content);
   const name = NAMES[id];
   const text = name === undefined ? null : decodeString(value);

@@ -17,7 +17,7 @@ export const DerTag = {
 } as const;
 
 /** Decodes consecutive values. Throws ProtocolError if they are malformed. */
-export function derValues(bytes: Uint8Array): DerValue[] {
+export function decodeDerValues(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
   for (let at = 0; at < bytes.length; ) {
     const from = at;

@@ -103,7 +103,7 @@ export class FilePool {
   }
 
   private get limit(): number {
-    return Math.min(this.max, this.disk.openFilesMax);
+    return Math.min(this.max, this.disk.maxIdleFiles);
   }
 
   get openCount(): number {

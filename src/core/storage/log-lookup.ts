@@ -145,7 +145,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     if (lookup.isCancelled) return "waiting";
     this.truncations = log.truncations;
     const bytes = [chunk.subarray(at, at + batchBytes(chunk, at))];
-    const job = { bytes, timestamp, from, decompressedMax: config.decompressedBatchBytes };
+    const job = { bytes, timestamp, from, maxDecompressedBytes: config.decompressedBatchBytes };
     lookup.job = jobs.add(searchBatch, job, load, lookup.owner ?? lookup, this);
     return "waiting";
   }

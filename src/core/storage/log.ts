@@ -35,7 +35,7 @@ import { ProducerSnapshots } from "./producer-snapshots.js";
 import { ProducerState } from "./producer-state.js";
 import { Segment } from "./segment.js";
 import { removeSegments, rollLog } from "./segment-lifecycle.js";
-import type { ShownGuard } from "./verification-guard.js";
+import type { BatchGuard } from "./verification-guard.js";
 
 /**
  * Source of a batch that the leader appends. Only batches from clients are fully validated (Kafka:
@@ -304,7 +304,7 @@ export class Log implements TurnTask {
     origin: AppendOrigin = "client",
     requestVersion = 12,
     transactionVersion = 0,
-    guard?: ShownGuard,
+    guard?: BatchGuard,
     checked: CheckedBatch | null = null,
   ): AppendResult {
     const result = this.result;

@@ -192,13 +192,13 @@ export class MemoryTail {
    * large batches for a hanging disk cannot use up all the memory.
    */
   private occupiedBytes: number;
-  private readonly writtenMax: number;
+  private readonly maxWrittenBytes: number;
   private readonly queue: Fifo<TailEntry>;
   private readonly slabs: Slabs;
 
   constructor(limit: number) {
     this.limit = limit;
-    this.writtenMax = Math.min(limit, MAX_WRITTEN_BYTES);
+    this.maxWrittenBytes = Math.min(limit, MAX_WRITTEN_BYTES);
     this.bytes = 0;
     this.unwrittenBytes = 0;
     this.occupiedBytes = 0;
@@ -250,7 +250,7 @@ export class MemoryTail {
     this.addUnwritten(entry.log, -entry.bytes.length);
     if (entry.isDropped) this.free(entry);
     else if (entry.mustEvictWhenWritten) this.drop(entry);
-    else if (this.bytes - this.unwrittenBytes > this.writtenMax) this.evict(-1);
+    else if (this.bytes - this.unwrittenBytes > this.maxWrittenBytes) this.evict(-1);
   }
 
   /**
@@ -314,7 +314,7 @@ export class MemoryTail {
     while (queue.length > 0) {
       const entry = queue.items[queue.head];
       if (!entry.isDropped) {
-        if (this.bytes - this.unwrittenBytes <= this.writtenMax && entry.age >= olderThan) return;
+        if (this.bytes - this.unwrittenBytes <= this.maxWrittenBytes && entry.age >= olderThan) return;
         if (entry.isWritten) this.drop(entry);
         else this.leaveSharedBlock(entry);
       }

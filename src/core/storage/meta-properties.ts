@@ -1,5 +1,5 @@
 import type { Uuid } from "../base/uuid.js";
-import { fileText } from "../config/file-text.js";
+import { decodeTextFile } from "../config/file-text.js";
 import { formatProperties, type Property, parseProperties } from "../config/properties.js";
 import { type Disk, DiskError } from "../ports/index.js";
 import { asciiBytes, asciiText } from "./checkpoint-file.js";
@@ -62,7 +62,7 @@ export function readVersionStamp(disk: Disk, directory: string): { format: numbe
 
 function readProperties(disk: Disk, path: string): ReadonlyMap<string, Property> | null {
   const bytes = readBytes(disk, path);
-  return bytes === null ? null : parseProperties(fileText(bytes));
+  return bytes === null ? null : parseProperties(decodeTextFile(bytes));
 }
 
 /** Returns the text of a small file, or null if it is missing. Throws DiskError. */

@@ -16,7 +16,7 @@ import {
 } from "../protocol/records/batch.js";
 import { ControlType, controlTypeOf, markerCoordinatorEpoch } from "../protocol/records/control.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
-import { type ShownGuard, VerificationGuard } from "./verification-guard.js";
+import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
 
 /** Number of batches that are remembered for each producer, to distinguish a retry from a gap. */
 const WINDOW = 5;
@@ -203,7 +203,7 @@ export class ProducerState {
     fromClient: boolean,
     cursor: RecordCursor,
     transactionVersion: number,
-    guard?: ShownGuard,
+    guard?: BatchGuard,
   ): number {
     this.duplicate = null;
     this.message = null;

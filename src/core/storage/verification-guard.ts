@@ -29,4 +29,4 @@ export class VerificationGuard {
  * The guard of a transactional batch: null if the transaction was not verified, undefined if no
  * verification is needed.
  */
-export type ShownGuard = VerificationGuard | null | undefined;
+export type BatchGuard = VerificationGuard | null | undefined;

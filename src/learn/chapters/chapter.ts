@@ -183,7 +183,7 @@ export function topicOf(name: string): string {
 export type Cast = Readonly<Record<Exclude<Role, "all">, number>>;
 
 /** Assigns the roles to brokers: the leader, another replica, and the third broker. */
-export function castOf({ view, brokers }: StoryBase): Cast {
+export function assignRoles({ view, brokers }: StoryBase): Cast {
   const leader = view?.leader ?? brokers[0];
   const [copy] = (view?.replicas ?? brokers).filter((id) => id !== leader);
   const others = brokers.filter((id) => id !== leader && id !== copy);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { type Cast, ChapterRun, matches, movesTo } from "./chapter.js";
-import { chapterOf, EVERY_CHAPTER } from "./chapters.js";
+import { findChapter, EVERY_CHAPTER } from "./chapters.js";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 
@@ -23,10 +23,10 @@ test("each step of a chapter has at most 40 words, and each sentence at most 16"
 
 test("every chapter has valid links, questions and moves", () => {
   for (const { id, steps, next } of EVERY_CHAPTER) {
-    for (const each of next) assert.notEqual(chapterOf(each), null, `${id} leads to ${each}`);
+    for (const each of next) assert.notEqual(findChapter(each), null, `${id} leads to ${each}`);
     for (const see of steps.flatMap(({ answers = [] }) => answers.flatMap((answer) => answer.see ?? []))) {
       const [name, move = null] = see.split("/");
-      const chapter = chapterOf(name);
+      const chapter = findChapter(name);
       assert.ok(chapter !== null, `${id} shows ${see}`);
       if (move !== null) assert.equal(movesTo(chapter, move).at(-1)?.id, move, `${id} shows ${see}`);
     }
@@ -42,7 +42,7 @@ function event(kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): Console
 }
 
 test("a move is complete when its expected events have arrived in order", () => {
-  const late = chapterOf("late");
+  const late = findChapter("late");
   assert.ok(late);
   const run = new ChapterRun(late, CAST);
   run.completedSteps = 5;
@@ -63,7 +63,7 @@ test("a move is complete when its expected events have arrived in order", () => 
 });
 
 test("a move that is a trap can be played to its end, but does not advance the chapter", () => {
-  const blocked = chapterOf("blocked");
+  const blocked = findChapter("blocked");
   assert.ok(blocked);
   const run = new ChapterRun(blocked, CAST);
   run.completedSteps = 1;

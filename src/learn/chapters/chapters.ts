@@ -31,6 +31,6 @@ export const CHALLENGES: readonly Chapter[] = [failingDisk, blocked, leaderless,
 /** All chapters, including those that are reachable only from other chapters or lessons. */
 export const EVERY_CHAPTER: readonly Chapter[] = [...CHAPTERS, learn, line, ...CHALLENGES, forgetful, hasty, apart];
 
-export function chapterOf(id: string): Chapter | null {
+export function findChapter(id: string): Chapter | null {
   return EVERY_CHAPTER.find((chapter) => chapter.id === id) ?? null;
 }

@@ -45,7 +45,7 @@ function newGroupState(protocol: GroupProtocol, group: string): GroupState {
 }
 
 /** Returns the latest group of each protocol according to the events. */
-export function sidesOf(events: readonly ConsoleEvent[]): GroupState[] {
+export function buildGroupStates(events: readonly ConsoleEvent[]): GroupState[] {
   return PROTOCOLS.map((protocol) => {
     let side = newGroupState(protocol, "");
     for (const event of events) {
@@ -108,7 +108,7 @@ export function ownersOf({ owned }: GroupState): (string | null)[] {
 export type Phase = "before" | "joining" | "shared" | "waiting" | "over";
 
 /** Returns the phase that the lesson has reached in both groups. */
-export function phaseOf(sides: readonly GroupState[]): Phase {
+export function currentPhase(sides: readonly GroupState[]): Phase {
   if (sides.every(({ group }) => group === "") || sides.some(({ problem }) => problem !== null)) return "before";
   if (sides.every(({ takeoverNs }) => takeoverNs !== null)) return "over";
   if (sides.some(({ killedNs }) => killedNs !== null)) return "waiting";

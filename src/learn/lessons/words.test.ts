@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { chapterOf } from "../chapters/chapters.js";
+import { findChapter } from "../chapters/chapters.js";
 import { ELEMENT_HINTS, hintForAction } from "../story/hints.js";
 import { CARDS } from "./cards.js";
 import { CODE_STEPS } from "./code-steps.js";
@@ -51,7 +51,7 @@ test("every right answer is among the offered answers", () => {
 
 test("every card refers to an existing scene", () => {
   assert.deepEqual(
-    CARDS.filter(({ scene }) => scene !== FIRST_SCENE && chapterOf(scene) === null),
+    CARDS.filter(({ scene }) => scene !== FIRST_SCENE && findChapter(scene) === null),
     [],
   );
 });

@@ -1,5 +1,5 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
-import { chapterOf } from "../chapters/chapters.js";
+import { findChapter } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
 import { ackHighlight, type Highlight, type PageAction, type PageTexts } from "./telling.js";
 
@@ -35,7 +35,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     });
   }
   if (step === null) {
-    const [next] = chapter.next.flatMap((id) => chapterOf(id) ?? []);
+    const [next] = chapter.next.flatMap((id) => findChapter(id) ?? []);
     const onwards: PageAction | null =
       next === undefined ? null : { do: "chapter", id: next.id, label: `Next: ${next.title}` };
     return completeTexts({

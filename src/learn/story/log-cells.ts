@@ -52,14 +52,14 @@ export function nextMessageOffset({ hw, lanes, leader }: Story): number {
  * Returns the newest message at each offset. Of the messages without an offset, only the last is
  * included, because the earlier messages were rejected.
  */
-export function newestOf(play: Play): readonly SentMessage[] {
+export function newestPerOffset(play: Play): readonly SentMessage[] {
   return play.messages.filter((message) =>
     message.offset === null ? message === play.last : !play.isReplaced(message),
   );
 }
 
 /** Returns the view of a broker's log for these messages. */
-export function logViewOf(play: Play, story: Story, lane: Lane, messages: readonly SentMessage[]): LogView {
+export function buildLogView(play: Play, story: Story, lane: Lane, messages: readonly SentMessage[]): LogView {
   const cells = messages.map((newest) => {
     const rivals = play.messages.filter(({ offset }) => offset === newest.offset);
     // A former leader keeps its own message at this offset until it truncates its log.
@@ -89,7 +89,7 @@ function isFetchable(play: Play, story: Story, lane: Lane, message: SentMessage)
 
 function describeRole(play: Play, story: Story, lane: Lane): string {
   const { id, state, faultLabel } = lane;
-  const newest = newestOf(play).filter(({ offset }) => offset !== null);
+  const newest = newestPerOffset(play).filter(({ offset }) => offset !== null);
   const isBehind = newest.some((message) => !play.isOn(lane, message) && isFetchable(play, story, lane, message));
   if (state === "paused") return "paused";
   if (!story.isUp(lane)) {

@@ -4,7 +4,7 @@ import type { ConsoleEvent, StoryBase } from "../../console/event.js";
 import { Play } from "./play.js";
 import { Story } from "./story.js";
 import { BASE } from "./story.test.support.js";
-import { answersOf, pageTextsOf } from "./telling.js";
+import { answerQuestions, buildPageTexts } from "./telling.js";
 import { explainTerms } from "./terms.js";
 
 const MS = 1e6;
@@ -71,12 +71,12 @@ class Page {
 
   /** Current scene and the action that the page suggests. */
   get suggestion(): string {
-    const { scene, next } = pageTextsOf(this.play, this.story, this.base);
+    const { scene, next } = buildPageTexts(this.play, this.story, this.base);
     return `${scene}: ${next?.label ?? "nothing"}`;
   }
 
   get answers(): string[] {
-    return answersOf(this.story).map(({ brokers, joined, says }) => `${brokers.join(` ${joined} `)} ${says}`.trim());
+    return answerQuestions(this.story).map(({ brokers, joined, says }) => `${brokers.join(` ${joined} `)} ${says}`.trim());
   }
 }
 
@@ -91,7 +91,7 @@ test("the story leads from the first message to the last scene, with one suggest
   page.acknowledge(3.5, 3, "hello", 0);
   assert.equal(page.suggestion, "break: Kill broker 3");
   assert.deepEqual(page.answers, ["1 and 2 and 3", "1 and 2 and 3", "1 or 2"]);
-  assert.equal(pageTextsOf(page.play, page.story, page.base).highlight?.ns, 3.5 * MS);
+  assert.equal(buildPageTexts(page.play, page.story, page.base).highlight?.ns, 3.5 * MS);
 
   page.process(1000, 3, "killed");
   assert.equal(page.suggestion, "elect: Skip to the new leader");
@@ -111,7 +111,7 @@ test("the story leads from the first message to the last scene, with one suggest
   assert.equal(page.suggestion, "return: Skip to the end");
   page.receive(4800, 1, "unfenced", { topic: undefined, partition: undefined, peer: 3 });
   page.copy(4801, 1, 3, 1);
-  assert.equal(pageTextsOf(page.play, page.story, page.base).heading, "Broker 3 is back. It missed one.");
+  assert.equal(buildPageTexts(page.play, page.story, page.base).heading, "Broker 3 is back. It missed one.");
   page.partition(4900, 1, 1, [1, 2, 3]);
   assert.equal(page.suggestion, "end: Try acks=1");
   const terms = explainTerms(page.play, page.story, (ns) => `${ns / MS} ms`);
@@ -151,7 +151,7 @@ test("if a death is reported after the election, the time without a leader is ze
   page.process(1012, 3, "killed");
   page.partition(1010, 1, 1, [1, 2]);
   assert.equal(page.play.death?.leaderlessNs, 0);
-  assert.equal(pageTextsOf(page.play, page.story, page.base).highlight, null, "the duration is unknown");
+  assert.equal(buildPageTexts(page.play, page.story, page.base).highlight, null, "the duration is unknown");
   assert.deepEqual([page.story.outage?.leaderNs, page.story.outageText], [page.story.outage?.fromNs, "0.00 ms"]);
 });
 
@@ -166,10 +166,10 @@ test("the story does not report a message as lost while brokers are merely down"
   assert.equal(page.suggestion, "unmoved: Start broker 1");
   page.process(2000, 3, "killed");
   assert.equal(page.suggestion, "stuck: Start broker 3");
-  assert.match(pageTextsOf(page.play, page.story, page.base).why, /can still be read/);
+  assert.match(buildPageTexts(page.play, page.story, page.base).why, /can still be read/);
   page.process(3000, 2, "killed");
-  assert.match(pageTextsOf(page.play, page.story, page.base).heading, /All brokers are down/);
-  assert.match(pageTextsOf(page.play, page.story, page.base).why, /not lost/);
+  assert.match(buildPageTexts(page.play, page.story, page.base).heading, /All brokers are down/);
+  assert.match(buildPageTexts(page.play, page.story, page.base).why, /not lost/);
 });
 
 test("while a broker is missing, the page suggests restoring it instead of killing the leader", () => {
@@ -177,29 +177,29 @@ test("while a broker is missing, the page suggests restoring it instead of killi
   const view = THREE_BROKERS.view && { ...THREE_BROKERS.view, isr: [3, 2] };
   const page = new Page({ ...THREE_BROKERS, processes, view });
   const reason = "With one more broker down, no majority remains, and nobody can take over.";
-  const opened = pageTextsOf(page.play, page.story, page.base);
+  const opened = buildPageTexts(page.play, page.story, page.base);
   assert.equal(opened.why, `Broker 1 is down. ${reason}`);
   assert.deepEqual(opened.alternatives, [{ do: "start", broker: 1, label: "or start broker 1 first" }]);
   page.request(0, 3, "hello", 0);
   page.copy(1, 3, 2, 0);
   page.acknowledge(2, 3, "hello", 0);
   assert.equal(page.suggestion, "break: Start broker 1");
-  assert.equal(pageTextsOf(page.play, page.story, page.base).why, `Start it first. ${reason}`);
+  assert.equal(buildPageTexts(page.play, page.story, page.base).why, `Start it first. ${reason}`);
   page.process(1000, 1, "running");
   assert.equal(page.suggestion, "break: Waiting for broker 1");
-  assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, []);
+  assert.deepEqual(buildPageTexts(page.play, page.story, page.base).alternatives, []);
   page.copy(1500, 3, 1, 0);
   page.partition(1501, 3, 0, [3, 2, 1]);
   assert.equal(page.suggestion, "break: Kill broker 3");
   assert.equal(
-    pageTextsOf(page.play, page.story, page.base).why,
+    buildPageTexts(page.play, page.story, page.base).why,
     "Broker 3, the leader, stored it. Broker 2 copied it. Then it was acknowledged. Broker 1 copied it later.",
   );
   // Another program cuts the leader off from a follower.
   page.partition(1800, 3, 0, [3, 1]);
   assert.equal(page.suggestion, "break: Waiting for broker 2");
   const heal = { do: "heal", broker: 2, label: "or end its faults" };
-  assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, [heal]);
+  assert.deepEqual(buildPageTexts(page.play, page.story, page.base).alternatives, [heal]);
   page.process(2000, 2, "paused");
   assert.equal(page.suggestion, "break: Resume broker 2");
 });
@@ -211,10 +211,10 @@ test("in a cluster of two brokers, which cannot fail over, killing the leader is
   page.acknowledge(2, 1, "hello", 0);
   const kill = { do: "kill", broker: 1, label: "or kill broker 1 anyway" };
   assert.equal(page.suggestion, "break: Read it back");
-  assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, [kill]);
+  assert.deepEqual(buildPageTexts(page.play, page.story, page.base).alternatives, [kill]);
   page.receive(9, 1, "read", { offset: 0, detail: { run: "hello", equal: true, crc: 7 } });
   assert.equal(page.suggestion, "kept: Start over");
-  assert.deepEqual(pageTextsOf(page.play, page.story, page.base).alternatives, [kill]);
+  assert.deepEqual(buildPageTexts(page.play, page.story, page.base).alternatives, [kill]);
 });
 
 test("a broker's recovery is complete when it is in sync, even if another broker is still down", () => {
@@ -227,13 +227,13 @@ test("a broker's recovery is complete when it is in sync, even if another broker
   page.partition(1050, 1, 1, [1, 2]);
   page.process(2000, 2, "killed");
   assert.equal(page.suggestion, "unmoved: Start broker 3");
-  const { heading, why } = pageTextsOf(page.play, page.story, page.base);
+  const { heading, why } = buildPageTexts(page.play, page.story, page.base);
   assert.equal(`${heading} ${why}`, "Brokers 2 and 3 are down. No majority remains, so there can be no new leader.");
   page.process(3000, 2, "running");
   assert.equal(page.suggestion, "return: Skip to the end");
   page.partition(3500, 1, 2, [1, 2]);
   assert.equal(page.suggestion, "unmoved: Start broker 3");
-  assert.match(pageTextsOf(page.play, page.story, page.base).why, /^Broker 3 is still down\. Start it/);
+  assert.match(buildPageTexts(page.play, page.story, page.base).why, /^Broker 3 is still down\. Start it/);
 });
 
 test("if a message is rejected, the page says why and offers to start a missing broker", () => {
@@ -245,7 +245,7 @@ test("if a message is rejected, the page says why and offers to start a missing 
   const rejection = { client: "hello", error: "NOT_ENOUGH_REPLICAS" };
   page.receive(20, 3, "refused", { cause: "too few replicas in sync", detail: rejection });
   assert.equal(page.suggestion, "refused: Start broker 1");
-  const { why } = pageTextsOf(page.play, page.story, page.base);
+  const { why } = buildPageTexts(page.play, page.story, page.base);
   assert.equal(
     why,
     "Two in-sync replicas must have it. Only broker 3 is running. Without an acknowledgement, nothing is lost.",

@@ -94,7 +94,7 @@ interface SceneFacts {
   readonly canTakeOver: boolean;
 }
 
-export function pageTextsOf(play: Play, story: Story, base: StoryBase): PageTexts {
+export function buildPageTexts(play: Play, story: Story, base: StoryBase): PageTexts {
   const plain = sceneTexts(play, story, base);
   return { ...plain, termNote: termNoteForScene(plain.scene, story, base) };
 }
@@ -522,7 +522,7 @@ export interface Answer {
  * Answers the three questions, using the same state as the diagram of the brokers. `nextAcks` is
  * the acks setting of the first message, before it is sent.
  */
-export function answersOf(story: Story, nextAcks = -1): readonly Answer[] {
+export function answerQuestions(story: Story, nextAcks = -1): readonly Answer[] {
   const lanes = story.replicaBrokers;
   const holders = new Set(story.holders);
   const up = lanes.filter((lane) => story.isUp(lane));

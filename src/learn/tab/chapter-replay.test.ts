@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { ChapterRun } from "../chapters/chapter.js";
-import { chapterOf } from "../chapters/chapters.js";
+import { findChapter } from "../chapters/chapters.js";
 import { replayChapter } from "./chapter-replay.js";
 
 const event = (us: number, rest: Partial<ConsoleEvent>) => ({
@@ -11,7 +11,7 @@ const event = (us: number, rest: Partial<ConsoleEvent>) => ({
 });
 
 test("replaying a run's actions restores the chapter's progress", () => {
-  const chapter = chapterOf("alone");
+  const chapter = findChapter("alone");
   assert.ok(chapter !== null);
   const run = new ChapterRun(chapter, { leader: 2, copy: 1, third: 3 });
   const send = {

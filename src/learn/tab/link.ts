@@ -1,6 +1,6 @@
 import { crc32c } from "../../core/base/crc32c.js";
 import { type Chapter, GROUP_STEPS, type GroupStep } from "../chapters/chapter.js";
-import { chapterOf } from "../chapters/chapters.js";
+import { findChapter } from "../chapters/chapters.js";
 import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } from "./protocol.js";
 
 /**
@@ -83,7 +83,7 @@ export function readLink(text: string): Link {
   const [, seed, chapterId, actions, restUs, hash] = parts;
   if (!/^[0-9a-f]{8}$/.test(hash)) throw damagedLink("its last part must be a hash of 8 digits");
   const chapter = chapterId === "-" ? null : chapterId;
-  if (chapter !== null && chapterOf(chapter) === null) throw damagedLink(`unknown chapter ${JSON.stringify(chapter)}`);
+  if (chapter !== null && findChapter(chapter) === null) throw damagedLink(`unknown chapter ${JSON.stringify(chapter)}`);
   const context = new LinkContext(chapter);
   const script: Action[] = [];
   let us = 0;
@@ -390,7 +390,7 @@ function decodeCommand(letter: string, text: string, context: LinkContext): Comm
  * `make` do not count.
  */
 function chapterOfTopic(topic: string): Chapter | null {
-  return chapterOf(topic.replace(/^lesson-/, ""));
+  return findChapter(topic.replace(/^lesson-/, ""));
 }
 
 function damagedLink(why: string): LinkFailure {

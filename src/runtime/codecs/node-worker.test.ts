@@ -25,7 +25,7 @@ const SETTINGS: CheckSettings = {
   rules: DEFAULT_LOG_CONFIG,
   now: NOW,
   requestVersion: 12,
-  decompressedMax: 268_435_456,
+  maxDecompressedBytes: 268_435_456,
 };
 
 function run<J extends WorkerJob, R extends WorkerResult>(
@@ -69,7 +69,7 @@ test("the worker thread returns the same results as the main thread, without blo
       withRules({ maxMessageBytes: 10_000_000 }),
     ]),
     [damaged, SETTINGS],
-    [bytesOf(1), { ...SETTINGS, decompressedMax: 10_000_000 }],
+    [bytesOf(1), { ...SETTINGS, maxDecompressedBytes: 10_000_000 }],
     [bytesOf(1), withRules({ compressionType: "lz4" })],
   ];
   let turns = 0;
@@ -98,7 +98,7 @@ test("compaction in the worker thread compresses with zstd from the first batch,
     value: encoder.encode('{"city":"Graz","country":"Austria"}'),
   }));
   const batch = buildBatch({ timestamp: NOW, codec: 4 }, records, ports);
-  const common = { bytes: [batch], decompressedMax: SETTINGS.decompressedMax };
+  const common = { bytes: [batch], maxDecompressedBytes: SETTINGS.maxDecompressedBytes };
   const empty = OffsetMap.createMemory({ below: () => 7, fill: () => {} }, 1e6, worker);
   const batchPositions = [0];
   const [keys] = await run(worker, collectKeys, { ...common, batchPositions, map: empty, dirtyFrom: 0 });

@@ -52,7 +52,7 @@ export class Descriptors {
    * Maximum number of files to keep open: half of the process's limit, and less while connections
    * use more than the other half.
    */
-  get openFilesMax(): number {
+  get maxIdleFiles(): number {
     const missing = SPARES_COUNT - this.spares.length;
     return missing === 0 ? this.maxFiles : Math.max(1, Math.min(this.maxFiles, this.openCount - missing));
   }

@@ -116,8 +116,8 @@ export class NodeDisk implements Disk {
     );
   }
 
-  get openFilesMax(): number {
-    return this.descriptors.openFilesMax;
+  get maxIdleFiles(): number {
+    return this.descriptors.maxIdleFiles;
   }
 
   onShortage(closeAnother: () => boolean): void {

@@ -16,7 +16,7 @@ import { captureDiskError } from "./disk-error.js";
  * later event loop turn. Syncs do nothing, because data is lost only with the process itself.
  */
 export class MemoryDisk implements Disk {
-  readonly openFilesMax = Number.MAX_SAFE_INTEGER;
+  readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private tree: MemoryTree;
   private readonly boot: string;
   private waiting: (() => void)[];

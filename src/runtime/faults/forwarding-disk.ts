@@ -24,8 +24,8 @@ export abstract class ForwardingDisk implements Disk {
 
   abstract open(path: string, create: boolean): DiskFile;
 
-  get openFilesMax(): number {
-    return this.inner.openFilesMax;
+  get maxIdleFiles(): number {
+    return this.inner.maxIdleFiles;
   }
 
   onShortage(giveUp: () => boolean): void {

@@ -1,6 +1,6 @@
 import { createDecipheriv, pbkdf2Sync } from "node:crypto";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
-import { type DerValue, derValues, objectIdText } from "../../core/security/der.js";
+import { type DerValue, decodeDerValues, objectIdText } from "../../core/security/der.js";
 
 const DATA = "1.2.840.113549.1.7.1";
 const ENCRYPTED_DATA = "1.2.840.113549.1.7.6";
@@ -27,9 +27,9 @@ export class WrongPassword extends Error {}
  * outdated.
  */
 export function readPkcs12Certificates(file: Uint8Array, password: string): Uint8Array[] {
-  const [, safe] = derValues(singleValueContent(file));
-  return derValues(singleValueContent(contentOf(derValues(safe.content)[1]))).flatMap((part) => {
-    const [type, value] = derValues(part.content);
+  const [, safe] = decodeDerValues(singleValueContent(file));
+  return decodeDerValues(singleValueContent(contentOf(decodeDerValues(safe.content)[1]))).flatMap((part) => {
+    const [type, value] = decodeDerValues(part.content);
     const id = objectIdText(type.content);
     if (id === DATA) return certificatesIn(contentOf(value));
     if (id === ENCRYPTED_DATA) return certificatesIn(decrypt(value, password));
@@ -39,7 +39,7 @@ export function readPkcs12Certificates(file: Uint8Array, password: string): Uint
 
 /** Returns the content of the only DER value in `bytes`. */
 function singleValueContent(bytes: Uint8Array): Uint8Array {
-  return derValues(bytes)[0].content;
+  return decodeDerValues(bytes)[0].content;
 }
 
 /** Returns the content of the octet string in an explicitly tagged value. */
@@ -48,24 +48,24 @@ function contentOf(value: DerValue): Uint8Array {
 }
 
 function certificatesIn(contents: Uint8Array): Uint8Array[] {
-  return derValues(singleValueContent(contents)).flatMap((bag) => {
-    const [type, value] = derValues(bag.content);
+  return decodeDerValues(singleValueContent(contents)).flatMap((bag) => {
+    const [type, value] = decodeDerValues(bag.content);
     if (objectIdText(type.content) !== CERTIFICATE_BAG) return [];
-    const [, certificate] = derValues(contentOf(value));
+    const [, certificate] = decodeDerValues(contentOf(value));
     return [contentOf(certificate)];
   });
 }
 
 function decrypt(value: DerValue, password: string): Uint8Array {
-  const [, encrypted] = derValues(contentOf(value));
-  const [, algorithm, content] = derValues(encrypted.content);
-  const [type, parameters] = derValues(algorithm.content);
+  const [, encrypted] = decodeDerValues(contentOf(value));
+  const [, algorithm, content] = decodeDerValues(encrypted.content);
+  const [type, parameters] = decodeDerValues(algorithm.content);
   if (objectIdText(type.content) !== PBES2) throw new ProtocolError("its encryption is outdated");
-  const [derivation, encryption] = derValues(parameters.content);
-  const [salt, iterations, ...others] = derValues(derValues(derivation.content)[1].content);
+  const [derivation, encryption] = decodeDerValues(parameters.content);
+  const [salt, iterations, ...others] = decodeDerValues(decodeDerValues(derivation.content)[1].content);
   const digest = others.find(({ tag }) => tag === SEQUENCE);
-  const hash = DIGESTS[digest === undefined ? "" : objectIdText(derValues(digest.content)[0].content)] ?? "sha1";
-  const [cipher, iv] = derValues(encryption.content);
+  const hash = DIGESTS[digest === undefined ? "" : objectIdText(decodeDerValues(digest.content)[0].content)] ?? "sha1";
+  const [cipher, iv] = decodeDerValues(encryption.content);
   const known = CIPHERS[objectIdText(cipher.content)];
   if (known === undefined) throw new ProtocolError("its cipher is not supported");
   const count = iterations.content.reduce((number, byte) => number * 256 + byte, 0);
@@ -74,7 +74,7 @@ function decrypt(value: DerValue, password: string): Uint8Array {
   try {
     const plain = Buffer.concat([decipher.update(content.content), decipher.final()]);
     // A wrong key may result in valid padding by chance, but not in valid DER.
-    derValues(plain);
+    decodeDerValues(plain);
     return plain;
   } catch {
     throw new WrongPassword("the password is wrong");

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import { usesTls } from "../../core/config/login-settings.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import { isTlsStoreOfListener } from "../../core/config/synonyms.js";
+import { isListenerTlsStore } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
 import { ownCertificate, secureContextOptions, TlsSettingError } from "./tls-settings.js";
 
@@ -102,7 +102,7 @@ export class TlsContexts implements TlsStores {
 
 function contextsOf(config: NodeConfig, overrides: ReadonlyMap<string, string>): Contexts {
   const properties = new Map(config.properties);
-  for (const [name, value] of overrides) if (isTlsStoreOfListener(name)) properties.set(name, value);
+  for (const [name, value] of overrides) if (isListenerTlsStore(name)) properties.set(name, value);
   const ownListeners = new Set(config.listeners.map(({ name }) => name));
   const peers = new Set([
     config.controllerListenerNames[0],

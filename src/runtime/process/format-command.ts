@@ -1,4 +1,4 @@
-import { TEXT_BYTES_MAX, textSize } from "../../core/protocol/text.js";
+import { MAX_TEXT_BYTES, textSize } from "../../core/protocol/text.js";
 import { formatNode } from "../../core/server/format.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { RELEASE } from "../release.js";
@@ -22,8 +22,8 @@ export interface FormatOptions extends ConfigOptions, InitialControllers, Featur
  * fits into a request.
  */
 export function checkClusterId(id: string): void {
-  if (id !== "" && textSize(id) <= TEXT_BYTES_MAX) return;
-  const why = id === "" ? "is empty" : `is longer than ${TEXT_BYTES_MAX} bytes`;
+  if (id !== "" && textSize(id) <= MAX_TEXT_BYTES) return;
+  const why = id === "" ? "is empty" : `is longer than ${MAX_TEXT_BYTES} bytes`;
   throw new StartFailure(
     `The cluster id ${why}. Use the same id for all nodes of a cluster, such as one printed by \`kafka-storage random-uuid\`.`,
     ExitCode.usage,

@@ -5,7 +5,7 @@ import {
   REQUIRED_METADATA_VERSIONS,
   SUPPORTED_FEATURES,
 } from "../../core/metadata/feature-levels.js";
-import { metadataVersionOf } from "../../core/metadata/release-versions.js";
+import { parseMetadataVersion } from "../../core/metadata/release-versions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /**
@@ -40,7 +40,7 @@ export function chosenFeatures(choice: FeatureChoice, isDynamicQuorum: boolean):
       throw usageFailure(
         `--release-version and --feature ${METADATA_VERSION} set the same level. Use only one of them.`,
       );
-    const level = metadataVersionOf(choice.releaseVersion);
+    const level = parseMetadataVersion(choice.releaseVersion);
     if (level === null) {
       throw usageFailure(
         `--release-version ${choice.releaseVersion}: must be 3.3-IV3 to 4.3-IV0, or a release such as 4.2.`,

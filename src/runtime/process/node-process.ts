@@ -1,7 +1,7 @@
 import { isatty } from "node:tty";
 import { EventFeed } from "../../core/base/events.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import { ignoredSentence } from "../../core/config/unsupported.js";
+import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
 import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
 import { META_PROPERTIES } from "../../core/storage/meta-properties.js";
@@ -214,7 +214,7 @@ export class NodeProcess {
     for (const { name, line, message } of warnings) {
       this.ports.logger.warn(message, { component: "config", name, ...(line > 0 ? { line } : {}) });
     }
-    const ignored = ignoredSentence(this.config.properties.keys());
+    const ignored = describeIgnoredConfigs(this.config.properties.keys());
     if (ignored !== null) this.ports.logger.info(ignored, { component: "config" });
   }
 }

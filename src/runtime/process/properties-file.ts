@@ -3,9 +3,9 @@ import { hostname } from "node:os";
 import {
   type EnvironmentProperty,
   environmentProperties,
-  listenersOfAdvertised,
+  listenersFromAdvertised,
 } from "../../core/config/environment.js";
-import { fileText } from "../../core/config/file-text.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { type ConfigProblem, nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { type Property, parseProperties } from "../../core/config/properties.js";
@@ -59,7 +59,7 @@ export function loadConfig(options: ConfigOptions): LoadedConfig {
 
 function readProperties(path: string): ReadonlyMap<string, Property> {
   try {
-    return parseProperties(fileText(readFileSync(path)));
+    return parseProperties(decodeTextFile(readFileSync(path)));
   } catch (error) {
     throw new StartFailure(`The configuration file ${path} cannot be read: ${(error as Error).message}.`, 2);
   }
@@ -73,7 +73,7 @@ function propertiesWithoutFile(environment: ReadonlyMap<string, EnvironmentPrope
   const properties = new Map<string, Property>();
   const advertised = environment.get("advertised.listeners");
   if (advertised === undefined || environment.get("process.roles")?.value.trim() === "controller") return properties;
-  return properties.set("listeners", { value: listenersOfAdvertised(advertised.value), line: 0 });
+  return properties.set("listeners", { value: listenersFromAdvertised(advertised.value), line: 0 });
 }
 
 function parseOverrides(pairs: readonly string[]): Map<string, string> {

@@ -144,7 +144,7 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
 }
 
 class SimDiskPort implements Disk, ProcessResource {
-  readonly openFilesMax = Number.MAX_SAFE_INTEGER;
+  readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
 

@@ -51,7 +51,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     onNoResponse: (why: NoResponse) => void,
   ): void {
     const { host, port, clientId } = this;
-    const peer = { host, port, clientId, responseBytesMax: RESPONSE_BYTES_MAX };
+    const peer = { host, port, clientId, maxResponseBytes: RESPONSE_BYTES_MAX };
     this.session ??= new Session<PendingRequest>(this.ports.network, peer, this);
     const deadlineMs = this.ports.clock.monotonicMs() + timeoutMs;
     const pending = { api, version, onResponse: onResponse as (response: unknown) => void, onNoResponse, deadlineMs };

@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useMemo, useRef, useState } from "react";
 import { indentedJson, isJson } from "../../json-text";
-import { formatTimestamp, momentIso } from "../../moment";
+import { formatTimestamp, formatTimestampIso } from "../../moment";
 import type { Decoded, Message, Shown, Topic } from "../../shapes";
 import { useAct } from "../ui/act";
 import { ApiError, command } from "../ui/api";
@@ -330,7 +330,7 @@ export function toSpreadsheetText(records: readonly Message[]): string {
   const field = (shown: Shown | null): string =>
     shown === null ? "" : previewText(shown, 2000).replace(/[\t\r\n]+/g, " ");
   const lines = records.map(({ partition, offset, timestamp, exactTimestamp, key, value }) =>
-    [partition, offset, exactTimestamp ?? momentIso(timestamp), field(key), field(value)].join("\t"),
+    [partition, offset, exactTimestamp ?? formatTimestampIso(timestamp), field(key), field(value)].join("\t"),
   );
   return ["partition\toffset\ttime\tkey\tvalue", ...lines, ""].join("\n");
 }

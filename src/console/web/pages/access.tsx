@@ -8,7 +8,7 @@ import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { count, DialogForm, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
+import { count, DialogForm, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
@@ -63,7 +63,7 @@ export function Page() {
           <h1>Who may do what</h1>
         </div>
         <div className="page-do">
-          <Finder
+          <SearchField
             value={q}
             onChange={(next) => void navigate({ search: next === "" ? {} : { q: next }, replace: true })}
           />

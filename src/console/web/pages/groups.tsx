@@ -12,7 +12,7 @@ import { WhyLag } from "../groups/why-lag";
 import { ask } from "../ui/api";
 import { backend } from "../ui/backend";
 import { DeleteDialog } from "../ui/delete-dialog";
-import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
+import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
@@ -117,7 +117,7 @@ function List() {
           <h1>{groups.data === undefined ? "Groups" : counted(groups.data.length, "group")}</h1>
         </div>
         <div className="page-do">
-          <Finder
+          <SearchField
             value={q}
             onChange={(next) =>
               void navigate({

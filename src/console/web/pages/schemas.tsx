@@ -5,7 +5,7 @@ import { diffLines } from "../../line-diff";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
-import { count, counted, DialogForm, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
+import { count, counted, DialogForm, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
@@ -60,7 +60,7 @@ function List({ readOnly }: { readOnly: boolean }) {
           <h1>{subjects.data === undefined ? "Schemas" : counted(subjects.data.length, "subject")}</h1>
         </div>
         <div className="page-do">
-          <Finder
+          <SearchField
             value={q}
             onChange={(next) => void navigate({ search: next === "" ? {} : { q: next }, replace: true })}
           />

@@ -4,7 +4,7 @@ import { useMemo, useState } from "react";
 import type { Topic, TopicFigures } from "../../shapes";
 import { useRates } from "../overview/rates";
 import { ask } from "../ui/api";
-import { bytesText, count, counted, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
+import { bytesText, count, counted, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { CreateDialog } from "./create-dialog";
 
@@ -51,7 +51,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
           <h1>{topics.data === undefined ? "Topics" : counted(topics.data.length, "topic")}</h1>
         </div>
         <div className="page-do">
-          <Finder
+          <SearchField
             value={q}
             onChange={(next) =>
               void navigate({

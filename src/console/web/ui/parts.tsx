@@ -160,7 +160,7 @@ export function DialogForm(props: DialogFormProps) {
 }
 
 /** A search field for the header of a list. */
-export function Finder({ value, onChange }: { value: string; onChange(value: string): void }) {
+export function SearchField({ value, onChange }: { value: string; onChange(value: string): void }) {
   return (
     <label className="field">
       <span>Find</span>

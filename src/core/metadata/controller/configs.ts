@@ -3,7 +3,7 @@ import type { AlterConfigsRequest, AlterConfigsResponse } from "../../protocol/m
 import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44-incremental-alter-configs.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { hasCordonedDirectories } from "../feature-levels.js";
-import { ConfigResource, configKey, configResourceOf } from "../image.js";
+import { ConfigResource, configKey, parseConfigKey } from "../image.js";
 import { topicNameError } from "../topic-names.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
@@ -93,7 +93,7 @@ function alterResources<C>(
     responses.push({ errorCode: error.code, errorMessage: error.message, resourceType, resourceName });
   for (const [key, count] of counts) {
     if (count === 1) continue;
-    const { type, name } = configResourceOf(key);
+    const { type, name } = parseConfigKey(key);
     addResult(type, name, { code: ErrorCode.INVALID_REQUEST, message: "Duplicate resource." });
   }
   for (const { resourceType, resourceName, configs } of resources) {

@@ -7,15 +7,15 @@ export interface CheckSettings {
   readonly now: number;
   readonly skippedMs?: number;
   readonly requestVersion: number;
-  readonly decompressedMax: number;
+  readonly maxDecompressedBytes: number;
 }
 
 export function checkBatch(
   ports: { digest: Digest; compression: Compression },
   records: Uint8Array,
-  { rules, now, skippedMs, requestVersion, decompressedMax }: CheckSettings,
+  { rules, now, skippedMs, requestVersion, maxDecompressedBytes }: CheckSettings,
 ): CheckedBatch {
-  const validator = new BatchValidator(ports, decompressedMax);
+  const validator = new BatchValidator(ports, maxDecompressedBytes);
   validator.check(records, rules, now, true, requestVersion, skippedMs);
   const { error, message, recordErrors, bytes, recordCount: count, maxTimestamp } = validator;
   return { error, message, recordErrors, bytes, recordCount: count, maxTimestamp };

@@ -46,7 +46,7 @@ export class RecordCursor {
   isOutOfMemory: boolean;
 
   private readonly compression: Compression;
-  private readonly decompressedMax: number;
+  private readonly maxDecompressedBytes: number;
   private position: number;
   private limit: number;
   private count: number;
@@ -56,7 +56,7 @@ export class RecordCursor {
   private batchAt: number;
   private logAppendTime: number;
 
-  constructor(compression: Compression, decompressedMax: number = MAX_DECOMPRESSED_BYTES) {
+  constructor(compression: Compression, maxDecompressedBytes: number = MAX_DECOMPRESSED_BYTES) {
     this.bytes = NOTHING;
     this.offset = 0;
     this.offsetDelta = 0;
@@ -78,7 +78,7 @@ export class RecordCursor {
     this.isTooLarge = false;
     this.isOutOfMemory = false;
     this.compression = compression;
-    this.decompressedMax = decompressedMax;
+    this.maxDecompressedBytes = maxDecompressedBytes;
     this.position = 0;
     this.limit = 0;
     this.count = 0;
@@ -124,14 +124,14 @@ export class RecordCursor {
         batch,
         at + BATCH_HEADER_BYTES,
         end,
-        this.decompressedMax,
+        this.maxDecompressedBytes,
       );
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error;
       this.isTooLarge = error.isTooLarge;
       this.isOutOfMemory = error.isOutOfMemory;
       this.flaw = error.isTooLarge
-        ? `its records are larger than ${DECOMPRESSED_MAX_CONFIG} allows (${this.decompressedMax}) once they are decompressed`
+        ? `its records are larger than ${DECOMPRESSED_MAX_CONFIG} allows (${this.maxDecompressedBytes}) once they are decompressed`
         : error.message;
       this.isCompressionInvalid = true;
       return;

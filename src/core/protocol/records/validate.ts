@@ -84,7 +84,7 @@ export class BatchValidator {
   private readonly compression: Compression;
   private readonly cursor: RecordCursor;
 
-  constructor(ports: { digest: Digest; compression: Compression }, decompressedMax?: number) {
+  constructor(ports: { digest: Digest; compression: Compression }, maxDecompressedBytes?: number) {
     this.error = 0;
     this.message = null;
     this.recordErrors = NO_ERRORS;
@@ -94,7 +94,7 @@ export class BatchValidator {
     this.logAppendTime = -1;
     this.digest = ports.digest;
     this.compression = ports.compression;
-    this.cursor = new RecordCursor(ports.compression, decompressedMax);
+    this.cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
   }
 
   /**

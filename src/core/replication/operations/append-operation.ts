@@ -3,7 +3,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { BATCH_HEADER_BYTES, baseSequence, magic, producerEpoch, producerId } from "../../protocol/records/batch.js";
 import type { CheckedBatch, RecordError } from "../../protocol/records/validate.js";
 import type { AppendOrigin } from "../../storage/log.js";
-import type { ShownGuard } from "../../storage/verification-guard.js";
+import type { BatchGuard } from "../../storage/verification-guard.js";
 import type { AppendOptions, AppendOutcome, BatchToAppend } from "../leader-append.js";
 import type { AppendWait, AppendWaits } from "../partition-waits.js";
 import type { DelayedOperation } from "./deadlines.js";
@@ -23,7 +23,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   readonly producerEpoch: number;
   readonly baseSequence: number;
   /** Guard obtained by verifying the batch's transaction. It allows the batch into the log. */
-  guard: ShownGuard;
+  guard: BatchGuard;
   /**
    * Leader epoch in which this broker verified the batch's transaction; −1 if it did not lead the
    * partition.

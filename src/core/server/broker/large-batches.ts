@@ -92,7 +92,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
       now: ports.clock.wallMs(),
       skippedMs: ports.clock.skippedMs(),
       requestVersion: this.request.version,
-      decompressedMax: config.decompressedBatchBytes,
+      maxDecompressedBytes: config.decompressedBatchBytes,
     };
   }
 

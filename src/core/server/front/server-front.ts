@@ -18,7 +18,7 @@ import type {
   TimerTask,
 } from "../../ports/index.js";
 import type { ListenerKind } from "../../protocol/apis.js";
-import { type Authenticator, authenticatorOf } from "../../security/authenticators.js";
+import { type Authenticator, createAuthenticator } from "../../security/authenticators.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { ConnectionFront } from "./connection-front.js";
 import { ConnectionLimits } from "./connection-limits.js";
@@ -137,7 +137,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
         served: this.dispatcher.servedApis(kind),
       };
       const { ports, config, scope } = this;
-      const authenticator = authenticatorOf(listener, ports, config, () => scope.image);
+      const authenticator = createAuthenticator(listener, ports, config, () => scope.image);
       const acceptor = new Acceptor(this, info, isProtected, authenticator, observer);
       this.acceptors.push(acceptor);
       acceptor.open(ports.network, listener);

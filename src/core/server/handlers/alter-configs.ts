@@ -1,7 +1,7 @@
 import { clientText } from "../../base/text.js";
 import type { BrokerOverrides, Overrides } from "../../config/settings.js";
-import { isTlsStoreOfListener } from "../../config/synonyms.js";
-import { threadCountReason } from "../../config/thread-counts.js";
+import { isListenerTlsStore } from "../../config/synonyms.js";
+import { validateThreadCounts } from "../../config/thread-counts.js";
 import { incrementalAlterConfigs as decide, alterConfigs as decideLegacy } from "../../metadata/controller/configs.js";
 import { ConfigResource } from "../../metadata/image.js";
 import { type Api, Apis, type RequestOf, type ResponseOf } from "../../protocol/apis.js";
@@ -159,7 +159,7 @@ function outcomeOf(
       ? null
       : (nodeIdError(name, scope.config.nodeId) ??
         cordonError(configs, scope.config.logDirs) ??
-        tlsStoreError(configs, after.broker, scope))) ?? threadCountReason(before, after, scope.config);
+        tlsStoreError(configs, after.broker, scope))) ?? validateThreadCounts(before, after, scope.config);
   return reason === null ? null : invalid(reason);
 }
 
@@ -181,7 +181,7 @@ function changedOverrides(before: Overrides, configs: Resource["configs"], isInc
  * broker itself has their files.
  */
 function tlsStoreError(configs: Resource["configs"], after: Overrides, { tlsStores }: ServerScope): string | null {
-  if (tlsStores === null || !configs.some((config) => isTlsStoreOfListener(config.name))) return null;
+  if (tlsStores === null || !configs.some((config) => isListenerTlsStore(config.name))) return null;
   return tlsStores.check(after);
 }
 

@@ -1,4 +1,4 @@
-import { ConfigResource, configResourceOf } from "../../metadata/image.js";
+import { ConfigResource, parseConfigKey } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
@@ -43,7 +43,7 @@ function listResourceNames(type: number, listener: string, scope: ServerScope): 
       // Groups and client metrics subscriptions exist only through their configs.
       const names: string[] = [];
       for (const key of image.configs.byResource.keys()) {
-        const resource = configResourceOf(key);
+        const resource = parseConfigKey(key);
         if (resource.type === type) names.push(resource.name);
       }
       return names;

@@ -18,7 +18,7 @@ export interface KeysJob extends WorkerJob {
   readonly map: OffsetMapMemory;
   /** Records below this offset are skipped. */
   readonly dirtyFrom: number;
-  readonly decompressedMax: number;
+  readonly maxDecompressedBytes: number;
 }
 
 export interface KeysResult extends WorkerResult {
@@ -30,9 +30,9 @@ export interface KeysResult extends WorkerResult {
 
 export const collectKeys: JobKind<KeysJob, KeysResult> = {
   name: "collect keys",
-  run(ports, { bytes: [piece], batchPositions, map: memory, dirtyFrom, decompressedMax }) {
+  run(ports, { bytes: [piece], batchPositions, map: memory, dirtyFrom, maxDecompressedBytes }) {
     const map = new OffsetMap(memory, ports);
-    const cursor = new RecordCursor(ports.compression, decompressedMax);
+    const cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
     const result = (overflowOffset: number, flaw: BatchFlaw | null) => ({
       bytes: [],
       map: map.memory,

@@ -263,17 +263,17 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       return;
     }
     const piece = bytes.subarray(0, bytesRead);
-    const { decompressedBatchBytes: decompressedMax } = this.log.context.config;
+    const { decompressedBatchBytes: maxDecompressedBytes } = this.log.context.config;
     if (this.phase === "keys") {
       this.load += OffsetMap.growthLoad(map);
       const { dirtyFrom } = this.plan;
-      const job = { bytes: [piece], batchPositions: batches.map(({ at }) => at), map, dirtyFrom, decompressedMax };
+      const job = { bytes: [piece], batchPositions: batches.map(({ at }) => at), map, dirtyFrom, maxDecompressedBytes };
       this.processPiece(collectKeys, job, (result) => this.onKeys(result, bytesRead));
       return;
     }
     const { mapEnd, nowMs } = this;
     const { deleteRetentionMs } = this.log.config;
-    const job = { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, decompressedMax };
+    const job = { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, maxDecompressedBytes };
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }
 

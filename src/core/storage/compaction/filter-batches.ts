@@ -23,7 +23,7 @@ export interface FilterJob extends WorkerJob {
   readonly mapEnd: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
-  readonly decompressedMax: number;
+  readonly maxDecompressedBytes: number;
 }
 
 /**
@@ -36,8 +36,8 @@ export interface FilterResult extends WorkerResult {
 
 export const filterBatches: JobKind<FilterJob, FilterResult> = {
   name: "filter batches",
-  run(ports, { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, decompressedMax }) {
-    const cursor = new RecordCursor(ports.compression, decompressedMax);
+  run(ports, { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, maxDecompressedBytes }) {
+    const cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
     const settings = { map: new OffsetMap(map, ports), mapEnd, nowMs, deleteRetentionMs };
     const filter = new BatchFilter(ports, settings, cursor);
     const kept: Uint8Array[] = [];

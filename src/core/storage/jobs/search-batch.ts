@@ -9,7 +9,7 @@ import type { JobKind } from "./job-kind.js";
 export interface SearchJob extends WorkerJob {
   readonly timestamp: number;
   readonly from: number;
-  readonly decompressedMax: number;
+  readonly maxDecompressedBytes: number;
 }
 
 export interface FoundRecord {
@@ -26,8 +26,8 @@ export type SearchResult = WorkerResult & FoundRecord;
 
 export const searchBatch: JobKind<SearchJob, SearchResult> = {
   name: "search batch",
-  run({ compression }, { bytes, timestamp, from, decompressedMax }) {
-    const found = findByTimestamp(new RecordCursor(compression, decompressedMax), bytes[0], 0, timestamp, from);
+  run({ compression }, { bytes, timestamp, from, maxDecompressedBytes }) {
+    const found = findByTimestamp(new RecordCursor(compression, maxDecompressedBytes), bytes[0], 0, timestamp, from);
     return { bytes: [], ...found };
   },
 };

@@ -16,7 +16,7 @@ import { FileBytes, MemoryTree } from "../memory-tree.js";
  * operations are then lost.
  */
 export class TestDisk implements Disk {
-  readonly openFilesMax = Number.MAX_SAFE_INTEGER;
+  readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private readonly tree: MemoryTree;
   /** Waiting operations, in order. */
   readonly waiting: { name: string; path: string; run(): void }[];

@@ -15,7 +15,7 @@ import { describeError } from "../../../console/web/ui/api";
 import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 import { Dialog, ErrorNote, Loading } from "../../../console/web/ui/parts";
 import { type Tools, ToolsContext } from "../../../console/web/ui/tools";
-import { chapterOf } from "../../chapters/chapters";
+import { findChapter } from "../../chapters/chapters";
 import type { PageAction } from "../../story/telling";
 import { markSceneSeen } from "../lessons/seen";
 import { beginLesson } from "../lessons/visit";
@@ -67,7 +67,7 @@ export function Breakdown() {
   const [isReading, setReading] = useState(false);
   const { panel, part, openPanel, openPart } = usePanel(needsLab(search));
 
-  const chapter = search.chapter === undefined ? null : chapterOf(search.chapter);
+  const chapter = search.chapter === undefined ? null : findChapter(search.chapter);
   useEffect(() => {
     if (chapter !== null) {
       setErrors(NO_ERRORS);

@@ -2,8 +2,8 @@ import { colourClass } from "../../../console/web/ui/theme";
 import {
   type LogCell,
   type LogView,
-  logViewOf,
-  newestOf,
+  buildLogView,
+  newestPerOffset,
   nextMessageOffset,
   type Watermark,
   watermarkIn,
@@ -23,7 +23,7 @@ const MESSAGES_MAX = 2;
 const SHORT_LENGTH = 15;
 
 function messagesIn(play: Play): readonly SentMessage[] {
-  const messages = newestOf(play);
+  const messages = newestPerOffset(play);
   const more = messages.slice(-MESSAGES_MAX - 1);
   const length = more.reduce((sum, { value }) => sum + value.length, 0);
   return length <= SHORT_LENGTH ? more : messages.slice(-MESSAGES_MAX);
@@ -52,7 +52,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
   const messages = isWriting ? [] : messagesIn(play);
-  const views = lanes.map((lane) => logViewOf(play, story, lane, messages));
+  const views = lanes.map((lane) => buildLogView(play, story, lane, messages));
   const middle = Math.ceil(lanes.length / 2);
   const leaderRow = lanes.findIndex((lane) => lane.id === story.leader) + 1;
   const isLed = leaderRow > 0 && story.isUp(lanes[leaderRow - 1]);

@@ -1,8 +1,8 @@
 import type { StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
-import { type Answer, type Chapter, ChapterRun, castOf, type Move, movesTo, topicOf } from "../../chapters/chapter";
-import { chapterOf } from "../../chapters/chapters";
+import { type Answer, type Chapter, ChapterRun, assignRoles, type Move, movesTo, topicOf } from "../../chapters/chapter";
+import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";
 import type { StoryStore } from "../breakdown/store";
 
@@ -33,7 +33,7 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   await store.open({ topic, partition: 0, isScratch });
   await store.waitUntilLive();
   if (store.base === null) return null;
-  const run = new ChapterRun(chapter, castOf(store.base));
+  const run = new ChapterRun(chapter, assignRoles(store.base));
   store.setChapter(run);
   return run;
 }
@@ -71,7 +71,7 @@ async function playMoves(store: StoryStore, run: ChapterRun, moves: readonly Mov
 /** Demonstrates a wrong answer by playing another chapter, in which the answer would be right. */
 export async function demonstrateAnswer(store: StoryStore, answer: Answer, home: ChapterRun): Promise<void> {
   const [id, move = null] = (answer.see ?? "").split("/");
-  const chapter = chapterOf(id);
+  const chapter = findChapter(id);
   if (chapter === null) return;
   const shownRun = store.chapter ?? home;
   shownRun.progressLabel = answer.reply;

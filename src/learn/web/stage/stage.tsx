@@ -5,7 +5,7 @@ import { useMedia } from "../../../console/web/ui/media";
 import { Copy } from "../../../console/web/ui/parts";
 import { chapterTexts } from "../../story/chapter-telling";
 import type { Story } from "../../story/story";
-import { answersOf, numberWord, type PageAction, pageTextsOf, type Question } from "../../story/telling";
+import { answerQuestions, numberWord, type PageAction, buildPageTexts, type Question } from "../../story/telling";
 import type { StoryStore } from "../breakdown/store";
 import { storeGuess } from "../lessons/guesses/kept";
 import { WayList } from "../lessons/way-list";
@@ -38,7 +38,7 @@ export function Stage(props: StageProps) {
   const { play } = store;
   const isStill = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
-  const telling = chapter === null ? pageTextsOf(play, story, base) : chapterTexts(chapter, play);
+  const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play);
   const { scene, heading, why, next, alternatives, highlight, question } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
@@ -222,7 +222,7 @@ export function Stage(props: StageProps) {
             <>
               {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
               <dl className="three">
-                {(isMoved ? [] : answersOf(story, chapter?.firstAcks)).map(({ question, brokers, joined, says }) => (
+                {(isMoved ? [] : answerQuestions(story, chapter?.firstAcks)).map(({ question, brokers, joined, says }) => (
                   <div key={question}>
                     <dt>{question}</dt>
                     <dd>

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { Copy } from "../../../../console/web/ui/parts";
-import { chapterOf } from "../../../chapters/chapters";
+import { findChapter } from "../../../chapters/chapters";
 import { guessesText, type StoredGuess } from "../../../lessons/guesses";
 import { deleteGuesses, storedGuesses } from "./kept";
 
@@ -60,7 +60,7 @@ function scoreHeading(right: number, all: number): string {
 }
 
 function WrongGuess({ guess: { chapter, ask, said, reply, right, why } }: { guess: StoredGuess }) {
-  const title = chapterOf(chapter)?.title;
+  const title = findChapter(chapter)?.title;
   return (
     <li>
       <h2>{ask}</h2>

@@ -6,8 +6,8 @@ import {
   PHASE_TEXTS,
   PROTOCOLS_QUESTION,
   PROTOCOLS_TOPIC,
-  phaseOf,
-  sidesOf,
+  currentPhase,
+  buildGroupStates,
 } from "../../../lessons/protocols";
 import { Ask } from "../ask";
 import { PrimaryButton } from "../go";
@@ -24,8 +24,8 @@ export function Page() {
   const store = useTopic(PROTOCOLS_TOPIC);
   const [guess, setGuess] = useState<string | null>(null);
   const { busy, error, act } = useAct();
-  const sides = sidesOf(store.events);
-  const phase = phaseOf(sides);
+  const sides = buildGroupStates(store.events);
+  const phase = currentPhase(sides);
   useTicks(phase === "waiting");
   const { heading, text, button } = PHASE_TEXTS[phase];
   const press = (): Promise<void> =>
