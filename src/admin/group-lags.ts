@@ -25,7 +25,11 @@ type Offsets = readonly CommittedOffset[];
  * then one per leader, and requests each partition only once. Omits groups beyond `maxGroups` or
  * beyond the partition limit, but always includes the first group.
  */
-export async function fetchGroupLags(admin: Admin, wanted: readonly WantedGroup[], maxGroups: number): Promise<GroupLag[]> {
+export async function fetchGroupLags(
+  admin: Admin,
+  wanted: readonly WantedGroup[],
+  maxGroups: number,
+): Promise<GroupLag[]> {
   await admin.metadata([]);
   const found = await committedOffsetsByGroup(admin, wanted.slice(0, maxGroups));
   const topicPartitions = new Map<string, TopicPartition>();

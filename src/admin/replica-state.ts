@@ -20,7 +20,11 @@ const TIMEOUT_MS = 2_000;
  * request as Apache Kafka's tools. Returns null if the broker has no such replica or does not
  * report the offset. Throws a `Failure` if the broker does not respond.
  */
-export async function fetchReplicaEndOffset(link: BrokerLink, topic: string, partition: number): Promise<number | null> {
+export async function fetchReplicaEndOffset(
+  link: BrokerLink,
+  topic: string,
+  partition: number,
+): Promise<number | null> {
   const options = { replicaId: DEBUGGING_REPLICA, timeoutMs: TIMEOUT_MS };
   const [logEnd] = (await listOffsets(link, [{ topic, partition }], LATEST, options)).values();
   return logEnd.errorCode === ErrorCode.NONE && logEnd.offset >= 0 ? logEnd.offset : null;
@@ -30,7 +34,11 @@ export async function fetchReplicaEndOffset(link: BrokerLink, topic: string, par
  * Returns the eligible leader replicas (ELR) of a partition, which are not in sync but have all
  * committed records. Empty if the brokers do not support the request.
  */
-export async function fetchEligibleReplicas(admin: Admin, topic: string, partition: number): Promise<readonly number[]> {
+export async function fetchEligibleReplicas(
+  admin: Admin,
+  topic: string,
+  partition: number,
+): Promise<readonly number[]> {
   const link = await admin.any();
   const cursor = { topicName: topic, partitionIndex: partition };
   const response = await describePartitions(link, { topics: [{ name: topic }], responsePartitionLimit: 1, cursor });

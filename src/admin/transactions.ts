@@ -217,7 +217,10 @@ export async function openTransactions(
   }
   await Promise.all(
     [...byLeader].map(async ([leader, places]) => {
-      const request = [...groupPartitionsByTopic(places)].map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
+      const request = [...groupPartitionsByTopic(places)].map(([name, partitionIndexes]) => ({
+        name,
+        partitionIndexes,
+      }));
       try {
         const link = await admin.broker(leader);
         const response = await link.call(Apis.DescribeProducers, { topics: request });

@@ -53,8 +53,10 @@ function memberTable(members: readonly GroupMember[], hasEpochs: boolean): strin
     clientId,
     host,
     ...(hasEpochs ? [epoch ?? "-"] : []),
-    Array.from(groupPartitionsByTopic(partitions), ([topic, each]) => `${topic}:${each.toSorted((a, b) => a - b)}`).join(" ") ||
-      "-",
+    Array.from(
+      groupPartitionsByTopic(partitions),
+      ([topic, each]) => `${topic}:${each.toSorted((a, b) => a - b)}`,
+    ).join(" ") || "-",
   ]);
   const header = ["member", ...(hasInstances ? ["instance"] : []), "client", "host", ...(hasEpochs ? ["epoch"] : [])];
   return table([...header, "assigned"], rows);

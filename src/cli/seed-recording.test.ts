@@ -40,5 +40,5 @@ test("the recording of a simulated run follows one record up to the violated inv
   );
   const { heading, why } = buildPageTexts(new Play(-1), story, run.base);
   assert.equal(heading, "An invariant was violated here: every acknowledged record exists on some broker.");
-  assert.equal(why, "What was found: orders-2: the committed record at 1 is on no broker.");
+  assert.equal(why, "Details: orders-2: the committed record at 1 is on no broker.");
 });

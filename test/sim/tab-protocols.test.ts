@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RebalanceReport } from "../../src/admin/group-rebalance-report.js";
 import type { ConsoleEvent } from "../../src/console/event.js";
-import { observedAnswer, ownersOf, type Phase, currentPhase, buildGroupStates } from "../../src/learn/lessons/protocols.js";
+import {
+  buildGroupStates,
+  currentPhase,
+  observedAnswer,
+  ownersOf,
+  type Phase,
+} from "../../src/learn/lessons/protocols.js";
 import { readLink, writeLink } from "../../src/learn/tab/link.js";
 import { SERVING_US } from "../../src/learn/tab/protocol.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
@@ -21,7 +27,8 @@ test("after a consumer dies, only the classic group takes partitions from the su
   const press = async (button: "start" | "kill", phase: Phase): Promise<void> => {
     await world.do({ path: `/api/protocols/${button}`, body: {} });
     const deadlineUs = world.us + PHASE_MAX_US;
-    while (currentPhase(buildGroupStates(events)) !== phase && world.us < deadlineUs) await world.runTo(world.us + STEP_US);
+    while (currentPhase(buildGroupStates(events)) !== phase && world.us < deadlineUs)
+      await world.runTo(world.us + STEP_US);
     assert.equal(currentPhase(buildGroupStates(events)), phase, JSON.stringify(buildGroupStates(events)));
   };
 

@@ -5,7 +5,7 @@ import { alterQuotas, describeQuotas } from "../../admin/quotas.js";
 import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
 import { deleteUser, describeUsers, setPassword } from "../../admin/users.js";
 import { accessSentences } from "../access.js";
-import { requireTypedName, FieldFailure } from "./request-fields.js";
+import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 const EVERY_ENTRY: Acl = {

@@ -1,5 +1,5 @@
 import type { Hono } from "hono";
-import { cancelReassignments, reassign, fetchReassignments, spreadReplicas } from "../../admin/reassignments.js";
+import { cancelReassignments, fetchReassignments, reassign, spreadReplicas } from "../../admin/reassignments.js";
 import { describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import { FieldFailure } from "./request-fields.js";

@@ -7,7 +7,7 @@ import { groupsOfTopic, topicFigures } from "../../admin/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
-import { requireTypedName, FieldFailure } from "./request-fields.js";
+import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { topicDetail } from "./topic-detail.js";
 

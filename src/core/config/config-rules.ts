@@ -20,7 +20,7 @@ import {
   NO_OVERRIDES,
   type Overrides,
 } from "./settings.js";
-import { isTlsStore, isListenerTlsStore, listenerOverrideOf } from "./synonyms.js";
+import { isListenerTlsStore, isTlsStore, listenerOverrideOf } from "./synonyms.js";
 import { parseValue } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */

@@ -1,7 +1,7 @@
 import type { EventFeed } from "../base/events.js";
 import type { Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "./delta.js";
-import { ConfigResource, parseConfigKey, type MetadataImage, type PartitionImage, RECOVERING } from "./image.js";
+import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey, RECOVERING } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
 import { causesOf } from "./partition-causes.js";
 

@@ -1,7 +1,7 @@
 import { deepEqual } from "../base/deep-equal.js";
 import { MetadataDelta } from "./delta.js";
 import { METADATA_VERSION } from "./feature-levels.js";
-import { ConfigResource, configKey, parseConfigKey, type MetadataImage } from "./image.js";
+import { ConfigResource, configKey, type MetadataImage, parseConfigKey } from "./image.js";
 import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
 
 /**

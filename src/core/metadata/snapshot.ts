@@ -9,11 +9,11 @@ import {
 import {
   type BrokerRegistration,
   type ControllerRegistration,
-  parseConfigKey,
   type Endpoint,
   emptyImage,
   type MetadataImage,
   type PartitionImage,
+  parseConfigKey,
   type VersionRange,
 } from "./image.js";
 

@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../base/bytes.js";
 import { compileFunction, Source } from "./compile-source.js";
 import { type FieldLayout, fixedBytes, layoutOf, type StructLayout } from "./layout.js";
 import type { Field, Fields, Primitive, Schema } from "./schema.js";
-import { readText, MAX_TEXT_BYTES } from "./text.js";
+import { MAX_TEXT_BYTES, readText } from "./text.js";
 import {
   invalidLengthError,
   invalidTagError,

@@ -10,7 +10,7 @@ import {
 } from "../base/bytes.js";
 import { defaultOf, type FieldLayout, fixedBytes, isDefault, layoutOf, type StructLayout } from "./layout.js";
 import type { Primitive, RecordsInput, Schema } from "./schema.js";
-import { readText, MAX_TEXT_BYTES } from "./text.js";
+import { MAX_TEXT_BYTES, readText } from "./text.js";
 import {
   bytesSize,
   copyBytes,

@@ -35,9 +35,7 @@ export interface RaftStopListener {
 
 const HANDOVER_MS_MAX = 1500;
 const REQUESTS_BEFORE_READY_MAX = 10_000;
-/**
- * Maximum number of state changes that expired timeouts can cause in one turn of the event loop.
- */
+/** Maximum number of state changes that expired timeouts can cause in one event loop turn. */
 const MAX_TICKS = 4;
 
 /**

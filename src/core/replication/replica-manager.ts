@@ -3,12 +3,12 @@ import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import {
   ConfigResource,
-  parseConfigKey,
   emptyImage,
   findTopic,
   type MetadataImage,
   NO_LEADER,
   type PartitionImage,
+  parseConfigKey,
 } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";

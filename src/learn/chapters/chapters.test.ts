@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { type Cast, ChapterRun, matches, movesTo } from "./chapter.js";
-import { findChapter, EVERY_CHAPTER } from "./chapters.js";
+import { EVERY_CHAPTER, findChapter } from "./chapters.js";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 

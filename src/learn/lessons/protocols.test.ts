@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
-import { PROTOCOLS_TOPIC, currentPhase, buildGroupStates } from "./protocols.js";
+import { buildGroupStates, currentPhase, PROTOCOLS_TOPIC } from "./protocols.js";
 
 test("a consumer's failure resets the lesson and shows the reason", () => {
   const detail = { protocol: "consumer", group: "g", name: "Ben", state: "failed", partitions: "" };

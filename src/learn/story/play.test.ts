@@ -76,7 +76,9 @@ class Page {
   }
 
   get answers(): string[] {
-    return answerQuestions(this.story).map(({ brokers, joined, says }) => `${brokers.join(` ${joined} `)} ${says}`.trim());
+    return answerQuestions(this.story).map(({ brokers, joined, says }) =>
+      `${brokers.join(` ${joined} `)} ${says}`.trim(),
+    );
   }
 }
 

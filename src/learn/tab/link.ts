@@ -83,7 +83,8 @@ export function readLink(text: string): Link {
   const [, seed, chapterId, actions, restUs, hash] = parts;
   if (!/^[0-9a-f]{8}$/.test(hash)) throw damagedLink("its last part must be a hash of 8 digits");
   const chapter = chapterId === "-" ? null : chapterId;
-  if (chapter !== null && findChapter(chapter) === null) throw damagedLink(`unknown chapter ${JSON.stringify(chapter)}`);
+  if (chapter !== null && findChapter(chapter) === null)
+    throw damagedLink(`unknown chapter ${JSON.stringify(chapter)}`);
   const context = new LinkContext(chapter);
   const script: Action[] = [];
   let us = 0;

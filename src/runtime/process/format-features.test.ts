@@ -15,7 +15,8 @@ test("metadata versions have Apache Kafka's release names", () => {
   for (let level = 7; level <= 30; level++) assert.equal(parseMetadataVersion(metadataVersionName(level) ?? ""), level);
   assert.equal(metadataVersionName(7), "3.3-IV3");
   assert.equal(metadataVersionName(31), null);
-  for (const none of ["3.2", "3.3-IV2", "4.2-IV2", "4.4", "4", "latest"]) assert.equal(parseMetadataVersion(none), null);
+  for (const none of ["3.2", "3.3-IV2", "4.2-IV2", "4.4", "4", "latest"])
+    assert.equal(parseMetadataVersion(none), null);
 });
 
 test("the latest metadata version is the default, and a release or level can be chosen", () => {

@@ -8,7 +8,7 @@ import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { count, DialogForm, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
+import { count, DialogForm, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 

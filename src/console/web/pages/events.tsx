@@ -2,7 +2,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo } from "react";
 import type { ConsoleEvent } from "../../event";
 import { EVENTS_MAX, type KeyedEvent, useEvents } from "../events/stream";
-import { BrokerTag, clockTime, count, Empty, SearchField, Loading } from "../ui/parts";
+import { BrokerTag, clockTime, count, Empty, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
 /** Lists the changes in the cluster, each with its cause if the broker reported one. */

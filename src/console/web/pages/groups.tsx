@@ -12,7 +12,7 @@ import { WhyLag } from "../groups/why-lag";
 import { ask } from "../ui/api";
 import { backend } from "../ui/backend";
 import { DeleteDialog } from "../ui/delete-dialog";
-import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
+import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 

@@ -5,7 +5,7 @@ import { diffLines } from "../../line-diff";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
-import { count, counted, DialogForm, Empty, ErrorNote, SearchField, Loading } from "../ui/parts";
+import { count, counted, DialogForm, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 

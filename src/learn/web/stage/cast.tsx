@@ -1,8 +1,8 @@
 import { colourClass } from "../../../console/web/ui/theme";
 import {
+  buildLogView,
   type LogCell,
   type LogView,
-  buildLogView,
   newestPerOffset,
   nextMessageOffset,
   type Watermark,

@@ -1,7 +1,15 @@
 import type { StoryBase } from "../../../console/event";
 import { ask, command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
-import { type Answer, type Chapter, ChapterRun, assignRoles, type Move, movesTo, topicOf } from "../../chapters/chapter";
+import {
+  type Answer,
+  assignRoles,
+  type Chapter,
+  ChapterRun,
+  type Move,
+  movesTo,
+  topicOf,
+} from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";
 import type { StoryStore } from "../breakdown/store";

@@ -5,7 +5,7 @@ import { useMedia } from "../../../console/web/ui/media";
 import { Copy } from "../../../console/web/ui/parts";
 import { chapterTexts } from "../../story/chapter-telling";
 import type { Story } from "../../story/story";
-import { answerQuestions, numberWord, type PageAction, buildPageTexts, type Question } from "../../story/telling";
+import { answerQuestions, buildPageTexts, numberWord, type PageAction, type Question } from "../../story/telling";
 import type { StoryStore } from "../breakdown/store";
 import { storeGuess } from "../lessons/guesses/kept";
 import { WayList } from "../lessons/way-list";
@@ -222,21 +222,23 @@ export function Stage(props: StageProps) {
             <>
               {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
               <dl className="three">
-                {(isMoved ? [] : answerQuestions(story, chapter?.firstAcks)).map(({ question, brokers, joined, says }) => (
-                  <div key={question}>
-                    <dt>{question}</dt>
-                    <dd>
-                      {brokers.map((id, index) => (
-                        <span key={id} className="one">
-                          {index > 0 && joined === "or" ? "or " : ""}
-                          <BrokerMark id={id} />
-                          {id}
-                        </span>
-                      ))}
-                      {says}
-                    </dd>
-                  </div>
-                ))}
+                {(isMoved ? [] : answerQuestions(story, chapter?.firstAcks)).map(
+                  ({ question, brokers, joined, says }) => (
+                    <div key={question}>
+                      <dt>{question}</dt>
+                      <dd>
+                        {brokers.map((id, index) => (
+                          <span key={id} className="one">
+                            {index > 0 && joined === "or" ? "or " : ""}
+                            <BrokerMark id={id} />
+                            {id}
+                          </span>
+                        ))}
+                        {says}
+                      </dd>
+                    </div>
+                  ),
+                )}
               </dl>
             </>
           )}

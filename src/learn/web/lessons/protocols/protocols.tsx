@@ -2,12 +2,12 @@ import { useEffect, useState } from "react";
 import { useAct } from "../../../../console/web/ui/act";
 import { ErrorNote } from "../../../../console/web/ui/parts";
 import {
+  buildGroupStates,
+  currentPhase,
   observedAnswer,
   PHASE_TEXTS,
   PROTOCOLS_QUESTION,
   PROTOCOLS_TOPIC,
-  currentPhase,
-  buildGroupStates,
 } from "../../../lessons/protocols";
 import { Ask } from "../ask";
 import { PrimaryButton } from "../go";
