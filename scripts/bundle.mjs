@@ -29,10 +29,12 @@ const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "avsc"];
 export async function bundle(root) {
   const compiled = (name) => join(root, "dist", "src", `${name}.js`);
   // The entry point only loads the program, which is one CommonJS file, because Node 20 can cache
-  // the compiled code of scripts but not of modules.
-  await writeBundle(root, "program", { main: compiled("runtime/process/main") }, { external: [/\/serve-node\.js$/] });
+  // the compiled code of scripts but not of modules. The entry point is CommonJS too, so that a
+  // broker does not start Node's loader for ES modules.
+  const entry = { main: compiled("runtime/process/main") };
+  await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
   const program = { "serve-node": compiled("runtime/process/serve-node") };
-  await writeBundle(root, "program", program, { replaces: false, format: "cjs" });
+  await writeBundle(root, "program", program, { replaces: false, format: "cjs", load: withStaticImports });
   // The worker has its own bundle, because code that it shares with the broker's program would
   // otherwise end up in a third file.
   await writeBundle(
@@ -52,7 +54,12 @@ export async function bundle(root) {
   });
 }
 
-async function writeBundle(root, folder, input, { replaces = true, format = "es", external = [] } = {}) {
+async function writeBundle(
+  root,
+  folder,
+  input,
+  { replaces = true, format = "es", external = [], load = withSourceMap } = {},
+) {
   const { build } = await import("vite");
   await build({
     root,
@@ -62,7 +69,7 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
     plugins: [
       {
         name: "source-maps-of-tsc",
-        load: format === "es" ? withSourceMap : withStaticImports,
+        load,
         renderChunk: withConstants,
       },
     ],
@@ -91,8 +98,8 @@ async function writeBundle(root, folder, input, { replaces = true, format = "es"
           entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
           chunkFileNames: "chunks/[name]-[hash].js",
           // Removing comments and indentation halves the size. Names are kept for stack traces and
-          // profiles.
-          minify: { compress: false, mangle: false, codegen: true },
+          // profiles. A single character beyond Latin-1 would make V8 use two bytes for all others.
+          minify: { compress: false, mangle: false, codegen: { removeWhitespace: true, asciiOnly: true } },
         },
       },
     },
@@ -131,7 +138,7 @@ function withStaticImports(path) {
 /** Returns whether a bundle is missing, or tsc has written files since the last bundling. */
 export function isBundleStale(root) {
   const last = join(root, "dist", "cjs", "index.cjs");
-  const others = ["program/main.js", "program/serve-node.cjs", "lib/cli.js", "lib/index.js"].map((path) =>
+  const others = ["program/main.cjs", "program/serve-node.cjs", "lib/cli.js", "lib/index.js"].map((path) =>
     join(root, "dist", path),
   );
   if (![last, ...others].every((path) => existsSync(path))) return true;

@@ -7,7 +7,7 @@ import { DISTRIBUTION } from "../../runtime/distribution.js";
  * they are newer or there is no bundle.
  */
 export function brokerProgram(): string {
-  const program = new URL("program/main.js", DISTRIBUTION);
+  const program = new URL("program/main.cjs", DISTRIBUTION);
   const bundledMs = modifiedMs(program);
   const compiledMs = Math.max(
     ...["core", "node"].map((each) => modifiedMs(new URL(`${each}.tsbuildinfo`, DISTRIBUTION))),

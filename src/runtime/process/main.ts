@@ -34,7 +34,7 @@ async function load(): Promise<CachedProgram<Program>> {
   return { exports: await import("./serve-node.js"), isCached: false, save: () => undefined };
 }
 
-const USAGE = "usage: node main.js [--config FILE] [--cluster-id ID] [--set NAME=VALUE]…";
+const USAGE = "usage: node main.cjs [--config FILE] [--cluster-id ID] [--set NAME=VALUE]…";
 
 /**
  * Parses the arguments that a supervisor passes. Loading the full command-line parser would take
@@ -65,6 +65,5 @@ function isProgram(): boolean {
   }
 }
 
-if (isProgram()) {
-  await reportFailures(async () => serve(serveOptionsFrom(process.argv.slice(2))));
-}
+// The bundle of this module is CommonJS, which has no top-level await.
+if (isProgram()) void reportFailures(async () => serve(serveOptionsFrom(process.argv.slice(2))));
