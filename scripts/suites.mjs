@@ -6,6 +6,7 @@ import { homedir, tmpdir } from "node:os";
 import { join, relative, sep } from "node:path";
 import { collect, root } from "./build.mjs";
 import { isInterrupted, onInterruption } from "./interruption.mjs";
+import { joinTestFiles } from "./join-tests.mjs";
 import { clearScratch, removeScratch } from "./scratch.mjs";
 
 /**
@@ -44,10 +45,14 @@ const SUITES = [
   {
     name: "unit",
     quick: true,
+    files: (path) => /^(src|test\/(sim|unit))\//.test(path) && !LONG_SIMULATIONS.test(path),
+  },
+  {
+    name: "conformance",
+    quick: false,
     needs: ["java", "kafka"],
     optionalNeeds: true,
-    files: (path) =>
-      (path.startsWith("src/") || /^test\/(sim|conformance|unit)\//.test(path)) && !LONG_SIMULATIONS.test(path),
+    files: (path) => path.startsWith("test/conformance/"),
   },
   {
     name: "sim",
@@ -273,7 +278,7 @@ export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOU
     // Node takes the drive letter of a Windows path for the scheme of a URL.
     `--test-reporter=${new URL("reporter.mjs", import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    ...files,
+    ...joinTestFiles(files, scratch),
   ];
   const code = await new Promise((resolve) => {
     // When a test calls this function, NODE_TEST_CONTEXT would make the test files report to the
