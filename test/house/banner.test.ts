@@ -4,7 +4,7 @@ import { banner } from "../../src/cli/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { read } from "./source.js";
 
-test("the README shows the banner as printed on a terminal", () => {
+test("the getting-started guide shows the banner as printed on a terminal", () => {
   const host = "127.0.0.1";
   const brokers = [1, 2, 3].map((id) => ({
     id,
@@ -24,5 +24,6 @@ test("the README shows the banner as printed on a terminal", () => {
   const escapes = new RegExp(`${String.fromCharCode(27)}\\[\\d+m`, "g");
   const shown = banner(cluster, "http://127.0.0.1:9080/", 1230).replaceAll(escapes, "").trim();
   stdin.isTTY = wasTerminal;
-  assert.ok(read("README.md").includes(shown), `README.md lacks:\n${shown}`);
+  const guide = "docs/guide/getting-started.md";
+  assert.ok(read(guide).includes(shown), `${guide} lacks:\n${shown}`);
 });
