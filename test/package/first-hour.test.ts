@@ -1,19 +1,27 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { until } from "../support/cluster.js";
+import { Program, skipWithoutProc } from "../support/project.js";
 import { guideExamplesFor } from "./guide-examples.js";
-import { ROUND_TRIP_COMMAND, root, run, skipReason, Workplace } from "./newcomer.js";
+import { ROUND_TRIP_COMMAND, root, run, runWithNode, skipReason, Workplace } from "./newcomer.js";
 
 // Tests what the README and the guides promise to new users, on each supported Node version. These
 // users are not root, have a read-only home directory, work in a path with spaces and non-Latin
 // characters, and need the network only to install the package.
+//
+// Installing and building take most of the time, so the tests share one clone and depend on their
+// order. The oldest Node version builds this clone, and the newest one builds from a git URL.
 
 /**
  * Node versions to test, such as HOLDFAST_PACKAGE_NODES=20.19.0,22,24,26. Default: the version that
  * runs this test.
  */
 const NODES = (process.env.HOLDFAST_PACKAGE_NODES ?? "").split(",");
+const OLDEST = NODES[0];
+const NEWEST = NODES[NODES.length - 1];
 let place: Workplace;
 let clone = "";
 /** A project with the package installed as the guide describes. */
@@ -32,6 +40,34 @@ function examples(document: string, heading: string, language = "js"): string[] 
   return [...blocks].map(([, code]) => code);
 }
 
+/**
+ * Makes the clone's dependencies look as if the user had just installed them. Otherwise, the clone
+ * would install them again for each Node version.
+ */
+function keepDependencies(): void {
+  const now = new Date();
+  utimesSync(join(clone, "node_modules", ".package-lock.json"), now, now);
+}
+
+/**
+ * Starts a command in the clone and sends it Ctrl-C as soon as `isBusy` returns true. Returns
+ * the output of `git status` after all its processes have ended.
+ */
+async function gitStatusAfterInterrupting(command: string, isBusy: (program: Program) => boolean): Promise<string> {
+  keepDependencies();
+  const program = new Program(clone, command, {});
+  try {
+    await until(`${command} is busy`, 300_000, async () => isBusy(program) || program.child.exitCode !== null);
+    assert.equal(program.child.exitCode, null, `${command} ended by itself: ${program.stdout}${program.stderr}`);
+    process.kill(-Number(program.child.pid), "SIGINT");
+    await until(`all processes of ${command} end`, 60_000, async () => program.processes().length === 0);
+  } finally {
+    program.discard();
+  }
+  // The clone may belong to the new user.
+  return run(clone, "git", "-c", "safe.directory=*", "status", "--porcelain");
+}
+
 test("the tests run without root permissions, with a read-only home directory and without a network", {
   skip: skipReason ?? false,
 }, () => {
@@ -46,17 +82,22 @@ test("the tests run without root permissions, with a read-only home directory an
 });
 
 test("npm ci in a clone installs without building", () => {
-  run(clone, "npm", "ci", "--no-audit", "--no-fund");
+  run(clone, "npm", "ci");
   assert.ok(!existsSync(join(clone, "dist")));
+});
+
+test("an interrupted npm pack leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
+  assert.equal(await gitStatusAfterInterrupting("npm pack", () => existsSync(join(clone, "dist"))), "");
 });
 
 for (const version of NODES) {
   const name = `Node ${version || process.version}`;
 
-  test(`${name}: npm start in a clone installs, builds and starts a cluster`, () => {
-    // Only the oldest and the newest Node version build the project. The others use the existing
-    // build.
-    if (version === NODES.at(-1)) rmSync(join(clone, "dist"), { recursive: true, force: true });
+  const steps = version === OLDEST ? "installs, builds and starts" : "starts";
+
+  test(`${name}: npm start in a clone ${steps} a cluster`, () => {
+    if (version !== OLDEST) keepDependencies();
+    else for (const folder of ["node_modules", "dist"]) rmSync(join(clone, folder), { recursive: true, force: true });
     const start = `
       rm -f ports.json
       npm start -- --any-port --json --ports-file ports.json > start.log 2>&1 &
@@ -67,21 +108,26 @@ for (const version of NODES) {
     assert.equal(cluster.brokers.length, 3);
   });
 
-  test(`${name}: the package runs a cluster in a user's project, installed as the guide describes`, () => {
-    if (project === "") {
+  if (version === OLDEST)
+    test("npm pack builds missing parts, and the archive installs as the guide describes", () => {
+      rmSync(join(clone, "dist", "tab"), { recursive: true });
+      keepDependencies();
       project = place.project("your-project");
       const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
       run(place.folder, "sh", "-e", "-c", commands.replace("npx holdfast up", "npx holdfast --version"));
-      run(project, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "kafkajs@2", "vitest@4", "jest@30");
-    }
+      assert.ok(existsSync(join(project, "node_modules", "holdfast", "dist", "tab")));
+      run(project, "npm", "install", "--ignore-scripts", "kafkajs@2", "vitest@4", "jest@30");
+    });
+
+  test(`${name}: the package runs a cluster in a user's project`, () => {
     assert.equal(place.asNewcomer(place.node(version), project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
   });
 
   // The following tests only run on the oldest and the newest Node version, which is enough to find
   // differences.
-  if (version !== NODES[0] && version !== NODES.at(-1)) continue;
+  if (version !== OLDEST && version !== NEWEST) continue;
 
-  test(`${name}: a cluster runs next to a test command, as the guide to continuous integration describes`, () => {
+  test(`${name}: a cluster runs in the background, as the CI guide describes`, () => {
     const [start, wait, stop] = examples("docs/guide/ci.md", "In the background", "sh");
     const client = "echo hello | npx holdfast produce orders && npx holdfast consume orders --from-beginning";
     const commands = `rm -f ports.json\n${start}${wait}${client}\n${stop}`;
@@ -90,7 +136,7 @@ for (const version of NODES) {
 
   test(`${name}: the examples for tests work in ES modules, in CommonJS and with mocked time`, () => {
     const node = place.node(version);
-    const [embedded] = examples("README.md", "In a test");
+    const [embedded] = examples("docs/guide/getting-started.md", "In a test");
     place.asNewcomer(node, project, ["node", "--input-type=module", "-e", embedded]);
     const vitest = createTestProject("vitest", version, "module", FAKE_TIMERS_VITEST);
     const printed = place.asNewcomer(node, vitest, ["npx", "vitest", "run", "--no-color", TIMEOUT_OPTION]);
@@ -104,7 +150,6 @@ for (const version of NODES) {
 }
 
 test("the guides' examples for skipped time, snapshots and records pass in Vitest and in Jest", () => {
-  const version = NODES[NODES.length - 1];
   for (const [runner, ...options] of [
     ["vitest", "run", "--no-color", "--hookTimeout=60000"],
     ["jest", "--ci"],
@@ -115,16 +160,29 @@ test("the guides' examples for skipped time, snapshots and records pass in Vites
     writeFileSync(join(at, "guides.test.js"), guideExamplesFor(runner));
     // Jest prints its results to standard error.
     const command = `npx ${runner} ${options.join(" ")} ${TIMEOUT_OPTION} 2>&1`;
-    assert.match(place.asNewcomer(place.node(version), at, ["sh", "-c", command]), /Tests:? +8 passed/);
+    assert.match(place.asNewcomer(place.node(NEWEST), at, ["sh", "-c", command]), /Tests:? +8 passed/);
   }
 });
 
-test("an archive committed to a project, as described in the guide to continuous integration, is installed by npm ci alone", () => {
+test("npm ci installs an archive that is committed to a project, as the CI guide describes", () => {
+  keepDependencies();
   const at = place.project("team-project");
   const [commands] = examples("docs/guide/ci.md", "Install", "sh");
   run(place.folder, "sh", "-e", "-c", commands.replaceAll("your-project", "team-project"));
-  run(at, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund");
+  run(at, "npm", "ci", "--ignore-scripts");
   assert.equal(place.asNewcomer(process.execPath, at, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
+});
+
+test("an interrupted test run leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
+  const runsCluster = (program: Program) => program.files().some((name) => name.includes("cluster-"));
+  assert.equal(await gitStatusAfterInterrupting("npm test -- e2e", runsCluster), "");
+});
+
+test(`Node ${NEWEST || process.version}: npm builds the package when it installs from a git URL`, () => {
+  const at = place.project("from git");
+  const node = place.node(NEWEST);
+  runWithNode(node, at, "npm", "install", `git+${pathToFileURL(place.clone("repository"))}`);
+  assert.equal(runWithNode(node, at, "npx", ...ROUND_TRIP_COMMAND), "hello\n");
 });
 
 /** Timeout of each test, which is enough for a busy machine. */

@@ -12,7 +12,9 @@ const NOBODY = 65_534;
 const isRoot = process.getuid?.() === 0;
 const canLeaveNetwork = isRoot && spawnSync("unshare", ["--net", "ip", "link", "set", "lo", "up"]).status === 0;
 /** Reason why commands cannot run as another user and without a network; null if they can. */
-export const skipReason = canLeaveNetwork ? null : "only root can, and not in every container";
+export const skipReason = canLeaveNetwork
+  ? null
+  : "switching users and leaving the network need root and network namespaces";
 
 const AS_NOBODY = ["setpriv", `--reuid=${NOBODY}`, `--regid=${NOBODY}`, "--clear-groups", "--"];
 const WITHOUT_NETWORK = ["unshare", "--net", "--", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"];
@@ -26,9 +28,22 @@ export const ROUND_TRIP_COMMAND = [
   "echo hello | holdfast produce orders && holdfast consume orders --from-beginning",
 ];
 
-/** Runs a command as the current user, and returns what it printed. */
+/** Turns off npm's requests that an installation does not need. */
+const NO_EXTRA_REQUESTS = { npm_config_audit: "false", npm_config_fund: "false", npm_config_update_notifier: "false" };
+
+/** Runs a command as the current user, and returns its standard output. */
 export function run(cwd: string, command: string, ...args: string[]): string {
-  return printed({ cwd, env: withRegistryAccess() }, command, args);
+  return runWithNode(process.execPath, cwd, command, ...args);
+}
+
+/** Like `run`, with the executable `node` first on the PATH. */
+export function runWithNode(node: string, cwd: string, command: string, ...args: string[]): string {
+  const env = { ...withRegistryAccess(), ...NO_EXTRA_REQUESTS, PATH: pathWith(node) };
+  return printed({ cwd, env }, command, args);
+}
+
+function pathWith(node: string): string {
+  return [dirname(node), process.env.PATH].join(delimiter);
 }
 
 function printed(options: { cwd: string; env?: NodeJS.ProcessEnv }, command: string, args: readonly string[]): string {
@@ -82,7 +97,8 @@ export class Workplace {
   /** Clones the committed files, without any build. */
   clone(name: string): string {
     const at = join(this.folder, name);
-    run(this.folder, "git", "clone", "--quiet", root, at);
+    // With hard links, a change of the clone's owner would also affect the repository's objects.
+    run(this.folder, "git", "clone", "--quiet", "--no-hardlinks", root, at);
     return at;
   }
 
@@ -93,14 +109,14 @@ export class Workplace {
     return join(at, readdirSync(at)[0]);
   }
 
-  /** Creates an empty project, and installs these packages in it, if any. */
+  /** Creates an empty project, and installs `packages` in it. */
   project(name: string, ...packages: string[]): string {
     const at = this.emptyFolder(name);
     writeFileSync(
       join(at, "package.json"),
       '{ "name": "mine", "version": "1.0.0", "private": true, "type": "module" }',
     );
-    if (packages.length > 0) run(at, "npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", ...packages);
+    if (packages.length > 0) run(at, "npm", "install", "--ignore-scripts", ...packages);
     return at;
   }
 
@@ -119,7 +135,7 @@ export class Workplace {
     const at = join(this.top, `node-${version}`);
     if (!existsSync(at)) {
       mkdirSync(at);
-      run(at, "npm", "install", "--prefix", at, "--no-audit", "--no-fund", `node@${version}`);
+      run(at, "npm", "install", "--prefix", at, `node@${version}`);
     }
     return join(at, "node_modules", "node", "bin", "node");
   }
@@ -130,9 +146,10 @@ export class Workplace {
    */
   asNewcomer(node: string, cwd: string, command: readonly string[], isOnline = false): string {
     const env = {
-      PATH: [dirname(node), process.env.PATH].join(delimiter),
+      PATH: pathWith(node),
       HOME: join(this.top, "home"),
       TMPDIR: join(this.top, "tmp"),
+      ...NO_EXTRA_REQUESTS,
       ...this.registry,
     };
     if (isRoot) run(this.top, "chown", "-R", `${NOBODY}:${NOBODY}`, cwd);

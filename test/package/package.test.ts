@@ -3,26 +3,23 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { pathToFileURL } from "node:url";
 import { ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
 
-// Tests the package as users get it: installed into an empty project, either from an archive packed
-// in a fresh clone or from git.
+// Tests the package as users get it: an archive of this build, installed into an empty project.
+// first-hour.test.ts tests packing in a new clone and installing from git.
 
 /** Maximum size of the package without its dependencies, in bytes. */
 const BYTES_MAX = 6_500_000;
 let place: Workplace;
-let clone = "";
-/** Path of an archive that was packed with --ignore-scripts before anything was built. */
-let unbuiltArchive = "";
 let archive = "";
 let project = "";
+/** A project with the linters and package managers that the tests use. */
+let tools = "";
 
 before(() => {
   place = new Workplace();
-  clone = place.clone("holdfast");
-  unbuiltArchive = place.pack(clone, "bare", "--ignore-scripts");
-  archive = place.pack(clone, "whole");
+  archive = place.pack(root, "whole");
+  tools = place.project("tools", "publint@0.3.25", "@arethetypeswrong/core@0.18.5", "pnpm@10", "yarn@1");
   project = place.project("project", archive, "kafkajs@2");
 });
 after(() => place.remove());
@@ -40,7 +37,6 @@ test("the package is small, and contains no tests or source maps", () => {
 });
 
 test("publint and Are The Types Wrong report no problems", () => {
-  const tools = place.project("tools", "publint@0.3.25", "@arethetypeswrong/core@0.18.5");
   writeFileSync(join(tools, "check.js"), CHECK);
   assert.equal(run(tools, process.execPath, "check.js", archive), "");
 });
@@ -90,27 +86,21 @@ test("CommonJS and ES modules get the same classes", () => {
   assert.equal(run(project, process.execPath, "--input-type=commonjs", "-e", use), "true\n");
 });
 
-test("npm builds the package when installed from a git URL", () => {
-  const at = place.project("from git");
-  run(at, "npm", "install", "--no-audit", "--no-fund", `git+${pathToFileURL(clone)}`);
-  assert.equal(run(at, "npx", ...ROUND_TRIP_COMMAND), "hello\n");
-});
-
-for (const [manager, version, program] of [
-  ["pnpm", 10, "bin/pnpm.cjs"],
-  ["yarn", 1, "bin/yarn.js"],
+for (const [manager, program] of [
+  ["pnpm", "bin/pnpm.cjs"],
+  ["yarn", "bin/yarn.js"],
 ] as const) {
   test(`${manager} installs the archive, which then runs a cluster`, () => {
-    const tools = place.project(`${manager} itself`, `${manager}@${version}`);
-    const by = join(tools, "node_modules", manager, program);
+    const script = join(tools, "node_modules", manager, program);
     const at = place.project(`by ${manager}`);
-    run(at, process.execPath, by, "add", `file:${archive}`);
+    run(at, process.execPath, script, "add", `file:${archive}`);
     const words = manager === "yarn" ? ["--silent", "run", ...ROUND_TRIP_COMMAND] : ["exec", ...ROUND_TRIP_COMMAND];
-    assert.equal(run(at, process.execPath, by, ...words), "hello\n");
+    assert.equal(run(at, process.execPath, script, ...words), "hello\n");
   });
 }
 
 test("a package without its build reports what is missing and how to get it", () => {
+  const unbuiltArchive = place.pack(place.clone("holdfast"), "bare", "--ignore-scripts");
   const at = place.project("without build", unbuiltArchive);
   const { status, stderr } = spawnSync("npx", ["holdfast", "up"], { cwd: at, encoding: "utf8" });
   assert.equal(status, 1);
