@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
+import { BrokerLink } from "../../src/admin/broker-link.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { filesBelow, read, root } from "../house/source.js";
 import { type Program, Project } from "../support/project.js";
 
@@ -31,13 +33,10 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   'const { useHoldfast, useNamespace } = require("holdfast/jest");': "test/package/first-hour.test.ts",
   "export const mistake: Chapter = {": "test/house/docs.test.ts",
   "node scripts/run.mjs build": "it consists of this project's own build and tests",
-  "npx holdfast up --docker": "it needs Docker's network",
-  "npx holdfast up --advertise build-host.example --allow-plaintext":
-    "it listens on all networks of the machine; src/cli/extra-listeners.test.ts checks its listeners",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature transaction.version=2":
-    "it needs Apache Kafka's scripts",
+    "test/interop/admin-tools.test.ts",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature group.version=1":
-    "it needs Apache Kafka's scripts",
+    "test/interop/admin-tools.test.ts",
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
@@ -46,7 +45,6 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "import json": "test/embedded/pytest.slow.test.ts",
   "npm run site": "test/browser/site.test.ts",
   "npm run site -- --into path/of/the/site": "test/browser/site.test.ts",
-  "python3 -m http.server --directory dist/site 8000      # http://localhost:8000/": "it runs until it is stopped",
 };
 
 /** Commands to run before a page's examples, because the page's text asks readers to run them. */
@@ -66,7 +64,7 @@ const ADDRESSES = ["localhost:9092", "kafka.example:9092"];
  * terminal.
  */
 const IN_FOREGROUND = /^npx holdfast (up|console)\b(?!.*&$)/;
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
+const skipWithoutPython = spawnSync("python3", ["--version"]).status !== 0 && "python3 is not on the PATH";
 /** Languages of code blocks that are neither commands nor programs. */
 const DATA = ["", "diff", "json", "properties", "text", "yaml"];
 
@@ -80,8 +78,16 @@ const examples: Example[] = ["README.md", ...filesBelow("docs/guide", /\.md$/)].
     .filter(({ language }) => !DATA.includes(language)),
 );
 
+/** Beginnings of the examples that have their own tests at the end of this file. */
+const SERVERS = {
+  docker: "npx holdfast up --docker",
+  advertise: "npx holdfast up --advertise",
+  site: "python3 -m http.server",
+};
+
 function runsElsewhere({ page, language, code }: Example): boolean {
   const [first] = code.split("\n");
+  if (Object.values(SERVERS).some((beginning) => first.startsWith(beginning))) return true;
   return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");
 }
 
@@ -93,6 +99,7 @@ before(() => {
   writeFileSync(join(project.folder, "customers.csv"), "id;name\n1;Alice\n2;Bob\n");
   symlinkSync(join(root, "node_modules", "kafkajs"), join(project.folder, "node_modules", "kafkajs"));
 });
+afterEach(() => project.endAll());
 after(() => project?.close());
 
 /** The shell sessions that run the examples of one page. */
@@ -140,7 +147,7 @@ class Session {
   }
 }
 
-test("every example that does not run here is still documented, and the test that runs it still exists", () => {
+test("NOT_RUN_HERE names only existing examples and test files", () => {
   const first = new Set(examples.map(({ code }) => code.split("\n")[0]));
   const wrong = Object.entries(NOT_RUN_HERE).filter(
     ([line, where]) => !first.has(line) || (where.endsWith(".test.ts") && !existsSync(join(root, where))),
@@ -152,15 +159,11 @@ for (const [index, page] of [...new Set(examples.map((example) => example.page))
   const own = examples.filter((example) => example.page === page && !runsElsewhere(example));
   if (own.length === 0) continue;
   const needsPython = own.some(({ language }) => language === "python");
-  const skip = needsPython && !hasPython && "python3 is not on the PATH";
+  const skip = needsPython && skipWithoutPython;
   test(`the examples of ${page} work as printed`, { skip }, async () => {
     const session = new Session(join(project.folder, `run-${index}`));
-    try {
-      if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);
-      for (const example of own) await run(session, example);
-    } finally {
-      project.endAll();
-    }
+    if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);
+    for (const example of own) await run(session, example);
   });
 }
 
@@ -170,3 +173,65 @@ async function run(session: Session, { language, code }: Example): Promise<void>
   else if (language === "js") await session.file("node", "example.mjs", code);
   else assert.fail(`Examples in ${language} cannot run: ${code}`);
 }
+
+/** Returns the only example that starts with `beginning`, without its comment. */
+function documentedCommand(beginning: string): string {
+  const found = examples.filter(({ code }) => code.startsWith(beginning));
+  assert.equal(found.length, 1, `examples that start with ${beginning}`);
+  return found[0].code.replace(/\s+# .*/, "").trim();
+}
+
+/**
+ * Starts a cluster whose additional listener is on the loopback address. Returns the brokers' host
+ * names as a client of that listener receives them.
+ */
+async function advertisedHosts(command: string, environment: Record<string, string> = {}): Promise<string[]> {
+  const program = project.start(`${command} --any-port --json`, environment);
+  const [{ dataDir }] = (JSON.parse(await program.line()) as { brokers: { dataDir: string }[] }).brokers;
+  const properties = readFileSync(join(dataDir, "..", "config", "broker-1.properties"), "utf8");
+  const port = /^listeners=.*ADVERTISED1:\/\/127\.0\.0\.1:(\d+)/m.exec(properties)?.[1];
+  assert.ok(port !== undefined, properties);
+  const link = await BrokerLink.open({ host: "127.0.0.1", port: Number(port) });
+  try {
+    const { brokers } = await link.call(Apis.Metadata, { topics: [] }, 60_000);
+    return brokers.map(({ host }) => host);
+  } finally {
+    link.close();
+  }
+}
+
+/** Script that makes the loopback address look like the address of Docker's bridge. */
+const FAKE_DOCKER_BRIDGE = `
+const os = require("node:os");
+const interfaces = { ...os.networkInterfaces(), docker0: [{ address: "127.0.0.1", family: "IPv4" }] };
+os.networkInterfaces = () => interfaces;
+require("node:module").syncBuiltinESMExports();
+`;
+
+test("the example of --docker advertises host.docker.internal on Docker's bridge", async () => {
+  const script = join(project.folder, "docker-bridge.cjs");
+  writeFileSync(script, FAKE_DOCKER_BRIDGE);
+  const environment = { NODE_OPTIONS: `--require ${JSON.stringify(script)}` };
+  const hosts = await advertisedHosts(documentedCommand(SERVERS.docker), environment);
+  assert.deepEqual(hosts, Array(3).fill("host.docker.internal"));
+});
+
+test("the example of --advertise advertises its host name", async () => {
+  // Without --listen, the brokers would be open to the machine's networks.
+  const hosts = await advertisedHosts(`${documentedCommand(SERVERS.advertise)} --listen 127.0.0.1`);
+  assert.deepEqual(hosts, Array(3).fill("build-host.example"));
+});
+
+test("the example of a static host serves the site's folder", { skip: skipWithoutPython }, async () => {
+  // Two files replace the site, which test/browser/site.test.ts builds and tests.
+  const site = join(project.folder, "dist", "site");
+  mkdirSync(site, { recursive: true });
+  writeFileSync(join(site, "index.html"), "<h1>Holdfast</h1>");
+  writeFileSync(join(site, "service-worker.js"), "");
+  const command = documentedCommand(SERVERS.site).replace(/ 8000$/, " 0");
+  const line = await project.start(command, { PYTHONUNBUFFERED: "1" }).line();
+  const url = /http:\/\/127\.0\.0\.1:\d+\//.exec(line)?.[0];
+  assert.ok(url !== undefined, line);
+  assert.equal(await (await fetch(url)).text(), "<h1>Holdfast</h1>");
+  assert.match((await fetch(`${url}service-worker.js`)).headers.get("content-type") ?? "", /javascript/);
+});
