@@ -54,7 +54,7 @@ function namesOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, namesOf(each)]));
 }
 
-/** Current names of renamed fields, by their former names, which are still written too. */
+/** Current name of each renamed field, by its former name. The output contains both names. */
 const CURRENT_NAMES = new Map(
   [...read("docs/guide/cli.md").matchAll(/^\| `(\w+)` \| `(\w+)` \|$/gm)].map(([, now, former]) => [former, now]),
 );
@@ -100,7 +100,7 @@ test("every kind of event is documented", () => {
   assert.deepEqual(described.sort(), [...KINDS].sort());
 });
 
-/** Returns the JavaScript examples of the guide for getting started, in order. */
+/** Returns the JavaScript examples of the getting-started guide, in order. */
 function examples(): string[] {
   return [...read("docs/guide/getting-started.md").matchAll(/```js\n([\s\S]*?)```/g)].map(([, code]) => code);
 }

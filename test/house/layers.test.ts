@@ -81,8 +81,8 @@ test("only two files of the console import the course", () => {
 });
 
 /**
- * The server's folders, in order. The last one contains the node, which combines the others. The
- * test checks compiled files, because type imports are unrestricted.
+ * The server's folders, in order. The last folder contains the node, which combines all other
+ * folders. The test checks compiled files, because type imports are unrestricted.
  */
 const SERVER = ["front", "broker", "controller", "handlers", "node"];
 
@@ -122,14 +122,14 @@ test("there are no circular imports", () => {
   const remaining = new Map(
     files.map((path) => [path, staticImportsOf(read(path)).map((target) => posix.join(posix.dirname(path), target))]),
   );
-  // A file is in no cycle if all its imports have been removed.
+  // Removes files that import no remaining file, because they cannot be part of a cycle.
   for (let before = -1; before !== remaining.size; ) {
     before = remaining.size;
     for (const [path, targets] of remaining)
       if (!targets.some((target) => remaining.has(target))) remaining.delete(path);
   }
-  // The remaining files are in a cycle or lead to one. Files that no other remaining file imports
-  // only lead to one.
+  // Each remaining file is in a cycle or imports a cycle. A file that no remaining file imports is
+  // not part of a cycle itself.
   for (let before = -1; before !== remaining.size; ) {
     before = remaining.size;
     const imported = new Set([...remaining.values()].flat());

@@ -6,7 +6,8 @@ import { codeOnly, filesBelow, read } from "./source.js";
 const FOLDERS = ["src/runtime", "src/admin", "src/cluster", "src/console/server", "src/learn/server", "src/embedded"];
 const NAMES = ["setTimeout", "setInterval", "setImmediate", "clearTimeout", "clearInterval", "performance"];
 
-test("code that can run within a user's tests uses the timers and clocks of src/runtime/time/real-time.ts, because tests may mock the global ones", () => {
+// Users' tests may mock the global timers and clocks.
+test("code that can run within a user's tests uses the timers and clocks of src/runtime/time/real-time.ts", () => {
   const wrong: string[] = [];
   for (const path of FOLDERS.flatMap((folder) => filesBelow(folder, /\.ts$/))) {
     if (/\.test(\.support)?\.ts$/.test(path) || path === "src/runtime/time/real-time.ts") continue;

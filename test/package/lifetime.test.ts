@@ -50,9 +50,9 @@ for (const [receiver, target] of Object.entries(TARGETS)) {
     test(`${signal} to ${receiver} ends all processes, even while the cluster is starting`, {
       skip: skipWithoutProc,
     }, async () => {
-      for (const moment of PROCESS_COUNTS) {
+      for (const count of PROCESS_COUNTS) {
         const program = project.start(UP);
-        await program.untilProcesses(moment);
+        await program.untilProcesses(count);
         process.kill(target(program), signal);
         await program.untilGone();
       }
@@ -71,9 +71,9 @@ for (const [receiver, target] of Object.entries(TARGETS)) {
     test(`${signal} to ${receiver} ends exec and everything that its command runs`, {
       skip: skipWithoutProc,
     }, async () => {
-      for (const moment of [5, 9]) {
+      for (const count of [5, 9]) {
         const program = project.start(EXEC);
-        await program.untilProcesses(moment);
+        await program.untilProcesses(count);
         process.kill(target(program), signal);
         await program.untilGone();
         assert.doesNotMatch(program.stdout, /passed/);

@@ -39,12 +39,12 @@ async function stop({ child, ended }: Program): Promise<void> {
   assert.equal(await ended, 0);
 }
 
-/** Runs a command for the cluster that another program started. */
+/** Runs a command against the cluster that `program` started. */
 function runAgainst(program: Program, command: string): Promise<Program> {
   return project.run(command, { XDG_RUNTIME_DIR: join(program.scratch, "r") });
 }
 
-test("up on an existing data directory rejects a different number of brokers, and warns that it ignores different ports and partition counts", async () => {
+test("up rejects or warns about options that conflict with an existing data directory", async () => {
   const first = await up("-n 1 --any-port --no-console --data-dir data --topic orders:3");
   await stop(first.program);
   for (const count of [2, 3]) {
@@ -53,7 +53,7 @@ test("up on an existing data directory rejects a different number of brokers, an
     assert.match(stderr, new RegExp(`number of brokers in the data directory .* is 1, not ${count}\\.`));
   }
   const port = first.ready.brokers[0].port;
-  // The next ports after the first one belong to the broker's other listeners.
+  // The ports that follow the client port belong to the broker's other listeners.
   const twice = await project.run(`holdfast up --data-dir data --console-port ${port + 2}`);
   assert.equal(await twice.ended, 2);
   assert.match(twice.stderr, new RegExp(`Port ${port + 2} is used twice, by the console and a broker`));
@@ -78,7 +78,7 @@ test("up on an existing data directory rejects a different number of brokers, an
   await stop(quiet.program);
 });
 
-test("--ports-file never contains the cluster of an earlier run", async () => {
+test("--ports-file never describes a cluster from an earlier run", async () => {
   const path = join(project.folder, "ports.json");
   const command = "npx holdfast up --any-port --no-console --json --ports-file ports.json";
   const first = project.start(command);
@@ -86,7 +86,7 @@ test("--ports-file never contains the cluster of an earlier run", async () => {
   const { clusterId } = JSON.parse(readFileSync(path, "utf8")) as Ready;
   first.child.kill("SIGTERM");
   await until("the ports file is deleted", 60_000, async () => !existsSync(path));
-  // This file looks like one that a crash of the whole machine left behind.
+  // Simulates a ports file that was left behind when the machine crashed.
   writeFileSync(path, JSON.stringify({ clusterId, bootstrapServers: "127.0.0.1:1" }));
   const again = project.start(command);
   await until("the ports file describes the new cluster", 60_000, async () => {
