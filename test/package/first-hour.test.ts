@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { until } from "../support/cluster.js";
 import { Program, skipWithoutProc } from "../support/project.js";
 import { guideExamplesFor } from "./guide-examples.js";
-import { ROUND_TRIP_COMMAND, root, run, runWithNode, skipReason, Workplace } from "./newcomer.js";
+import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, runWithNode, skipReason, Workplace } from "./newcomer.js";
 
 // Tests what the README and the guides promise to new users, on each supported Node version. These
 // users are not root, have a read-only home directory, work in a path with spaces and non-Latin
@@ -86,10 +86,6 @@ test("npm ci in a clone installs without building", () => {
   assert.ok(!existsSync(join(clone, "dist")));
 });
 
-test("an interrupted npm pack leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
-  assert.equal(await gitStatusAfterInterrupting("npm pack", () => existsSync(join(clone, "dist"))), "");
-});
-
 for (const version of NODES) {
   const name = `Node ${version || process.version}`;
 
@@ -108,16 +104,23 @@ for (const version of NODES) {
     assert.equal(cluster.brokers.length, 3);
   });
 
-  if (version === OLDEST)
-    test("npm pack builds missing parts, and the archive installs as the guide describes", () => {
+  if (version === OLDEST) {
+    test("an interrupted npm pack leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
       rmSync(join(clone, "dist", "tab"), { recursive: true });
+      const isBuilding = (program: Program) => program.stderr.includes("Building");
+      assert.equal(await gitStatusAfterInterrupting("npm pack", isBuilding), "");
+    });
+
+    test("npm pack builds missing parts, and the archive installs as the guide describes", () => {
+      rmSync(join(clone, "dist", "tab"), { recursive: true, force: true });
       keepDependencies();
       project = place.project("your-project");
       const [commands] = examples("docs/guide/getting-started.md", "In your own project", "sh");
       run(place.folder, "sh", "-e", "-c", commands.replace("npx holdfast up", "npx holdfast --version"));
       assert.ok(existsSync(join(project, "node_modules", "holdfast", "dist", "tab")));
-      run(project, "npm", "install", "--ignore-scripts", "kafkajs@2", "vitest@4", "jest@30");
+      run(project, "npm", "install", "--ignore-scripts", REVALIDATE, "kafkajs@2", "vitest@4", "jest@30");
     });
+  }
 
   test(`${name}: the package runs a cluster in a user's project`, () => {
     assert.equal(place.asNewcomer(place.node(version), project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");

@@ -28,8 +28,19 @@ export const ROUND_TRIP_COMMAND = [
   "echo hello | holdfast produce orders && holdfast consume orders --from-beginning",
 ];
 
-/** Turns off npm's requests that an installation does not need. */
-const NO_EXTRA_REQUESTS = { npm_config_audit: "false", npm_config_fund: "false", npm_config_update_notifier: "false" };
+/**
+ * Option for `npm install` that revalidates the cache. Packages outside the lock file need it,
+ * because an old cache may lack the versions that they depend on.
+ */
+export const REVALIDATE = "--no-prefer-offline";
+
+/** Settings that turn off the registry requests that an installation does not need. */
+const NO_EXTRA_REQUESTS = {
+  npm_config_prefer_offline: "true",
+  npm_config_audit: "false",
+  npm_config_fund: "false",
+  npm_config_update_notifier: "false",
+};
 
 /** Runs a command as the current user, and returns its standard output. */
 export function run(cwd: string, command: string, ...args: string[]): string {

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
+import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
 
 // Tests the package as users get it: an archive of this build, installed into an empty project.
 // first-hour.test.ts tests packing in a new clone and installing from git.
@@ -19,7 +19,7 @@ let tools = "";
 before(() => {
   place = new Workplace();
   archive = place.pack(root, "whole");
-  tools = place.project("tools", "publint@0.3.25", "@arethetypeswrong/core@0.18.5", "pnpm@10", "yarn@1");
+  tools = place.project("tools", REVALIDATE, "publint@0.3.25", "@arethetypeswrong/core@0.18.5", "pnpm@10", "yarn@1");
   project = place.project("project", archive, "kafkajs@2");
 });
 after(() => place.remove());
