@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { read } from "../house/source.js";
 import { leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
 
@@ -224,3 +225,23 @@ test("DumpLogSegments --offsets-decoder reads the coordinators' records", async 
     );
   });
 });
+
+for (const guide of ["operations", "troubleshooting"]) {
+  test(`the kafka-features.sh command in ${guide}.md raises the feature's level`, async () => {
+    const command = /^kafka-features\.sh --bootstrap-server \S+ (.* (\S+)=(\d+))$/m.exec(
+      read(`docs/guide/${guide}.md`),
+    );
+    assert.ok(command !== null, `${guide}.md has no such command`);
+    const [, args, feature, level] = command;
+    const untilLevel = (wanted: string) =>
+      until(`${feature} is ${wanted}`, 60_000, async () => {
+        const features = await run(`${TOOLS}.FeatureCommand`, ["describe"]);
+        return new RegExp(`Feature: ${feature}\\s.*FinalizedVersionLevel: ${wanted}\\s`).test(features);
+      });
+    // A cluster that an earlier release created has level 0.
+    await run(`${TOOLS}.FeatureCommand`, ["downgrade", "--feature", `${feature}=0`]);
+    await untilLevel("0");
+    await run(`${TOOLS}.FeatureCommand`, args.split(" "));
+    await untilLevel(level);
+  });
+}
