@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import {
-  ITERATIONS_MIN,
+  MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
   scramMechanismOf,
@@ -48,7 +48,7 @@ export async function setPassword(
   user: string,
   password: string,
   mechanismName: string,
-  iterations = ITERATIONS_MIN,
+  iterations = MIN_ITERATIONS,
 ): Promise<void> {
   const { id: mechanism, hash } = scramMechanismOf(mechanismName) as ScramMechanism;
   const salt = randomBytes(SALT_BYTES);

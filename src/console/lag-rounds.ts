@@ -2,7 +2,7 @@
 // request as the page.
 
 /** Maximum number of groups per request. */
-export const GROUPS_PER_ROUND_MAX = 40;
+export const MAX_GROUPS_PER_ROUND = 40;
 /** Age at which the lag of a visible group is refreshed, in ms. */
 export const LAG_REFRESH_MS = 3_000;
 /**
@@ -12,7 +12,7 @@ export const LAG_REFRESH_MS = 3_000;
 export const HIDDEN_LAG_REFRESH_MS = 30_000;
 
 /**
- * Returns the groups whose lag should be requested now, at most `GROUPS_PER_ROUND_MAX`. Only groups
+ * Returns the groups whose lag should be requested now, at most `MAX_GROUPS_PER_ROUND`. Only groups
  * whose lag is missing or out of date are returned: first the visible groups, then those in
  * `others`, each with the least recently refreshed group first. `requestedAt` contains the time of
  * each group's last request, in ms.
@@ -28,12 +28,12 @@ export function nextRound<T extends { readonly group: string }>(
     groups
       .filter((each) => now - lastRequestOf(each) >= maxAgeMs)
       .sort((a, b) => lastRequestOf(a) - lastRequestOf(b) || 0);
-  const round = dueOf(visible, LAG_REFRESH_MS).slice(0, GROUPS_PER_ROUND_MAX);
-  if (others.length === 0 || round.length === GROUPS_PER_ROUND_MAX) return round;
+  const round = dueOf(visible, LAG_REFRESH_MS).slice(0, MAX_GROUPS_PER_ROUND);
+  if (others.length === 0 || round.length === MAX_GROUPS_PER_ROUND) return round;
   const seen = new Set(visible.map(({ group }) => group));
   const rest = dueOf(
     others.filter(({ group }) => !seen.has(group)),
     HIDDEN_LAG_REFRESH_MS,
   );
-  return [...round, ...rest.slice(0, GROUPS_PER_ROUND_MAX - round.length)];
+  return [...round, ...rest.slice(0, MAX_GROUPS_PER_ROUND - round.length)];
 }

@@ -6,7 +6,7 @@ export interface DiffLine {
 /**
  * Maximum number of line pairs to compare. Larger texts are shown as completely removed and added.
  */
-const PAIRS_MAX = 4_000_000;
+const MAX_PAIRS = 4_000_000;
 
 /**
  * Compares two texts line by line. Returns the common lines and the smallest possible number of
@@ -15,7 +15,7 @@ const PAIRS_MAX = 4_000_000;
 export function diffLines(before: string, after: string): DiffLine[] {
   const [a, b] = [before.split("\n"), after.split("\n")];
   const withKind = (kind: DiffLine["kind"], lines: readonly string[]) => lines.map((text) => ({ kind, text }));
-  if (a.length * b.length > PAIRS_MAX) return [...withKind("removed", a), ...withKind("added", b)];
+  if (a.length * b.length > MAX_PAIRS) return [...withKind("removed", a), ...withKind("added", b)];
   // common[i][j] is the length of the longest common subsequence of a's lines from i and b's lines
   // from j.
   const common = Array.from({ length: a.length + 1 }, () => new Uint32Array(b.length + 1));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { GROUPS_PER_ROUND_MAX, HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, nextRound } from "./lag-rounds.js";
+import { MAX_GROUPS_PER_ROUND, HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, nextRound } from "./lag-rounds.js";
 import { nextSort, sortRows } from "./sort.js";
 
 function groups(from: number, to: number): { group: string }[] {
@@ -27,7 +27,7 @@ test("rounds of limited size eventually request the lag of every visible group",
   let now = 10_000;
   for (let round = 0; round < 3; round++) {
     const wanted = nextRound(now, requestedAt, visible, []);
-    assert.ok(wanted.length <= GROUPS_PER_ROUND_MAX);
+    assert.ok(wanted.length <= MAX_GROUPS_PER_ROUND);
     for (const { group } of wanted) requestedAt.set(group, now);
     now++;
   }
@@ -50,7 +50,7 @@ test("the lags of hidden groups are refreshed with a lower priority than those o
   }
   assert.equal(requestedAt.size, 200);
   assert.deepEqual(nextRound(now, requestedAt, visible, all), visible);
-  assert.equal(nextRound(now + HIDDEN_LAG_REFRESH_MS, requestedAt, visible, all).length, GROUPS_PER_ROUND_MAX);
+  assert.equal(nextRound(now + HIDDEN_LAG_REFRESH_MS, requestedAt, visible, all).length, MAX_GROUPS_PER_ROUND);
 });
 
 test("sorting is stable and puts unknown values last in both directions", () => {

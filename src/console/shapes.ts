@@ -162,7 +162,7 @@ export interface Slice {
 }
 
 /** Maximum number of records that a page sends in one request. */
-export const SEND_RECORDS_MAX = 1000;
+export const MAX_SEND_RECORDS = 1000;
 
 /** The records that a page wants to send. All fields except `topic` and `value` may be omitted. */
 export interface ProduceRequest {
@@ -211,7 +211,7 @@ export interface MergedSlice {
   readonly partitions: number;
   /** Number of partitions that have records in the requested range. */
   readonly holding: number;
-  /** Number of partitions whose records were merged, at most `MERGED_PARTITIONS_MAX`. */
+  /** Number of partitions whose records were merged, at most `MAX_MERGED_PARTITIONS`. */
   readonly merged: number;
   /** First offset that this slice covers in each merged partition. */
   readonly low: readonly PartitionOffset[];
@@ -261,10 +261,10 @@ export interface MergedRequest {
  * Maximum number of records in one response to a search. Each response has a fixed cost, so small
  * ones would make a search of a million records slow.
  */
-export const SEARCH_RECORDS_MAX = 5_000;
+export const MAX_SEARCH_RECORDS = 5_000;
 
 /** Maximum number of partitions that are merged in one response. */
-export const MERGED_PARTITIONS_MAX = 200;
+export const MAX_MERGED_PARTITIONS = 200;
 
 /**
  * POST routes that only read. They change nothing in the cluster and add nothing to the event feed.

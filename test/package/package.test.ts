@@ -9,7 +9,7 @@ import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer
 // first-hour.test.ts tests packing in a new clone and installing from git.
 
 /** Maximum size of the package without its dependencies, in bytes. */
-const BYTES_MAX = 6_500_000;
+const MAX_BYTES = 6_500_000;
 let place: Workplace;
 let archive = "";
 let project = "";
@@ -33,7 +33,7 @@ test("the package is small, and contains no tests or source maps", () => {
     [],
   );
   const bytes = files.reduce((sum, path) => sum + statSync(path).size, 0);
-  assert.ok(bytes <= BYTES_MAX, `${bytes} bytes`);
+  assert.ok(bytes <= MAX_BYTES, `${bytes} bytes`);
 });
 
 test("publint and Are The Types Wrong report no problems", () => {

@@ -1,6 +1,6 @@
 import type { ConsoleEvent } from "../event.js";
 
-const REPORTS_MAX = 8192;
+const MAX_REPORTS = 8192;
 const METADATA_KINDS: ReadonlySet<string> = new Set(["leader", "isr", "elr", "topic", "config", "unfenced"]);
 /**
  * Time within which identical reports of a change count as duplicates, in ns. It is long because a
@@ -24,7 +24,7 @@ export class CommittedChanges {
     if (before !== undefined && before.broker !== broker && Math.abs(at - before.at) < DUPLICATE_WINDOW_NS) return true;
     this.reported.delete(key);
     this.reported.set(key, { broker, at });
-    dropOldest(this.reported, REPORTS_MAX);
+    dropOldest(this.reported, MAX_REPORTS);
     return false;
   }
 }

@@ -6,7 +6,7 @@ import type { ConsoleFeed } from "./feed.js";
  * Maximum number of chunks queued for one browser tab. A tab that falls further behind is
  * disconnected. The tab then reconnects and receives the stored events.
  */
-const QUEUED_CHUNKS_MAX = 20_000;
+const MAX_QUEUED_CHUNKS = 20_000;
 const PING_MS = 10_000;
 
 /**
@@ -41,7 +41,7 @@ export function eventStream(context: Context, feed: ConsoleFeed): Response {
         function send(text: string): void {
           if (isOpen === false) return;
           controller.enqueue(encoder.encode(text));
-          if ((controller.desiredSize ?? 0) > -QUEUED_CHUNKS_MAX) return;
+          if ((controller.desiredSize ?? 0) > -MAX_QUEUED_CHUNKS) return;
           leave();
           controller.close();
         }

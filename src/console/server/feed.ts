@@ -15,13 +15,13 @@ import type { Target } from "./target.js";
 export type ReportedEvent = Omit<ConsoleEvent, "seq" | "tNs"> & { readonly tNs?: number };
 type TimedEvent = Omit<ConsoleEvent, "seq">;
 
-const STORED_EVENTS_MAX = 8192;
+const MAX_STORED_EVENTS = 8192;
 /** Maximum time between a request and a config change that is attributed to it, in ns. */
 const CAUSE_WINDOW_NS = 10e9;
 /**
  * Maximum number of stored rebalances, and also of stored clients that requested a config change.
  */
-const STORED_CAUSES_MAX = 2000;
+const MAX_STORED_CAUSES = 2000;
 /**
  * Time for which the console keeps receiving the brokers' events after the last watcher has left,
  * in ms. Disconnecting saves the brokers the work of publishing events.
@@ -162,7 +162,7 @@ export class ConsoleFeed {
     const known = event.kind === "config" ? this.withRequester(event) : event;
     const numbered: ConsoleEvent = { ...known, seq: ++this.lastSeq };
     this.kept.push(numbered);
-    if (this.kept.length > STORED_EVENTS_MAX * 2) this.kept = this.kept.slice(-STORED_EVENTS_MAX);
+    if (this.kept.length > MAX_STORED_EVENTS * 2) this.kept = this.kept.slice(-MAX_STORED_EVENTS);
     for (const watcher of [...this.watchers]) if (concerns(watcher, numbered)) watcher.onEvent(numbered);
   }
 
@@ -176,7 +176,7 @@ export class ConsoleFeed {
     const group = String(detail.group);
     this.rebalances.delete(group);
     this.rebalances.set(group, { at, cause, generation });
-    dropOldest(this.rebalances, STORED_CAUSES_MAX);
+    dropOldest(this.rebalances, MAX_STORED_CAUSES);
   }
 
   /**
@@ -189,7 +189,7 @@ export class ConsoleFeed {
     const at = event.tNs;
     if (proposed === true) {
       this.configRequesters.set(key, { client: `${clientText(client)}, ${principal} at ${host}`, at });
-      dropOldest(this.configRequesters, STORED_CAUSES_MAX);
+      dropOldest(this.configRequesters, MAX_STORED_CAUSES);
       return event;
     }
     const requester = this.configRequesters.get(key);

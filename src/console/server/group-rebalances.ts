@@ -12,7 +12,7 @@ interface DescribedGroup {
   readonly members: readonly { readonly id: string }[];
 }
 
-const STORED_REPORTS_MAX = 100;
+const MAX_STORED_REPORTS = 100;
 /**
  * Maximum age of a stored report, in ms. A classic group can rebalance without a change in its
  * description, because the description does not contain the generation.
@@ -47,7 +47,7 @@ export class GroupRebalances {
     searched.delete(group);
     // Do not cache a failed search, because it is cheap to repeat and may succeed next time.
     if (report.problem === null) searched.set(group, { summary, atMs, report });
-    dropOldest(searched, STORED_REPORTS_MAX);
+    dropOldest(searched, MAX_STORED_REPORTS);
     return report;
   }
 }

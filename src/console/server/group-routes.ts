@@ -2,7 +2,7 @@ import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import { fetchGroupLags, type WantedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
-import { GROUPS_PER_ROUND_MAX } from "../lag-rounds.js";
+import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
 import { describeGroup, describeReset, listGroups, parseReset, resetGroup } from "./groups.js";
 import { requireTypedName } from "./request-fields.js";
@@ -16,7 +16,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
     const { groups } = await context.req.json<{ groups: WantedGroup[] }>();
     if (!Array.isArray(groups)) throw new Failure("`groups` must be a list.");
     const wanted = groups.map(({ group, coordinator }) => ({ group: String(group), coordinator: Number(coordinator) }));
-    return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, GROUPS_PER_ROUND_MAX)));
+    return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, MAX_GROUPS_PER_ROUND)));
   });
   app.get("/api/groups/:group", async (context) => {
     const group = context.req.param("group");

@@ -58,12 +58,12 @@ export interface MergeResult<T> {
 }
 
 /** Maximum number of consecutive rounds without any progress. */
-const EMPTY_ROUNDS_MAX = 3;
+const MAX_EMPTY_ROUNDS = 3;
 /**
  * Factor by which the first request for a partition exceeds an equal share of the wanted records.
  */
 const FIRST_SHARE_FACTOR = 2;
-const FIRST_RECORDS_MIN = 4;
+const MIN_FIRST_RECORDS = 4;
 
 /** The state of one partition during a merge. */
 interface PartitionCursor<T> {
@@ -203,7 +203,7 @@ async function fillCursors<T>(
   for (let empty = 0; ; ) {
     const toRead = cursors.filter(needsRecords);
     if (toRead.length === 0) return;
-    if (empty === EMPTY_ROUNDS_MAX) {
+    if (empty === MAX_EMPTY_ROUNDS) {
       for (const cursor of toRead) cursor.isUnread = true;
       return;
     }
@@ -224,7 +224,7 @@ function createCursors<T>(
 ): PartitionCursor<T>[] {
   const requestSize = Math.min(
     records,
-    Math.max(FIRST_RECORDS_MIN, Math.ceil((records * FIRST_SHARE_FACTOR) / Math.max(1, ranges.length))),
+    Math.max(MIN_FIRST_RECORDS, Math.ceil((records * FIRST_SHARE_FACTOR) / Math.max(1, ranges.length))),
   );
   return ranges.map((range) => {
     const { partition, from, to } = range;

@@ -8,7 +8,7 @@ import { THIS_PROCESS } from "../../admin/this-process.js";
 import { type Api, Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
-import { MERGED_PARTITIONS_MAX } from "../shapes.js";
+import { MAX_MERGED_PARTITIONS } from "../shapes.js";
 import { mergedSlice, searchRange } from "./merged-slice.js";
 
 const LEADERS = 3;
@@ -114,12 +114,12 @@ test("finding the newest records of 10,000 partitions takes only a few requests 
   );
   assert.deepEqual(
     [slice.partitions, slice.holding, slice.merged, slice.held],
-    [10_000, 10_000, MERGED_PARTITIONS_MAX, 20_000],
+    [10_000, 10_000, MAX_MERGED_PARTITIONS, 20_000],
   );
   assert.equal(slice.hasOlder, true);
   assert.equal(listed(), 3 * LEADERS);
   assert.ok(fetched.length <= 2 * LEADERS, `${fetched.length} fetches`);
-  assert.ok(Math.max(...fetched) <= MERGED_PARTITIONS_MAX);
+  assert.ok(Math.max(...fetched) <= MAX_MERGED_PARTITIONS);
   const oldest = await mergedSlice(admin, { topic: "t", from: "time", time: 1_500, limit: 2 }, showing);
   assert.deepEqual(
     oldest.records.map(({ partition }) => partition),

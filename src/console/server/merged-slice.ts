@@ -6,7 +6,7 @@ import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import { ErrorCode, errorMessage, errorName } from "../../core/protocol/errors.js";
 import {
-  MERGED_PARTITIONS_MAX,
+  MAX_MERGED_PARTITIONS,
   type MergedRequest,
   type MergedSlice,
   type Message,
@@ -32,14 +32,14 @@ const MAX_TIMESTAMP = -3;
 /** Maximum bytes that one broker returns per round. */
 const ROUND_BYTES = 16 * 1024 * 1024;
 /** Minimum bytes per partition in a fetch. */
-const PARTITION_BYTES_MIN = 64 * 1024;
+const MIN_PARTITION_BYTES = 64 * 1024;
 /** Maximum bytes per partition in a fetch. */
-const PARTITION_BYTES_MAX = 1024 * 1024;
+const MAX_PARTITION_BYTES = 1024 * 1024;
 /** Maximum size of a response in characters, counting only the part of each field that is shown. */
 const SLICE_BYTES = 8 * 1024 * 1024;
 const FETCH_TIMEOUT_MS = 10_000;
 /** Maximum number of partitions named in a message. */
-const NAMED_MAX = 8;
+const MAX_NAMED = 8;
 
 /**
  * A partition that can be read. `start` and `end` are the limits of its log, `from` and `to` those
@@ -72,7 +72,7 @@ export async function mergedSlice(admin: Admin, request: MergedRequest, showing:
   // If there are few partitions, merge them all, even the empty ones, because the result needs an
   // offset for each partition.
   const merged =
-    plan.all.length <= MERGED_PARTITIONS_MAX ? plan.all : await choosePartitions(admin, topic, nonEmpty, request);
+    plan.all.length <= MAX_MERGED_PARTITIONS ? plan.all : await choosePartitions(admin, topic, nonEmpty, request);
   const reader = new RoundReader(admin, topic, merged, showing, plan.unread);
   const limits = { records: limit, bytes: SLICE_BYTES, bytesOf: shownSize };
   const { records, windows, unread } = await (isBackward ? mergeBackward : mergeForward)(merged, limits, reader.read);
@@ -158,7 +158,7 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
 }
 
 /**
- * Chooses at most `MERGED_PARTITIONS_MAX` partitions. Prefers the partitions whose records come
+ * Chooses at most `MAX_MERGED_PARTITIONS` partitions. Prefers the partitions whose records come
  * first in the result or, if the request contains offsets, the partitions with the most offsets
  * left to read.
  */
@@ -168,9 +168,9 @@ async function choosePartitions(
   holding: readonly ReadablePartition[],
   { from, time = 0 }: MergedRequest,
 ): Promise<ReadablePartition[]> {
-  if (holding.length <= MERGED_PARTITIONS_MAX) return [...holding];
+  if (holding.length <= MAX_MERGED_PARTITIONS) return [...holding];
   if (from === "after" || from === "before")
-    return [...holding].sort((a, b) => b.to - b.from - (a.to - a.from)).slice(0, MERGED_PARTITIONS_MAX);
+    return [...holding].sort((a, b) => b.to - b.from - (a.to - a.from)).slice(0, MAX_MERGED_PARTITIONS);
   const isNewest = from === "newest";
   const places = holding.map(({ partition, leader }) => ({ topic, partition, leader }));
   const listed = await listOffsetsByLeader(admin, places, isNewest ? MAX_TIMESTAMP : from === "time" ? time : 0);
@@ -178,7 +178,7 @@ async function choosePartitions(
     const timestamp = listed.get(nameOf({ topic, partition }))?.timestamp ?? -1;
     return timestamp < 0 ? Number.MAX_SAFE_INTEGER : isNewest ? -timestamp : timestamp;
   };
-  return [...holding].sort((a, b) => rank(a) - rank(b) || a.partition - b.partition).slice(0, MERGED_PARTITIONS_MAX);
+  return [...holding].sort((a, b) => rank(a) - rank(b) || a.partition - b.partition).slice(0, MAX_MERGED_PARTITIONS);
 }
 
 /**
@@ -226,7 +226,7 @@ class RoundReader {
     parts: Map<number, PartitionRead<Message>>,
   ) {
     const share = Math.round(ROUND_BYTES / wanted.length);
-    const partitionMaxBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, share));
+    const partitionMaxBytes = Math.max(MIN_PARTITION_BYTES, Math.min(MAX_PARTITION_BYTES, share));
     const places = wanted.map(({ partition, offset }) => ({ partition, offset, bytes: partitionMaxBytes }));
     try {
       const link = await this.admin.broker(leader);
@@ -258,7 +258,7 @@ class RoundReader {
 
   private reportBatchError(partition: number, problem: string): void {
     const message = `A batch of partition ${partition} cannot be read: ${problem}`;
-    if (this.batchErrors.length < NAMED_MAX && !this.batchErrors.includes(message)) this.batchErrors.push(message);
+    if (this.batchErrors.length < MAX_NAMED && !this.batchErrors.includes(message)) this.batchErrors.push(message);
   }
 }
 
@@ -286,8 +286,8 @@ class UnreadPartitions {
 
   sentences(): string[] {
     return [...this.byReason].map(([reason, partitions]) => {
-      const more = partitions.length - NAMED_MAX;
-      const named = `${partitions.slice(0, NAMED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+      const more = partitions.length - MAX_NAMED;
+      const named = `${partitions.slice(0, MAX_NAMED).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
       const sentence = /[.!]$/.test(reason) ? reason : `${reason}.`;
       const subject = partitions.length === 1 ? `Partition ${named} was` : `Partitions ${named} were`;
       return `${subject} not read: ${sentence}`;

@@ -8,7 +8,7 @@ import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { type MergedFrom, type MergedRequest, SEARCH_RECORDS_MAX, type Slice } from "../shapes.js";
+import { type MergedFrom, type MergedRequest, MAX_SEARCH_RECORDS, type Slice } from "../shapes.js";
 import { mergedSlice, searchRange } from "./merged-slice.js";
 import { newestSlice } from "./newest-slice.js";
 import { encodeProduceRequest } from "./produced-records.js";
@@ -24,7 +24,7 @@ const SLICE_BYTES = 32 * 1024 * 1024;
  */
 const WHOLE_SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE_SHOWN_BYTES = 1024 * 1024;
-const SLICE_RECORDS_MAX = 500;
+const MAX_SLICE_RECORDS = 500;
 
 /** Adds the routes for messages and for the end offsets of topics. */
 export function addMessageRoutes(
@@ -132,7 +132,7 @@ function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
  * because they come from searches.
  */
 function recordLimit(requested: unknown, whole: boolean): number {
-  return Math.max(1, Math.min(whole ? SEARCH_RECORDS_MAX : SLICE_RECORDS_MAX, Math.floor(Number(requested)) || 50));
+  return Math.max(1, Math.min(whole ? MAX_SEARCH_RECORDS : MAX_SLICE_RECORDS, Math.floor(Number(requested)) || 50));
 }
 
 async function send(

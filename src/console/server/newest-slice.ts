@@ -4,7 +4,7 @@ import type { Message, Slice } from "../shapes.js";
  * Maximum number of bytes to read from the end of a partition. At least one record is read, even if
  * it is larger.
  */
-const BYTES_MAX = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 
 type ReadSlice = (offset: number) => Promise<Slice>;
 
@@ -17,7 +17,7 @@ export async function newestSlice(
   { start, end }: { readonly start: number; readonly end: number },
   limit: number,
   read: ReadSlice,
-  bytesMax = BYTES_MAX,
+  bytesMax = MAX_BYTES,
 ): Promise<Slice> {
   let newest: Slice | null = null;
   let records: Message[] = [];

@@ -3,7 +3,7 @@ import type { RunningBroker } from "../../cluster/running-cluster.js";
 import type { ProcessChange } from "../shapes.js";
 import type { Target } from "./target.js";
 
-const CHANGES_PER_BROKER_MAX = 50;
+const MAX_CHANGES_PER_BROKER = 50;
 
 /** Records when each broker's process started, was paused or exited, since the console started. */
 export class ProcessHistory {
@@ -27,6 +27,6 @@ export class ProcessHistory {
     const known = this.changes.get(plan.id) ?? [];
     const hasEnded = state !== "running" && state !== "paused";
     known.push({ at: this.runtime.wallMs(), state, pid, cause: hasEnded ? lastEnd : "" });
-    this.changes.set(plan.id, known.slice(-CHANGES_PER_BROKER_MAX));
+    this.changes.set(plan.id, known.slice(-MAX_CHANGES_PER_BROKER));
   }
 }

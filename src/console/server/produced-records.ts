@@ -2,7 +2,7 @@ import { Failure } from "../../admin/failure.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { CODEC_NAMES } from "../../core/protocol/records/compression.js";
-import { type InputFormat, type ProduceRequest, SEND_RECORDS_MAX } from "../shapes.js";
+import { type InputFormat, type ProduceRequest, MAX_SEND_RECORDS } from "../shapes.js";
 import { NO_REGISTRY } from "./records.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import { EncodingError } from "./registry/typed-value.js";
@@ -37,10 +37,10 @@ export async function encodeProduceRequest(
       `The partition must be a non-negative whole number, not ${JSON.stringify(partition)}.`,
     );
   if (timestamp !== null && !isWholeNumber(timestamp)) throw new FieldFailure("timestamp", "Enter a date and a time.");
-  if (!isWholeNumber(times) || times < 1 || times > SEND_RECORDS_MAX)
+  if (!isWholeNumber(times) || times < 1 || times > MAX_SEND_RECORDS)
     throw new FieldFailure(
       "times",
-      `The number of records must be a whole number from 1 to ${SEND_RECORDS_MAX}, not ${JSON.stringify(times)}.`,
+      `The number of records must be a whole number from 1 to ${MAX_SEND_RECORDS}, not ${JSON.stringify(times)}.`,
     );
   const codec = CODEC_NAMES.indexOf(compression);
   if (codec < 0)

@@ -15,7 +15,7 @@ export const SHOWN_BYTES = 16 * 1024;
  * Maximum number of guessed GUIDs that are looked up for one fetch. Without this limit, data in
  * another format that begins with the byte 1 would cause one request per record.
  */
-const GUESSES_MAX = 16;
+const MAX_GUESSES = 16;
 
 /** Returns the leader of a partition. */
 export async function findLeader(admin: Admin, topic: string, partition: number): Promise<number> {
@@ -82,7 +82,7 @@ function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<
     for (const part of ["key", "value"] as const) {
       const named = schemaReference(record, part);
       if (named === null || named.id === null) continue;
-      if (isGuess(named) && guesses.add(named.id).size > GUESSES_MAX) continue;
+      if (isGuess(named) && guesses.add(named.id).size > MAX_GUESSES) continue;
       yield { id: named.id, subject: subjectName(topic, part) };
     }
   }

@@ -73,7 +73,7 @@ interface QueuedCall {
   readonly timeoutMs: number;
 }
 
-const RESPONSE_BYTES_MAX = 104857600;
+const MAX_RESPONSE_BYTES = 104857600;
 /**
  * Timeout for connecting and for a pause within a response, in ms. Applies only to links with
  * `isUrgent`.
@@ -131,7 +131,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    */
   connect(): void {
     if (this.session !== null) return;
-    const { clientId, maxResponseBytes = RESPONSE_BYTES_MAX, requestTimeoutMs, negotiates } = this.options;
+    const { clientId, maxResponseBytes = MAX_RESPONSE_BYTES, requestTimeoutMs, negotiates } = this.options;
     const peer = { host: this.host, port: this.port, clientId, maxResponseBytes };
     this.session = new Session<PendingCall>(this.ports.network, peer, this);
     if (this.options.isUrgent === true) this.startConnectTimeout();

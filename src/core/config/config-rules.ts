@@ -64,8 +64,8 @@ const MATCH_NAMES = [
   "client_source_port",
 ];
 const ADDRESS_LIMITS = "max.connections.per.ip.overrides";
-const PUSH_MS_MIN = 100;
-const PUSH_MS_MAX = 3600000;
+const MIN_PUSH_MS = 100;
+const MAX_PUSH_MS = 3600000;
 
 /** The error returned to a client that sets invalid configs. */
 export interface ConfigError {
@@ -304,9 +304,9 @@ function clientMetricsError(overrides: Overrides): ConfigError | null {
   const reason = validateValues(clientMetricsDefinitions, "client metrics", overrides);
   if (reason !== null) return invalidConfig(reason);
   const interval = overrides.get("interval.ms");
-  if (interval !== undefined && (Number(interval) < PUSH_MS_MIN || Number(interval) > PUSH_MS_MAX)) {
+  if (interval !== undefined && (Number(interval) < MIN_PUSH_MS || Number(interval) > MAX_PUSH_MS)) {
     return invalidRequest(
-      `Invalid value ${interval} for configuration interval.ms: it must be from ${PUSH_MS_MIN} to ${PUSH_MS_MAX}.`,
+      `Invalid value ${interval} for configuration interval.ms: it must be from ${MIN_PUSH_MS} to ${MAX_PUSH_MS}.`,
     );
   }
   return invalidConfig(validateMatchPatterns(overrides));

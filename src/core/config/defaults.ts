@@ -3,7 +3,7 @@ import type { ConfigValues, NodeConfig } from "./node-config.js";
 
 const REPLICATION_FACTOR = "default.replication.factor";
 const MIN_ISR = "min.insync.replicas";
-const REPLICATION_FACTOR_MAX = 3;
+const MAX_REPLICATION_FACTOR = 3;
 
 /**
  * Returns the replication factor of a new topic that does not specify one:
@@ -11,7 +11,7 @@ const REPLICATION_FACTOR_MAX = 3;
  * whichever is smaller.
  */
 export function defaultReplicationFactor(config: NodeConfig, brokers: number): number {
-  return config.optionalNumber(REPLICATION_FACTOR) ?? Math.max(1, Math.min(REPLICATION_FACTOR_MAX, brokers));
+  return config.optionalNumber(REPLICATION_FACTOR) ?? Math.max(1, Math.min(MAX_REPLICATION_FACTOR, brokers));
 }
 
 function majorityOf(replicas: number): number {
@@ -24,7 +24,7 @@ function majorityOf(replicas: number): number {
  * count, so two gives a majority for topics with up to three replicas.
  */
 function defaultMinInsyncReplicas(replicationFactor: number | null): number {
-  return majorityOf(replicationFactor ?? REPLICATION_FACTOR_MAX);
+  return majorityOf(replicationFactor ?? MAX_REPLICATION_FACTOR);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Problems } from "./problems.js";
 const PROTOCOLS: Readonly<Record<string, SecurityProtocol>> = { PLAINTEXT: 0, SSL: 1, SASL_PLAINTEXT: 2, SASL_SSL: 3 };
 const LISTENER = /^(.*):\/\/\[?([0-9a-zA-Z\-%._:]*)\]?:(-?\d+)$/;
 const HOST_PORT = /^(?:[0-9a-zA-Z\-%._]*:\/\/)?\[?([0-9a-zA-Z\-%._:]*)\]?:(\d+)$/;
-const PORT_MAX = 65535;
+const MAX_PORT = 65535;
 
 export type ProtocolMap = ReadonlyMap<string, SecurityProtocol>;
 
@@ -14,7 +14,7 @@ export type ProtocolMap = ReadonlyMap<string, SecurityProtocol>;
  */
 export function parseHostPort(text: string): HostPort | null {
   const match = HOST_PORT.exec(text);
-  if (match === null || Number(match[2]) > PORT_MAX) return null;
+  if (match === null || Number(match[2]) > MAX_PORT) return null;
   return { host: match[1], port: Number(match[2]) };
 }
 
@@ -65,7 +65,7 @@ export function parseListeners(
   for (const entry of entries) {
     const match = LISTENER.exec(entry);
     const port = match === null ? -1 : Number(match[3]);
-    if (match === null || port < 0 || port > PORT_MAX) {
+    if (match === null || port < 0 || port > MAX_PORT) {
       problems.error(name, `"${entry}" is not of the form NAME://HOST:PORT`);
       continue;
     }

@@ -1,9 +1,9 @@
-const DISTANCE_MAX = 2;
+const MAX_DISTANCE = 2;
 
 /** Returns the known name that the user probably meant, or null if none is similar. */
 export function similarName(name: string, known: Iterable<string>): string | null {
   let best: string | null = null;
-  let bestDistance = DISTANCE_MAX + 1;
+  let bestDistance = MAX_DISTANCE + 1;
   for (const candidate of known) {
     if (Math.abs(candidate.length - name.length) >= bestDistance) continue;
     const distance = editDistance(name, candidate);

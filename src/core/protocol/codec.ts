@@ -93,7 +93,7 @@ export function encodeElements(element: Schema, version: number, values: readonl
 }
 
 const SCRATCH_BYTES = 16 * 1024;
-const SCRATCH_BYTES_MAX = 4 * 1024 * 1024;
+const MAX_SCRATCH_BYTES = 4 * 1024 * 1024;
 let scratch: Writer | null = new Writer(SCRATCH_BYTES);
 
 /**
@@ -109,7 +109,7 @@ export function lendWriter(): Writer {
 
 export function takeCopy(w: Writer): Uint8Array {
   const bytes = w.bytes.slice(0, w.at);
-  if (w.bytes.length <= SCRATCH_BYTES_MAX) scratch = w;
+  if (w.bytes.length <= MAX_SCRATCH_BYTES) scratch = w;
   return bytes;
 }
 
@@ -118,7 +118,7 @@ export function takeCopy(w: Writer): Uint8Array {
  * views of these buffers, so that nothing is copied.
  */
 const SLAB_BYTES = 64 * 1024;
-const SLAB_LEFT_MIN = 4 * 1024;
+const MIN_SLAB_LEFT = 4 * 1024;
 let slab: Writer | null = null;
 
 /**
@@ -137,7 +137,7 @@ export function lendChunkWriter(): Writer {
 
 export function takeChunks(w: Writer): Uint8Array[] {
   const chunks = w.takeChunks();
-  if (w.bytes.length - w.at >= SLAB_LEFT_MIN && w.bytes.length === SLAB_BYTES) slab = w;
+  if (w.bytes.length - w.at >= MIN_SLAB_LEFT && w.bytes.length === SLAB_BYTES) slab = w;
   return chunks;
 }
 

@@ -75,7 +75,7 @@ export interface DecodedRequestHeader {
   readonly bodyAt: number;
 }
 
-const HEADER_BYTES_MIN = 8;
+const MIN_HEADER_BYTES = 8;
 
 /**
  * Decodes the header of a request. `bytes` is the frame without its length. Throws ProtocolError if
@@ -84,7 +84,7 @@ const HEADER_BYTES_MIN = 8;
  * (KIP-511), and other requests close the connection.
  */
 export function decodeRequestHeader(bytes: Uint8Array): DecodedRequestHeader {
-  if (bytes.length < HEADER_BYTES_MIN) throw new ProtocolError("the request has fewer than 8 bytes");
+  if (bytes.length < MIN_HEADER_BYTES) throw new ProtocolError("the request has fewer than 8 bytes");
   const apiKey = readInt16(bytes, 0);
   const apiVersion = readInt16(bytes, 2);
   const api = requireApi(apiKey);

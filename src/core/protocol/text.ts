@@ -8,7 +8,7 @@ export const MAX_TEXT_BYTES = 0x7fff;
  * entry. The cache is useful because topic names, client ids and member ids repeat.
  */
 const RECENT_SLOTS = 1024;
-const RECENT_BYTES_MAX = 64;
+const MAX_RECENT_BYTES = 64;
 const recentTexts: string[] = new Array(RECENT_SLOTS).fill("");
 
 /**
@@ -18,7 +18,7 @@ const recentTexts: string[] = new Array(RECENT_SLOTS).fill("");
 export function readText(b: Uint8Array, at: number, length: number): string {
   if (length === 0) return "";
   const end = at + length;
-  if (length > RECENT_BYTES_MAX) {
+  if (length > MAX_RECENT_BYTES) {
     for (let i = at; i < end; i++) if (b[i] > 127) return readUtf8(b, at, end);
     return readLatin1(b, at, end);
   }

@@ -20,8 +20,8 @@ import type { RaftRequest } from "./raft-request.js";
 type FetchRequest = RaftRequest<typeof Apis.Fetch>;
 type FetchPartition = FetchRequest["body"]["topics"][number]["partitions"][number];
 
-const FETCH_BYTES_MAX = 8 * 1024 * 1024;
-const NODE_ENDPOINTS_VERSION_MIN = 16;
+const MAX_FETCH_BYTES = 8 * 1024 * 1024;
+const MIN_NODE_ENDPOINTS_VERSION = 16;
 /**
  * Maximum number of fetches that wait for new records. Further fetches get an empty response
  * immediately.
@@ -215,7 +215,7 @@ export class FetchService {
     this.contacts.onResponse(fetchingReplicaId(request), node.clock.nowMs());
     node.election.reply(request, {
       responses: [{ topic: METADATA_TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] }],
-      nodeEndpoints: request.version >= NODE_ENDPOINTS_VERSION_MIN ? node.peers.nodeEndpoints(request) : [],
+      nodeEndpoints: request.version >= MIN_NODE_ENDPOINTS_VERSION ? node.peers.nodeEndpoints(request) : [],
     });
   }
 }
@@ -238,7 +238,7 @@ class FetchRead extends LogRead {
     const { request, partition } = this.fetch;
     this.startOffset = partition.fetchOffset;
     this.maxOffset = node.raftLog.endOffset;
-    this.maxBytes = Math.max(0, Math.min(request.body.maxBytes, FETCH_BYTES_MAX));
+    this.maxBytes = Math.max(0, Math.min(request.body.maxBytes, MAX_FETCH_BYTES));
     this.minOneBatch = true;
     if (node.raftLog.read(this)) this.service.onRead(this.fetch, this);
   }

@@ -34,7 +34,7 @@ export type ValidOffsetAndEpoch =
   | { readonly kind: "snapshot"; readonly id: SnapshotId };
 
 const VALID: ValidOffsetAndEpoch = { kind: "valid" };
-const BATCH_BYTES_MAX = 8 * 1024 * 1024;
+const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
  * The metadata log and its snapshots, with the voters and versions that its control records set
@@ -104,7 +104,7 @@ export class RaftLog implements ControlRecordSink {
   appendRecords(values: readonly Uint8Array[], epoch: number): number | null {
     const inputs = values.map((value) => ({ key: null, value }));
     const bytes = buildBatch({ timestamp: this.ports.clock.wallMs(), leaderEpoch: epoch }, inputs, this.ports);
-    if (bytes.length > BATCH_BYTES_MAX) {
+    if (bytes.length > MAX_BATCH_BYTES) {
       this.ports.logger.error("Rejected a metadata change that exceeds the maximum batch size.", {
         bytes: bytes.length,
         records: values.length,

@@ -33,8 +33,8 @@ export interface RaftStopListener {
   onRaftStopped(): void;
 }
 
-const HANDOVER_MS_MAX = 1500;
-const REQUESTS_BEFORE_READY_MAX = 10_000;
+const MAX_HANDOVER_MS = 1500;
+const MAX_REQUESTS_BEFORE_READY = 10_000;
 /** Maximum number of state changes that expired timeouts can cause in one event loop turn. */
 const MAX_TICKS = 4;
 
@@ -256,7 +256,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.stopAtMs = now;
     if (this.phase === "running" && this.isLeader && this.history.voters.size > 1) {
       const { state } = this.quorum;
-      if (state.name === "leader" && state.hasSuccessor(now)) this.stopAtMs = now + HANDOVER_MS_MAX;
+      if (state.name === "leader" && state.hasSuccessor(now)) this.stopAtMs = now + MAX_HANDOVER_MS;
       this.quorum.becomeResigned(now);
       this.election.storeChanges();
     }
@@ -291,7 +291,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
 
   handle(request: RaftRequest): void {
     if (this.phase === "loading" || this.phase === "new") {
-      if (this.earlyRequests.length < REQUESTS_BEFORE_READY_MAX) this.earlyRequests.push(request);
+      if (this.earlyRequests.length < MAX_REQUESTS_BEFORE_READY) this.earlyRequests.push(request);
       return;
     }
     if (this.phase === "stopped") return;

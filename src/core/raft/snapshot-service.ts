@@ -19,7 +19,7 @@ type PartitionResponse = NonNullable<
   NonNullable<Input<typeof Apis.FetchSnapshot.response>["topics"]>[number]["partitions"]
 >[number];
 
-const PIECE_BYTES_MAX = 1024 * 1024;
+const MAX_PIECE_BYTES = 1024 * 1024;
 
 /** The part of `RaftNode` that `serveFetchSnapshot` uses. */
 export interface SnapshotServiceOwner {
@@ -123,7 +123,7 @@ class PieceRead implements DiskReadCompletion {
     snapshot: StoredSnapshot,
     { position }: SnapshotPartition,
   ): void {
-    const wanted = Math.max(1, Math.min(request.body.maxBytes, PIECE_BYTES_MAX));
+    const wanted = Math.max(1, Math.min(request.body.maxBytes, MAX_PIECE_BYTES));
     const bytes = new Uint8Array(Math.min(wanted, snapshot.bytes - position));
     let file: DiskFile;
     try {

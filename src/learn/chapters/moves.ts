@@ -81,7 +81,7 @@ const WAITS_FOR: Partial<Record<ChapterAction["do"], ConsoleEventKind>> = { read
  * Maximum number of attempts to read a message. Brokers that have just started may take longer than
  * the consumer's timeout.
  */
-const READ_ATTEMPTS_MAX = 5;
+const MAX_READ_ATTEMPTS = 5;
 
 /**
  * Executes the actions of a move. Returns the first unexpected error, or null if there was none.
@@ -104,7 +104,7 @@ export async function makeMove(run: ChapterRun, move: Move, host: ChapterHost): 
       void execute().catch(() => undefined);
       continue;
     }
-    const problem = await callWithRetries(execute, action.do === "read" && !expectsFailure ? READ_ATTEMPTS_MAX : 1);
+    const problem = await callWithRetries(execute, action.do === "read" && !expectsFailure ? MAX_READ_ATTEMPTS : 1);
     // Sending and reading may fail if the move expects it, but injecting a fault must not fail.
     if (problem !== null && (!expectsFailure || action.do in VERBS)) return problem;
   }

@@ -18,7 +18,7 @@ export interface StoredGuess {
 }
 
 /** Maximum number of stored answers. The chapters have fewer questions than this. */
-const GUESSES_MAX = 200;
+const MAX_GUESSES = 200;
 
 export function createGuess(
   place: Pick<StoredGuess, "chapter" | "step" | "ask">,
@@ -32,7 +32,7 @@ export function createGuess(
 /** Returns the answers with `guess` appended. */
 export function withGuess(all: readonly StoredGuess[], guess: StoredGuess): readonly StoredGuess[] {
   const others = all.filter(({ chapter, step }) => chapter !== guess.chapter || step !== guess.step);
-  return [...others, guess].slice(-GUESSES_MAX);
+  return [...others, guess].slice(-MAX_GUESSES);
 }
 
 /** Parses stored answers. Returns null if they are invalid. */

@@ -15,7 +15,7 @@ export interface ProofStep {
 
 export const PROOF_TOPIC = "proof";
 const LINE_COUNT = 60;
-const ACKNOWLEDGED_MIN = 5;
+const MIN_ACKNOWLEDGED = 5;
 
 /**
  * Matches client ids of the console's own producers. In a proof, another program must send the
@@ -63,9 +63,9 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
       check({ acknowledgements }) {
         const others = acknowledgements.filter(({ client }) => countsConsoleClients || !CONSOLE_CLIENT.test(client));
         const withAcksAll = others.filter(({ acks }) => acks === -1);
-        if (withAcksAll.length >= ACKNOWLEDGED_MIN)
+        if (withAcksAll.length >= MIN_ACKNOWLEDGED)
           return done(`${withAcksAll.length} lines are acknowledged, and more are coming.`);
-        if (withAcksAll.length > 0) return notYet(`${withAcksAll.length} of ${ACKNOWLEDGED_MIN} are acknowledged.`);
+        if (withAcksAll.length > 0) return notYet(`${withAcksAll.length} of ${MIN_ACKNOWLEDGED} are acknowledged.`);
         if (others.length > 0) return notYet("Your producer uses acks=1. Use acks=all.");
         return notYet(acknowledgements.length > 0 ? "This page sent that. Use a program of your own." : "");
       },

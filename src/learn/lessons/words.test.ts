@@ -10,8 +10,8 @@ import { STOPS_QUESTION, WRONG_GUESS_REPLIES } from "./inside.js";
 import { proofSteps } from "./proof-steps.js";
 import { PHASE_TEXTS } from "./protocols.js";
 
-const SENTENCE_MAX = 16;
-const STEP_MAX = 40;
+const MAX_SENTENCE = 16;
+const MAX_STEP = 40;
 
 /** Groups of texts that a learner reads at the same time. */
 const STEPS: readonly (readonly string[])[] = [
@@ -33,10 +33,10 @@ const countWords = (text: string): number => text.split(/\s+/).filter((word) => 
 test("lessons show at most 40 words at a time, in sentences of at most 16 words", () => {
   const long = STEPS.flat()
     .flatMap((text) => text.split(/(?<=[.?!:])\s+/))
-    .filter((sentence) => countWords(sentence) > SENTENCE_MAX);
+    .filter((sentence) => countWords(sentence) > MAX_SENTENCE);
   assert.deepEqual(long, []);
   assert.deepEqual(
-    STEPS.filter((step) => countWords(step.join(" ")) > STEP_MAX),
+    STEPS.filter((step) => countWords(step.join(" ")) > MAX_STEP),
     [],
   );
 });

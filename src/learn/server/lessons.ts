@@ -7,7 +7,7 @@ import type { ConsoleFeed } from "../../console/server/feed.js";
 import type { Target } from "../../console/server/target.js";
 
 /** Maximum number of lessons that are remembered, including those that have ended. */
-const LESSONS_MAX = 1000;
+const MAX_LESSONS = 1000;
 /** Time to wait for a restarted broker before a lesson's topics are deleted, in ms. */
 const RESTART_TIMEOUT_MS = 15_000;
 
@@ -120,7 +120,7 @@ export class Lessons {
     const lesson = this.byId.get(id) ?? { topics: new Set(), brokers: new Set(), faults: [], isOver: false };
     this.byId.set(id, lesson);
     const [oldest] = this.byId.keys();
-    if (this.byId.size > LESSONS_MAX) this.byId.delete(oldest);
+    if (this.byId.size > MAX_LESSONS) this.byId.delete(oldest);
     return lesson;
   }
 }

@@ -26,7 +26,7 @@ const TOPIC_TIMEOUT_MS = 30_000;
 /** Time to wait for the markers of a transaction that has just ended, in ms. */
 const OPEN_TRANSACTION_TIMEOUT_MS = 1_000;
 const RETRY_PAUSE_MS = 25;
-const VALUE_BYTES_MAX = 1_000_000;
+const MAX_VALUE_BYTES = 1_000_000;
 const READER_GROUP = "breakdown-reader";
 
 export interface RunRequest {
@@ -98,10 +98,10 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
   const ports = await target.recordPorts();
   const encoder = new TextEncoder();
   const value = encoder.encode(request.value);
-  if (value.length > VALUE_BYTES_MAX)
+  if (value.length > MAX_VALUE_BYTES)
     throw new FieldFailure(
       "value",
-      `The message has ${value.length} bytes, but this page can send at most ${VALUE_BYTES_MAX}.`,
+      `The message has ${value.length} bytes, but this page can send at most ${MAX_VALUE_BYTES}.`,
     );
   const key = request.key === null ? null : encoder.encode(request.key);
   const crc = ports.digest.crc32c(value, 0, value.length);

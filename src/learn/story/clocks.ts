@@ -1,7 +1,7 @@
 import type { ConsoleEvent } from "../../console/event.js";
 import { type Bounds, type ClockSample, intersection, observedAt, UNBOUNDED } from "../../core/base/clock-bounds.js";
 
-const SAMPLES_MAX = 16;
+const MAX_SAMPLES = 16;
 
 /** A time on a broker's clock. */
 export interface BrokerTime {
@@ -27,7 +27,7 @@ export class Clocks {
     if (!Object.values(sample).every(Number.isFinite)) return;
     const key = `${broker} ${clock}`;
     const known = this.samples.get(key) ?? [];
-    this.samples.set(key, [...known.slice(-SAMPLES_MAX), sample]);
+    this.samples.set(key, [...known.slice(-MAX_SAMPLES), sample]);
   }
 
   /** Returns the id of the clock that a broker reads, or "" if it is unknown. */

@@ -21,7 +21,7 @@ export interface JourneyStop extends Bounds {
   readonly broker: number;
 }
 
-const EARLY_EVENTS_MAX = 200;
+const MAX_EARLY_EVENTS = 200;
 
 /**
  * The path of one record from its producer through the cluster to its consumer, with the times that
@@ -82,7 +82,7 @@ export class Journey {
     const record = run.offset;
     if (kind === "produce-received" && detail.client === run.client) this.mark(event, "received", "Request parsed");
     if (record === null) {
-      if (this.early.length < EARLY_EVENTS_MAX) this.early.push(event);
+      if (this.early.length < MAX_EARLY_EVENTS) this.early.push(event);
       return;
     }
     if (this.early.length > 0) {

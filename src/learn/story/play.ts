@@ -322,7 +322,7 @@ export class Play {
     }
     if (detail.state === "paused") return;
     const { previous } = this;
-    const isLate = previous?.leader === broker && event.tNs - previous.untilNs < LATE_DEATH_NS_MAX;
+    const isLate = previous?.leader === broker && event.tNs - previous.untilNs < MAX_LATE_DEATH_NS;
     const wasLeader = this.leader === broker || isLate;
     const pid = detail.pid === null || detail.pid === undefined ? null : Number(detail.pid);
     const messagesBefore = this.messages.length;
@@ -395,4 +395,4 @@ const COMPACTED = "";
  * Maximum time between the election of a new leader and the report of the old leader's death, in
  * ns. Later reports count as a separate failure.
  */
-const LATE_DEATH_NS_MAX = 5e9;
+const MAX_LATE_DEATH_NS = 5e9;

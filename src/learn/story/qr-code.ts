@@ -4,10 +4,10 @@ import { encode } from "uqr";
 export type QrCode = readonly (readonly boolean[])[];
 
 /** Maximum number of bytes in a QR code. */
-const BYTES_MAX = 2953;
+const MAX_BYTES = 2953;
 
 /** Encodes a string as a QR code. Returns null if the string is too long. */
 export function qrCode(text: string): QrCode | null {
-  if (new TextEncoder().encode(text).length > BYTES_MAX) return null;
+  if (new TextEncoder().encode(text).length > MAX_BYTES) return null;
   return encode(text, { ecc: "L", boostEcc: false, border: 0 }).data;
 }

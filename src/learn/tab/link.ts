@@ -30,8 +30,8 @@ export interface Link {
  * Maximum length of a link. Browsers and messengers accept longer links, but no manually created
  * run comes close to this length.
  */
-const LENGTH_MAX = 16_000;
-const SEED_MAX = 2 ** 32 - 1;
+const MAX_LENGTH = 16_000;
+const MAX_SEED = 2 ** 32 - 1;
 
 /**
  * An error that is shown to the user: the run cannot be written as a link, or the link is invalid.
@@ -57,9 +57,9 @@ export function writeLink(link: Link): string {
   const text = [release, seed.toString(36), chapter ?? "-", actions.join("."), (us - lastAt).toString(36), hash].join(
     "/",
   );
-  if (text.length > LENGTH_MAX)
+  if (text.length > MAX_LENGTH)
     throw new LinkFailure(
-      `This run is too long for a link: ${text.length} characters, but the limit is ${LENGTH_MAX}.`,
+      `This run is too long for a link: ${text.length} characters, but the limit is ${MAX_LENGTH}.`,
     );
   return text;
 }
@@ -75,8 +75,8 @@ export function parseRelease(text: string): string {
 }
 
 export function readLink(text: string): Link {
-  if (text.length > LENGTH_MAX)
-    throw new LinkFailure(`This link is too long: ${text.length} characters, but the limit is ${LENGTH_MAX}.`);
+  if (text.length > MAX_LENGTH)
+    throw new LinkFailure(`This link is too long: ${text.length} characters, but the limit is ${MAX_LENGTH}.`);
   const release = parseRelease(text);
   const parts = text.split("/");
   if (parts.length !== 6) throw damagedLink(parts.length < 6 ? "its end is missing" : "it has extra data at its end");
@@ -105,7 +105,7 @@ export function readLink(text: string): Link {
     throw new LinkFailure(
       `This link contains a run of more than ${SCRIPT_LIMITS.us / 60e6} minutes, which is the limit.`,
     );
-  return { release, seed: decodeNumber(seed, SEED_MAX), chapter, script, us, hash };
+  return { release, seed: decodeNumber(seed, MAX_SEED), chapter, script, us, hash };
 }
 
 interface LinkPartition {

@@ -14,7 +14,7 @@ const HELD_CODES = new Set(["EPERM", "EACCES", "EBUSY", "ENOTEMPTY"]);
  * loop.
  */
 const MAX_BLOCK_MS = 1_000;
-const WAIT_MS_MAX = 10_000;
+const MAX_WAIT_MS = 10_000;
 const RETRY_MS = 10;
 
 type Callback = (error: NodeJS.ErrnoException | null) => void;
@@ -42,7 +42,7 @@ export function retryWhileHeld<T>(run: () => T): T {
 /** Like `retryWhileHeld`, for asynchronous operations. */
 export function retryWhileHeldAsync(run: (callback: Callback) => void, callback: Callback, waitedMs = 0): void {
   run((error) => {
-    if (error === null || !isHeld(error) || waitedMs >= WAIT_MS_MAX) callback(error);
+    if (error === null || !isHeld(error) || waitedMs >= MAX_WAIT_MS) callback(error);
     else setTimeout(() => retryWhileHeldAsync(run, callback, waitedMs + RETRY_MS), RETRY_MS);
   });
 }

@@ -7,7 +7,7 @@ import { performance } from "../time/real-time.js";
  * Maximum size of a synchronous write, in bytes. Larger writes use the thread pool, because its
  * overhead is small in comparison.
  */
-const PROMPT_BYTES_MAX = 256 * 1024;
+const MAX_PROMPT_BYTES = 256 * 1024;
 /**
  * Duration at which a write counts as slow, in ms. Such a write probably waited for the disk,
  * because the page cache was full. In rare cases, its thread was preempted by another process.
@@ -49,7 +49,7 @@ export class PromptWrites implements TurnTask {
   write(fd: number, position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): boolean {
     let bytes = 0;
     for (let i = 0; i < chunks.length; i++) bytes += chunks[i].length;
-    if (bytes > PROMPT_BYTES_MAX) return false;
+    if (bytes > MAX_PROMPT_BYTES) return false;
     const begin = performance.now();
     if (begin < this.poolOnlyUntilMs) return false;
     let written = 0;

@@ -1,8 +1,8 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import {
-  ITERATIONS_MAX,
-  ITERATIONS_MIN,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
   scramKeysOf,
@@ -63,9 +63,9 @@ function recordOf(
 ): Credential {
   const name = values.get("name") ?? "";
   if (name === "") throw invalidArgument("the name is missing");
-  const iterations = Number(values.get("iterations") ?? ITERATIONS_MIN);
-  if (!Number.isInteger(iterations) || iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX) {
-    throw invalidArgument(`iterations must be a whole number from ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`);
+  const iterations = Number(values.get("iterations") ?? MIN_ITERATIONS);
+  if (!Number.isInteger(iterations) || iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS) {
+    throw invalidArgument(`iterations must be a whole number from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`);
   }
   const salt = values.has("salt") ? bytesOf("salt", values, invalidArgument) : randomBytes(SALT_BYTES);
   const password = values.get("password") ?? "";

@@ -14,7 +14,7 @@ interface PendingRequest extends SentRequest {
   readonly deadlineMs: number;
 }
 
-const RESPONSE_BYTES_MAX = 16 << 20;
+const MAX_RESPONSE_BYTES = 16 << 20;
 
 /**
  * A client's connection to one broker. It sends requests in order, each with its own timeout, and
@@ -51,7 +51,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     onNoResponse: (why: NoResponse) => void,
   ): void {
     const { host, port, clientId } = this;
-    const peer = { host, port, clientId, maxResponseBytes: RESPONSE_BYTES_MAX };
+    const peer = { host, port, clientId, maxResponseBytes: MAX_RESPONSE_BYTES };
     this.session ??= new Session<PendingRequest>(this.ports.network, peer, this);
     const deadlineMs = this.ports.clock.monotonicMs() + timeoutMs;
     const pending = { api, version, onResponse: onResponse as (response: unknown) => void, onNoResponse, deadlineMs };

@@ -3,7 +3,7 @@ import type { ConsoleEvent, Hello } from "../../event";
 import { backend } from "../ui/backend";
 
 /** Maximum number of events kept in the page. */
-export const EVENTS_MAX = 1000;
+export const MAX_EVENTS = 1000;
 /**
  * Delay before the page opens a new stream after a final error, in ms. After such an error, the
  * stream does not reconnect by itself.
@@ -73,7 +73,7 @@ export function useEvents(): ReceivedEvents {
         // A new stream starts with the oldest stored event, so skip the events that the page
         // already has.
         const known = new Set(old.map(({ key }) => key));
-        return [...more.filter(({ key }) => !known.has(key)), ...old].slice(0, EVENTS_MAX);
+        return [...more.filter(({ key }) => !known.has(key)), ...old].slice(0, MAX_EVENTS);
       });
     };
     open();

@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useRef, useState } from "react";
-import { GROUPS_PER_ROUND_MAX, nextRound } from "../../lag-rounds";
+import { MAX_GROUPS_PER_ROUND, nextRound } from "../../lag-rounds";
 import type { GroupLag } from "../../shapes";
 import { command } from "../ui/api";
 
@@ -42,7 +42,7 @@ export function useLags(others: readonly GroupRef[]): Lags {
       const { visible, others: rest } = wanted.current;
       const groups = document.hidden ? [] : nextRound(Date.now(), requestedAt, visible, rest);
       if (groups.length > 0) await ask(groups);
-      if (!isOver) timer = setTimeout(round, groups.length === GROUPS_PER_ROUND_MAX ? BETWEEN_ROUNDS_MS : IDLE_MS);
+      if (!isOver) timer = setTimeout(round, groups.length === MAX_GROUPS_PER_ROUND ? BETWEEN_ROUNDS_MS : IDLE_MS);
     };
     const ask = async (groups: readonly GroupRef[]): Promise<void> => {
       const requested = groups.map(({ group, coordinator }) => ({ group, coordinator }));

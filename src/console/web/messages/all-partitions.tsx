@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { MERGED_PARTITIONS_MAX, type MergedSlice, type Message } from "../../shapes";
+import { MAX_MERGED_PARTITIONS, type MergedSlice, type Message } from "../../shapes";
 import { count, counted } from "../ui/parts";
 import { formatMergedFrom } from "./merged";
 import { toSpreadsheetText } from "./record-list";
@@ -40,7 +40,7 @@ export function MergedNotes({ slice, isPaged, isReversed }: MergedNotesProps) {
     <>
       {merged < holding ? (
         <p className="note is-amber">
-          {count(holding)} partitions have records here, but at most {count(MERGED_PARTITIONS_MAX)} are merged at a
+          {count(holding)} partitions have records here, but at most {count(MAX_MERGED_PARTITIONS)} are merged at a
           time. These records are from the {count(merged)} partitions whose records come first. To see another
           partition, choose it. Search and live tail cover all partitions.
         </p>

@@ -1,15 +1,15 @@
 import { useEffect, useRef, useState } from "react";
 import {
-  MERGED_PARTITIONS_MAX,
+  MAX_MERGED_PARTITIONS,
   type MergedRequest,
   type MergedSlice,
   type PartitionOffset,
-  SEARCH_RECORDS_MAX,
+  MAX_SEARCH_RECORDS,
   type SearchRange,
 } from "../../shapes";
 import { command } from "../ui/api";
 import type { ScanSource, ScanStep } from "./scan";
-import { EMPTY_TAIL, TAIL_RECORDS_MAX, type Tail } from "./tail";
+import { EMPTY_TAIL, MAX_TAIL_RECORDS, type Tail } from "./tail";
 
 /** Value of `partition` in the page's URL that means all partitions. */
 export const ALL = "all";
@@ -25,7 +25,7 @@ const RETRY_MS = 1000;
  * Maximum number of unread offsets in all partitions. If there are more, the live tail skips to the
  * newest records.
  */
-const BEHIND_MAX = 2000;
+const MAX_BEHIND = 2000;
 
 type From = Pick<MergedRequest, "from" | "time" | "positions">;
 
@@ -86,22 +86,22 @@ export function useMergedTail(on: boolean, topic: string): Tail {
       const records = slice.records.filter(({ partition, offset }) => offset >= (positions?.get(partition) ?? 0));
       const lost = slice.gone + (positions !== null && isNewest ? countSkipped(slice, positions) : 0);
       known.current = new Map([...(positions ?? []), ...slice.high]);
-      mustSkip = slice.ahead > BEHIND_MAX;
+      mustSkip = slice.ahead > MAX_BEHIND;
       const error = slice.problems.length === 0 ? null : new Error(slice.problems.join(" "));
       setState((old) => {
         if (records.length === 0 && lost === 0)
           return messageIn(old.error) === messageIn(error) ? old : { ...old, error };
         const all = [...records.reverse(), ...old.records];
         return {
-          records: all.slice(0, TAIL_RECORDS_MAX),
+          records: all.slice(0, MAX_TAIL_RECORDS),
           seen: old.seen + records.length + lost,
-          dropped: old.dropped + Math.max(0, all.length - TAIL_RECORDS_MAX) + lost,
+          dropped: old.dropped + Math.max(0, all.length - MAX_TAIL_RECORDS) + lost,
           hasSkipped: old.hasSkipped || lost > 0,
           error,
         };
       });
       if (records.length > 0 || mustSkip) return BUSY_MS;
-      return slice.partitions > MERGED_PARTITIONS_MAX ? IDLE_MANY_MS : IDLE_MS;
+      return slice.partitions > MAX_MERGED_PARTITIONS ? IDLE_MANY_MS : IDLE_MS;
     };
     const follow = async (): Promise<void> => {
       while (!isOver) {
@@ -148,11 +148,11 @@ export function mergedScan(topic: string, from: From): ScanSource {
       const { ranges, problems } = await command<SearchRange>("/api/messages/range", { topic, ...from, limit: 1 });
       const total = ranges.reduce((sum, [, first, end]) => sum + end - first, 0);
       const where = `of ${ranges.length} partition${ranges.length === 1 ? "" : "s"}`;
-      const isSorted = ranges.length <= MERGED_PARTITIONS_MAX;
+      const isSorted = ranges.length <= MAX_MERGED_PARTITIONS;
       let before = 0;
       yield { records: [], done: 0, total, where, problems, isSorted };
-      for (let first = 0; first < ranges.length; first += MERGED_PARTITIONS_MAX) {
-        const group = ranges.slice(first, first + MERGED_PARTITIONS_MAX);
+      for (let first = 0; first < ranges.length; first += MAX_MERGED_PARTITIONS) {
+        const group = ranges.slice(first, first + MAX_MERGED_PARTITIONS);
         for await (const step of scanGroup(topic, group)) {
           yield {
             ...step,
@@ -183,7 +183,7 @@ async function* scanGroup(
       topic,
       from: "after",
       positions: [...left],
-      limit: SEARCH_RECORDS_MAX,
+      limit: MAX_SEARCH_RECORDS,
       whole: true,
     });
     for (const each of slice.problems) if (!problems.includes(each)) problems.push(each);

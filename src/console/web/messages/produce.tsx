@@ -2,7 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useId, useState } from "react";
 import { produceCommand } from "../../command-line";
 import { zoneName } from "../../moment";
-import { type InputFormat, type ProduceRequest, SEND_RECORDS_MAX } from "../../shapes";
+import { type InputFormat, type ProduceRequest, MAX_SEND_RECORDS } from "../../shapes";
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { bytesText, count, ErrorNote, errorOf, FieldError } from "../ui/parts";
@@ -158,7 +158,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
               <input
                 type="number"
                 min={1}
-                max={SEND_RECORDS_MAX}
+                max={MAX_SEND_RECORDS}
                 value={times}
                 aria-describedby={`${id}-times`}
                 onChange={(event) => setTimes(Number(event.target.value))}

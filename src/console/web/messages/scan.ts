@@ -1,16 +1,16 @@
 import { useRef, useState } from "react";
-import { type Message, SEARCH_RECORDS_MAX, type Shown, type Slice } from "../../shapes";
+import { type Message, MAX_SEARCH_RECORDS, type Shown, type Slice } from "../../shapes";
 import { ask } from "../ui/api";
 import { count } from "../ui/parts";
 import { type Filter, FilterRunner } from "./filter";
 import { messagesPath } from "./tail";
 
-const MATCHES_MAX = 1000;
+const MAX_MATCHES = 1000;
 /**
  * Maximum number of records that a filter gets at a time. It is limited because filters have a
  * timeout.
  */
-const FILTER_BATCH_MAX = 500;
+const MAX_FILTER_BATCH = 500;
 const SHOWN_CHARS = 16 * 1024;
 
 /** The state of a search. Its progress is counted in offsets, some of which have no record. */
@@ -70,15 +70,15 @@ export function useScan() {
       for await (const { records, isSorted, ...progress } of source.steps()) {
         if (currentScan.current !== own) break;
         const matches: boolean[] = [];
-        for (let at = 0; at < records.length; at += FILTER_BATCH_MAX)
-          matches.push(...(await runner.matches(filter, records.slice(at, at + FILTER_BATCH_MAX))));
+        for (let at = 0; at < records.length; at += MAX_FILTER_BATCH)
+          matches.push(...(await runner.matches(filter, records.slice(at, at + MAX_FILTER_BATCH))));
         const found = [...state.found, ...records.filter((_, index) => matches[index]).map(shortenRecord)];
         update({
           ...progress,
           found: isSorted ? found : found.sort(compareByTime),
           cut: state.cut + countTruncated(records),
         });
-        if (found.length >= MATCHES_MAX) break;
+        if (found.length >= MAX_MATCHES) break;
       }
       update({ isRunning: false });
     } catch (error) {
@@ -97,7 +97,7 @@ export function partitionScan(topic: string, partition: string, from: number, to
     async *steps() {
       yield { ...about, records: [], done: 0 };
       for (let at = from; at < to; ) {
-        const slice = await ask<Slice>(messagesPath(topic, partition, String(at), SEARCH_RECORDS_MAX, true));
+        const slice = await ask<Slice>(messagesPath(topic, partition, String(at), MAX_SEARCH_RECORDS, true));
         const isStuck = slice.next <= at;
         at = Math.max(at, slice.next);
         const records = slice.records.filter((record) => record.offset < to);

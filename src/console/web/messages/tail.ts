@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "react";
 import type { Message, Slice } from "../../shapes";
 import { ask } from "../ui/api";
 
-export const TAIL_RECORDS_MAX = 500;
+export const MAX_TAIL_RECORDS = 500;
 /** Number of records per request. */
 const REQUEST_RECORDS = 500;
 /**
@@ -12,7 +12,7 @@ const REQUEST_RECORDS = 500;
 const BUSY_MS = 100;
 const IDLE_MS = 250;
 const RETRY_MS = 1000;
-const BEHIND_MAX = 2000;
+const MAX_BEHIND = 2000;
 
 export interface Tail {
   readonly records: readonly Message[];
@@ -53,7 +53,7 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
         return 0;
       }
       const behind = slice.highWatermark - slice.next;
-      const skipped = behind > BEHIND_MAX ? behind - REQUEST_RECORDS : 0;
+      const skipped = behind > MAX_BEHIND ? behind - REQUEST_RECORDS : 0;
       next.current = slice.next + skipped;
       const { records } = slice;
       if (records.length === 0 && skipped === 0) return IDLE_MS;
@@ -61,9 +61,9 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
         const newest = old.records[0]?.offset ?? -1;
         const all = [...records.filter(({ offset }) => offset > newest).reverse(), ...old.records];
         return {
-          records: all.slice(0, TAIL_RECORDS_MAX),
+          records: all.slice(0, MAX_TAIL_RECORDS),
           seen: old.seen + records.length + skipped,
-          dropped: old.dropped + Math.max(0, all.length - TAIL_RECORDS_MAX) + skipped,
+          dropped: old.dropped + Math.max(0, all.length - MAX_TAIL_RECORDS) + skipped,
           hasSkipped: old.hasSkipped || skipped > 0,
           error: null,
         };

@@ -29,8 +29,8 @@ export interface Sample {
 const NO_TOPICS: Sample["topics"] = [];
 
 const REFRESH_MS = 2000;
-const SAMPLES_MAX = 90;
-const BUSIEST_MAX = 5;
+const MAX_SAMPLES = 90;
+const MAX_BUSIEST = 5;
 const CHART_PX = 170;
 
 /**
@@ -62,7 +62,7 @@ export function useRates(isEnabled = true): readonly Sample[] {
     });
     const total = topics.reduce((sum, each) => sum + each.rate, 0);
     setSamples((all) =>
-      [...all.map((each) => ({ ...each, topics: NO_TOPICS })), { at: data.at, total, topics }].slice(-SAMPLES_MAX),
+      [...all.map((each) => ({ ...each, topics: NO_TOPICS })), { at: data.at, total, topics }].slice(-MAX_SAMPLES),
     );
   }, [data]);
   return samples;
@@ -133,7 +133,7 @@ export function Busiest({ rates }: { rates: readonly Sample[] }) {
   const busiest = [...(rates.at(-1)?.topics ?? [])]
     .filter(({ rate }) => rate > 0)
     .sort((a, b) => b.rate - a.rate)
-    .slice(0, BUSIEST_MAX);
+    .slice(0, MAX_BUSIEST);
   if (busiest.length === 0) return null;
   return (
     <ul className="busiest" aria-label="Busiest topics">

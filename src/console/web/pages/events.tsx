@@ -1,7 +1,7 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo } from "react";
 import type { ConsoleEvent } from "../../event";
-import { EVENTS_MAX, type KeyedEvent, useEvents } from "../events/stream";
+import { MAX_EVENTS, type KeyedEvent, useEvents } from "../events/stream";
 import { BrokerTag, clockTime, count, Empty, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
@@ -81,8 +81,8 @@ export function Page() {
             rowKey={({ key }) => key}
             rowProps={({ event }) => ({ "data-kind": event.kind })}
           />
-          {events.length < EVENTS_MAX ? null : (
-            <p className="list-foot">This page keeps only the newest {count(EVENTS_MAX)} events.</p>
+          {events.length < MAX_EVENTS ? null : (
+            <p className="list-foot">This page keeps only the newest {count(MAX_EVENTS)} events.</p>
           )}
         </div>
       ) : events.length > 0 ? (

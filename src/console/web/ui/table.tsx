@@ -40,7 +40,7 @@ interface TableProps<T> {
  * Maximum number of rows for which a table is rendered in full. Longer tables render only the
  * visible rows, so that they scroll as fast as short tables.
  */
-const FULL_TABLE_ROWS_MAX = 120;
+const MAX_FULL_TABLE_ROWS = 120;
 const ROW_PX = 40;
 
 /** A native table. The rows of a long table scroll below its header. */
@@ -51,7 +51,7 @@ export function Table<T>(props: TableProps<T>) {
     return column?.sortKey === undefined ? given : sortRows(given, column.sortKey, sort?.startsWith("-") ?? false);
   }, [columns, given, sort]);
   const scroller = useRef<HTMLElement>(null);
-  const isWindowed = rows.length > FULL_TABLE_ROWS_MAX;
+  const isWindowed = rows.length > MAX_FULL_TABLE_ROWS;
   const className = isStacked ? "scroll tall stacked" : "scroll tall";
   const window = useVirtualizer({
     count: isWindowed ? rows.length : 0,

@@ -5,7 +5,7 @@ import { useId, useMemo, useState } from "react";
  * drawn, and nobody would scroll through it.
  */
 export const LISTED_MAX = 300;
-const SUGGESTED_MAX = 50;
+const MAX_SUGGESTED = 50;
 
 interface TypedChoiceProps {
   readonly label: string;
@@ -65,7 +65,7 @@ function findSuggestions(names: readonly string[], text: string): string[] {
   const found: string[] = [];
   for (const name of names) {
     if (name.toLowerCase().includes(wanted)) found.push(name);
-    if (found.length === SUGGESTED_MAX) break;
+    if (found.length === MAX_SUGGESTED) break;
   }
   return found;
 }

@@ -17,7 +17,7 @@ const SUBTRACT = 3;
 
 const MIN_ISR = "min.insync.replicas";
 const CORDONED_LOG_DIRS = "cordoned.log.dirs";
-const VALUE_MAX = 32767;
+const MAX_VALUE = 32767;
 
 export interface ConfigChange {
   readonly name: string;
@@ -225,9 +225,9 @@ function restrictionError(
   value: string | null,
 ): ApiError | null {
   const invalid = (message: string): ApiError => ({ code: ErrorCode.INVALID_CONFIG, message });
-  if (value !== null && value.length > VALUE_MAX) {
+  if (value !== null && value.length > MAX_VALUE) {
     return invalid(
-      `The configuration value cannot be added because it exceeds the maximum value size of ${VALUE_MAX} bytes.`,
+      `The configuration value cannot be added because it exceeds the maximum value size of ${MAX_VALUE} bytes.`,
     );
   }
   if (type !== ConfigResource.broker) return null;

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterUserScramCredentialsRequest } from "../../protocol/messages/51-alter-user-scram-credentials.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ITERATIONS_MAX, ITERATIONS_MIN, SCRAM_MECHANISMS, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
+import { MAX_ITERATIONS, MIN_ITERATIONS, SCRAM_MECHANISMS, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
 import type { HandlerScope } from "./handler.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
 
@@ -66,8 +66,8 @@ function deletionError({ state }: HandlerScope, name: string, mechanism: number)
 
 function iterationsError(iterations: number): ApiError | null {
   const code = ErrorCode.UNACCEPTABLE_CREDENTIAL;
-  if (iterations < ITERATIONS_MIN) return { code, message: "Too few iterations" };
-  return iterations > ITERATIONS_MAX ? { code, message: "Too many iterations" } : null;
+  if (iterations < MIN_ITERATIONS) return { code, message: "Too few iterations" };
+  return iterations > MAX_ITERATIONS ? { code, message: "Too many iterations" } : null;
 }
 
 function credentialRecord({ ports }: HandlerScope, { name, mechanism, ...upsertion }: Upsertion): MetadataRecord {

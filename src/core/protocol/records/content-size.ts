@@ -103,7 +103,7 @@ export function zstdFrameBytes(b: Uint8Array): number {
   return kind === 1 ? value + 256 : value;
 }
 
-const ZSTD_BLOCK_BYTES_MAX = 131072;
+const MAX_ZSTD_BLOCK_BYTES = 131072;
 
 /**
  * Returns the decompressed size of the records in a batch without decompressing them. The size is
@@ -158,7 +158,7 @@ function zstdBlocksBytes(b: Uint8Array): number {
     const kind = (header >> 1) & 3;
     const isLast = (header & 1) !== 0;
     if (kind !== 2) total += size;
-    else total += isLast ? Math.min(ZSTD_BLOCK_BYTES_MAX, size * MAX_ZSTD_LAST_BLOCK_RATIO) : ZSTD_BLOCK_BYTES_MAX;
+    else total += isLast ? Math.min(MAX_ZSTD_BLOCK_BYTES, size * MAX_ZSTD_LAST_BLOCK_RATIO) : MAX_ZSTD_BLOCK_BYTES;
     at += 3 + (kind === 1 ? 1 : size);
     if (isLast) break;
   }

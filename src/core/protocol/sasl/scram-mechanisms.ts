@@ -14,8 +14,8 @@ export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
   { name: "SCRAM-SHA-512", id: 2, hash: "sha512" },
 ];
 
-export const ITERATIONS_MIN = 4096;
-export const ITERATIONS_MAX = 16384;
+export const MIN_ITERATIONS = 4096;
+export const MAX_ITERATIONS = 16384;
 
 /** Keys that a server stores for a user. They do not reveal the password. */
 export interface ScramKeys {

@@ -27,7 +27,7 @@ interface Rejection {
  * (`delivery.timeout.ms`, `message.timeout.ms`), and all batches that it sent later have arrived.
  */
 const MAX_IN_FLIGHT_MS = 600_000;
-const REJECTIONS_MAX = 10_000;
+const MAX_REJECTIONS = 10_000;
 /** Producers do not resend records after these errors, so there is nothing to wait for. */
 const FINAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD,
@@ -95,7 +95,7 @@ export class RejectedBatches {
     if (known !== undefined && known.epoch === epoch && isLaterSequence(sequence, known.sequence)) return;
     this.rejections.delete(key);
     this.rejections.set(key, { topicId, epoch, sequence, atMs: nowMs });
-    if (this.rejections.size <= REJECTIONS_MAX) return;
+    if (this.rejections.size <= MAX_REJECTIONS) return;
     for (const oldest of this.rejections.keys()) {
       this.rejections.delete(oldest);
       break;

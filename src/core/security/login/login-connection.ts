@@ -9,7 +9,7 @@ import { ResponseSplitter } from "./response-splitter.js";
 
 const HANDSHAKE_VERSION = 1;
 const AUTHENTICATE_VERSION = 1;
-const RESPONSE_BYTES_MAX = 524_288;
+const MAX_RESPONSE_BYTES = 524_288;
 /**
  * Fraction of a session's duration after which this client authenticates again, like Apache Kafka's
  * clients.
@@ -57,7 +57,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
     this.newClient = newClient;
     this.clock = clock;
     this.client = newClient();
-    this.reader = new FrameReader(RESPONSE_BYTES_MAX);
+    this.reader = new FrameReader(MAX_RESPONSE_BYTES);
     this.splitter = null;
     this.isOpen = false;
     this.isHandshakeDone = false;
@@ -154,7 +154,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
 
   private reauthenticate(): void {
     this.client = this.newClient();
-    this.reader = new FrameReader(RESPONSE_BYTES_MAX);
+    this.reader = new FrameReader(MAX_RESPONSE_BYTES);
     this.isHandshakeDone = false;
     this.sendHandshake();
   }

@@ -1,5 +1,5 @@
 import type { Ports } from "../../ports/index.js";
-import { clientKeyOf, ITERATIONS_MIN, type ScramMechanism, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
+import { clientKeyOf, MIN_ITERATIONS, type ScramMechanism, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
 import { readText, textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
 import { isSameSecret } from "./constant-time.js";
@@ -96,8 +96,8 @@ export class ScramClient implements SaslClient {
       throw new SaslFailure("the server's SCRAM message is invalid");
     }
     const iterations = Number(match[3]);
-    if (iterations < ITERATIONS_MIN) {
-      throw new SaslFailure(`the server requests ${iterations} iterations; at least ${ITERATIONS_MIN} are required`);
+    if (iterations < MIN_ITERATIONS) {
+      throw new SaslFailure(`the server requests ${iterations} iterations; at least ${MIN_ITERATIONS} are required`);
     }
     this.passwords.get(this.mechanism, this.login.password, salt, iterations, (saltedPassword) => {
       const { secrets } = this.ports;

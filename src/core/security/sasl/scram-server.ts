@@ -1,5 +1,5 @@
 import type { Ports } from "../../ports/index.js";
-import { ITERATIONS_MIN, type ScramKeys, type ScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
+import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
 import { readText, textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
 import { isSameSecret } from "./constant-time.js";
@@ -75,7 +75,7 @@ export class ScramServer implements SaslServer {
     // An unknown user also gets a salt, which never changes, so that the response does not reveal
     // which users exist.
     const salt = this.credential?.salt ?? this.saltForUnknownUser(user);
-    const iterations = this.credential?.iterations ?? ITERATIONS_MIN;
+    const iterations = this.credential?.iterations ?? MIN_ITERATIONS;
     const response = `r=${this.nonce},s=${toBase64(salt)},i=${iterations}`;
     this.firstMessages = `${bare},${response}`;
     return response;

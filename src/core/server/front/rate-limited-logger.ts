@@ -1,7 +1,7 @@
 import type { Clock, LogFields, Logger } from "../../ports/index.js";
 
 const WINDOW_MS = 10_000;
-const LINES_MAX = 10;
+const MAX_LINES = 10;
 
 /**
  * Rate-limits log lines that unknown clients can trigger. Writes a few lines per time window,
@@ -38,7 +38,7 @@ export class RateLimitedLogger {
       this.lines = 0;
       this.omitted = 0;
     }
-    if (this.lines < LINES_MAX) {
+    if (this.lines < MAX_LINES) {
       this.lines++;
       return true;
     }

@@ -9,7 +9,7 @@ import type { PartitionLocation, StoryStore } from "./store";
 import { TopicPicker } from "./topic-picker";
 
 /** Maximum size of a message's value that the console's server accepts, in bytes. */
-const VALUE_BYTES_MAX = 1_000_000;
+const MAX_VALUE_BYTES = 1_000_000;
 
 interface ProducerProps {
   value: string;
@@ -52,12 +52,12 @@ export function Producer(props: ProducerProps) {
           value={value}
           onChange={(event) => props.onValue(event.target.value)}
           spellCheck={false}
-          aria-invalid={bytes > VALUE_BYTES_MAX || tooLong !== null}
+          aria-invalid={bytes > MAX_VALUE_BYTES || tooLong !== null}
           aria-describedby="message-error"
         />
-        {bytes > VALUE_BYTES_MAX ? (
+        {bytes > MAX_VALUE_BYTES ? (
           <span className="field-error" role="alert" id="message-error">
-            {bytes.toLocaleString("en")} bytes: the maximum on this page is {VALUE_BYTES_MAX.toLocaleString("en")}.
+            {bytes.toLocaleString("en")} bytes: the maximum on this page is {MAX_VALUE_BYTES.toLocaleString("en")}.
           </span>
         ) : (
           <FieldError id="message-error" error={tooLong} />
@@ -99,7 +99,7 @@ export function Producer(props: ProducerProps) {
         type="button"
         className="primary"
         onClick={props.onRun}
-        disabled={props.sending || props.readOnly || bytes > VALUE_BYTES_MAX}
+        disabled={props.sending || props.readOnly || bytes > MAX_VALUE_BYTES}
       >
         {props.sending ? "Sending …" : "Run"} <kbd>s</kbd>
       </button>

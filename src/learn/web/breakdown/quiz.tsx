@@ -92,7 +92,7 @@ function Score({ predictions, onPredicting }: Pick<QuizProps, "predictions" | "o
             {results.length === 1 ? "prediction was" : "predictions were"} right.
           </p>
           <ol className="graded small">
-            {results.slice(-SHOWN_MAX).map((each) => (
+            {results.slice(-MAX_SHOWN).map((each) => (
               <li key={`${each.kind}-${each.seq}`}>
                 <Outcome graded={each} />
               </li>
@@ -104,7 +104,7 @@ function Score({ predictions, onPredicting }: Pick<QuizProps, "predictions" | "o
   );
 }
 
-const SHOWN_MAX = 6;
+const MAX_SHOWN = 6;
 
 interface QuestionCardProps {
   question: Question;

@@ -22,7 +22,7 @@ export type FeedState = "connecting" | "live" | "lost" | "file";
  */
 const UNTIL_LIVE_MS = 300;
 const RETRY_MS = 20;
-const EVENTS_MAX = 6000;
+const MAX_EVENTS = 6000;
 /** Commands whose effects the server undoes when their lesson ends. */
 const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/chapter"]);
 
@@ -375,7 +375,7 @@ export class StoryStore {
     if (event.kind === "topic" && event.cause === "created" && event.topic === this.topic && this.base?.readOnly)
       void this.open(this.place);
     this.events.push(event);
-    if (this.events.length > EVENTS_MAX * 2) this.events = this.events.slice(-EVENTS_MAX);
+    if (this.events.length > MAX_EVENTS * 2) this.events = this.events.slice(-MAX_EVENTS);
     if (this.cursor === null) this.apply(event);
     this.notifyListeners();
   }

@@ -4,7 +4,7 @@ import { formatMs } from "../../story/parts";
 import type { Story } from "../../story/story";
 import type { StoryStore } from "./store";
 
-const EVENTS_SHOWN_MAX = 400;
+const MAX_EVENTS_SHOWN = 400;
 const WIDTH = 1000;
 
 /**
@@ -13,7 +13,7 @@ const WIDTH = 1000;
  */
 export function Timeline({ store, story }: { store: StoryStore; story: Story }) {
   const from = story.run?.seq ?? 0;
-  const events = store.events.filter((each) => each.seq >= from && isShown(each, store.topic)).slice(-EVENTS_SHOWN_MAX);
+  const events = store.events.filter((each) => each.seq >= from && isShown(each, store.topic)).slice(-MAX_EVENTS_SHOWN);
   const at =
     store.cursor === null ? events.length - 1 : events.findLastIndex((each) => each.seq <= (store.cursor ?? 0));
   const current = events[at];

@@ -19,14 +19,14 @@ import { brokerShape, Icon } from "./icons";
  * Maximum number of messages that a log shows on the stage. One more fits if the messages are
  * short.
  */
-const MESSAGES_MAX = 2;
+const MAX_MESSAGES = 2;
 const SHORT_LENGTH = 15;
 
 function messagesIn(play: Play): readonly SentMessage[] {
   const messages = newestPerOffset(play);
-  const more = messages.slice(-MESSAGES_MAX - 1);
+  const more = messages.slice(-MAX_MESSAGES - 1);
   const length = more.reduce((sum, { value }) => sum + value.length, 0);
-  return length <= SHORT_LENGTH ? more : messages.slice(-MESSAGES_MAX);
+  return length <= SHORT_LENGTH ? more : messages.slice(-MAX_MESSAGES);
 }
 
 interface CastProps {
@@ -61,7 +61,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
   const order = isStill && telling.scene === "break" ? arrivalOrder(play) : [];
   const watermark = isWriting ? null : watermarkIn(story, messages);
   const next = nextMessageOffset(story);
-  const columns = Math.max(MESSAGES_MAX, messages.length);
+  const columns = Math.max(MAX_MESSAGES, messages.length);
   const mayKill = telling.scene === "break" && telling.next?.do === "kill";
   return (
     <>

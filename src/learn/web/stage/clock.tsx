@@ -90,12 +90,12 @@ export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
 }
 
 /** Minimum distance between two labels on the time bar, as a percentage of the bar's length. */
-const LABEL_GAP_MIN = 9;
+const MIN_LABEL_GAP = 9;
 /**
  * Minimum distance between a long label at either end of the time bar and the next label, as a
  * percentage of the bar's length.
  */
-const END_LABEL_GAP_MIN = 18;
+const MIN_END_LABEL_GAP = 18;
 
 interface Point {
   readonly at: number;
@@ -160,9 +160,9 @@ function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
   let taken = 0;
   return points.map((point, index) => {
     // While the period is not over, its last event may be too close to the first one for a label.
-    const isEnd = index === 0 || (point === last && point.at >= LABEL_GAP_MIN);
-    const gapMin = taken === 0 && marks[0].kind !== "sent" ? END_LABEL_GAP_MIN : LABEL_GAP_MIN;
-    const hasRoom = isEnd || (point.at - taken >= gapMin && (last?.at ?? 100) - point.at >= END_LABEL_GAP_MIN);
+    const isEnd = index === 0 || (point === last && point.at >= MIN_LABEL_GAP);
+    const gapMin = taken === 0 && marks[0].kind !== "sent" ? MIN_END_LABEL_GAP : MIN_LABEL_GAP;
+    const hasRoom = isEnd || (point.at - taken >= gapMin && (last?.at ?? 100) - point.at >= MIN_END_LABEL_GAP);
     if (!hasRoom) return { ...point, says: "", time: "" };
     taken = point.at;
     return point;

@@ -103,7 +103,7 @@ export function Stage(props: StageProps) {
       <div className="say">
         <div className="told" role="status">
           <div className="said">
-            <h1 className={heading.length > HEADING_LENGTH_MAX ? "is-long" : ""}>{heading}</h1>
+            <h1 className={heading.length > MAX_HEADING_LENGTH ? "is-long" : ""}>{heading}</h1>
             <p className="lede">{why}</p>
           </div>
           {isWriting || question !== null ? null : <Hint act={next} word={telling.termNote} />}
@@ -295,15 +295,15 @@ function describeCluster({ brokers, inProcess, noFaults }: StoryBase): string {
 }
 
 /** Maximum length of a heading that fits on one line. */
-const HEADING_LENGTH_MAX = 46;
-const LETTERS_MAX = 20;
+const MAX_HEADING_LENGTH = 46;
+const MAX_LETTERS = 20;
 
 /** Compares the message that was sent with the one that was read, letter by letter. */
 function LetterComparison({ play }: { play: StoryStore["play"] }) {
   const message = play.lastRead;
   if (message === null) return null;
   const all = [...message.value];
-  const shown = all.slice(0, LETTERS_MAX);
+  const shown = all.slice(0, MAX_LETTERS);
   const rest = all.length - shown.length;
   const isEqual = message.reading?.isEqual === true;
   return (

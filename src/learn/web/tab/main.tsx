@@ -14,7 +14,7 @@ import { linkTo } from "./run-link";
 import { ErrorPage } from "./sorry";
 import { TimeTools } from "./time-tools";
 
-const SEED_MAX = 2 ** 32;
+const MAX_SEED = 2 ** 32;
 
 /**
  * Opens the pages with simulated brokers. Either replays the run of a link or starts a new cluster.
@@ -42,7 +42,7 @@ function openPages(link: Link | null): void {
   replaceBackend(backend);
   handleLinkClicks();
   if (link === null) {
-    const seed = Math.floor(Math.random() * SEED_MAX);
+    const seed = Math.floor(Math.random() * MAX_SEED);
     backend.open({ seed, script: [], from: SERVING_US, to: null });
     backend.setSpeed(1);
   } else {

@@ -35,9 +35,9 @@ export type FromProgram =
    */
   | { readonly type: "ended"; readonly isReading: boolean };
 
-const PRINTED_MAX = 200;
-const SENT_MAX = 200;
-const TEXT_MAX = 400;
+const MAX_PRINTED = 200;
+const MAX_SENT = 200;
+const MAX_TEXT = 400;
 const POLL_MS = 250;
 
 const AsyncFunction = (async () => undefined).constructor as new (
@@ -102,13 +102,13 @@ function reportEndIfFinished(): void {
 function formatValue(value: unknown): string {
   const text =
     typeof value === "object" && value !== null && !(value instanceof Bytes) ? JSON.stringify(value) : String(value);
-  return text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX)}…` : text;
+  return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text;
 }
 
 const print = (...values: unknown[]): void => {
   const line = currentLine();
-  if (++printed <= PRINTED_MAX) post({ type: "print", line, text: values.map(formatValue).join(" ") });
-  else if (printed === PRINTED_MAX + 1) post({ type: "print", line, text: "… and more" });
+  if (++printed <= MAX_PRINTED) post({ type: "print", line, text: values.map(formatValue).join(" ") });
+  else if (printed === MAX_PRINTED + 1) post({ type: "print", line, text: "… and more" });
 };
 
 /** The value of a message: bytes that are decoded as text when they are used as a string. */
@@ -135,8 +135,8 @@ const producer = () => ({
     const answers: object[] = [];
     for (const each of messages as { key?: unknown; value?: unknown }[]) {
       if (typeof each?.value !== "string") throw new CodeError("A message's value must be a string", line);
-      if (++sent > SENT_MAX)
-        throw new CodeError(`At most ${SENT_MAX} messages can be sent here, so your code was stopped`, line);
+      if (++sent > MAX_SENT)
+        throw new CodeError(`At most ${MAX_SENT} messages can be sent here, so your code was stopped`, line);
       const key = each.key === undefined || each.key === null ? null : String(each.key);
       const answer = await ask<object | null>({ do: "send", topic, acks, key, value: each.value }, line);
       if (answer !== null) answers.push(answer);

@@ -27,7 +27,7 @@ export interface LessonTopic {
 const NEW_PROGRAM: ProgramState = { status: "new", printed: [], problem: null };
 const PING_MS = 500;
 /** Number of unanswered pings after which the program is considered stuck in an endless loop. */
-const UNANSWERED_PINGS_MAX = 4;
+const MAX_UNANSWERED_PINGS = 4;
 
 /**
  * Runs the learner's code in a worker. Executes its requests to the cluster through the console's
@@ -85,7 +85,7 @@ export class Program {
         this.stop({ line: 1, text: `Your code could not be run: ${message || "the worker did not start"}.` });
     });
     this.timer = setInterval(() => {
-      if (++unansweredPings <= UNANSWERED_PINGS_MAX) post({ type: "ping" });
+      if (++unansweredPings <= MAX_UNANSWERED_PINGS) post({ type: "ping" });
       else this.stop({ line: guessLoopLine(code, lastLine), text: "This loop never ends, so your code was stopped." });
     }, PING_MS);
     post({ type: "run", code });
