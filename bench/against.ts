@@ -19,8 +19,8 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 export const THIS_TREE: Build = { name: "this tree", root: ROOT };
 
 /**
- * Builds a commit in a clone, which later comparisons reuse. If that fails, throws an error whose
- * message is meant for the user.
+ * Builds a commit in a clone that later comparisons reuse. Throws an error with a user-facing
+ * message if the build fails.
  */
 export async function buildCommit(commit: string): Promise<Build> {
   const found = spawnSync("git", ["rev-parse", "--verify", "--quiet", "--end-of-options", `${commit}^{commit}`], {

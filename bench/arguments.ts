@@ -2,8 +2,8 @@ import type { EngineName } from "../src/cluster/engine.js";
 
 export interface BenchArguments {
   /**
-   * Number of rounds. It is an even number if two builds are compared, so that each build goes
-   * first in half of the rounds.
+   * Number of rounds. It is even when two builds are compared, so that each build goes first in
+   * half of the rounds.
    */
   readonly rounds: number;
   readonly rows: readonly string[];

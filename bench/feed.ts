@@ -32,30 +32,29 @@ const MEASUREMENT_BYTES = 1.5e6;
  */
 const WARM_UP_PAIRS = 240;
 /**
- * Number of smallest and of largest ratios to discard. In such pairs, other programs probably ran
- * during only one of the two measurements.
+ * Number of ratios to discard at each extreme. In these pairs, other programs probably ran during
+ * only one of the two measurements.
  */
 const OUTLIERS = 40;
 /**
- * Short check interval for retention, so that the test's data (three replicas of 10 GB) does not
- * fill the disk.
+ * Checks retention often, so that the test's data (three replicas of 10 GB) does not fill the disk.
  */
 const PROPERTIES = { "log.retention.check.interval.ms": "2000" };
 /** Minimum time between two signals, in ms, because the system merges identical pending signals. */
 const SIGNAL_MS = 20;
 /**
- * In-memory file system on Linux. The test writes 30 GB within minutes, and would otherwise measure
- * the disk.
+ * In-memory file system on Linux. The test writes 30 GB within minutes, so on a disk it would
+ * measure the disk's speed.
  */
 const MEMORY_FOLDER = "/dev/shm";
 
 /**
- * Measures the cost of the brokers' event feed without subscribers: CPU time per byte with the
- * checks for a subscriber, relative to the same brokers without these checks. Two processes of the
- * same program differ by more than this cost, because of compilation and memory layout. So the test
- * uses a single cluster, and a signal turns the checks in its program off and on. Short
- * measurements with and without the checks alternate, in changing order. Each measurement is
- * compared with its neighbour, and a round's result is the mean of the middle half of these ratios.
+ * Measures the cost of the brokers' event feed when it has no subscribers. The cost is the CPU time
+ * per byte with the subscriber checks, relative to the time without them. Two processes of the same
+ * program differ by more than this cost, because of compilation and memory layout. The test
+ * therefore uses a single cluster, and toggles the checks with a signal. Short measurements with
+ * and without the checks are paired, in varying order. A round's result is the mean of the middle
+ * half of the pairs' ratios.
  */
 export async function feedCost(): Promise<{ percent: number; halfInterval: number }> {
   const program = await programWithSwitch();
@@ -170,8 +169,7 @@ function cpuNs(cluster: LocalCluster): number {
 }
 
 /**
- * Copies the build and patches the brokers' program, so that the signal SIGUSR2 turns the checks
- * for a subscriber on and off.
+ * Copies the build and patches the broker program so that SIGUSR2 toggles the subscriber checks.
  */
 async function programWithSwitch(): Promise<{ start: typeof LocalCluster.start; remove(): void }> {
   const dist = fileURLToPath(new URL("..", import.meta.url));

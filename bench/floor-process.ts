@@ -29,7 +29,7 @@ const LOGS = 12;
  */
 const SLOTS = 16;
 
-/** Receives frames and stores each in its own slot of a permanent ring buffer. */
+/** Receives frames and stores each in its own slot of a preallocated ring buffer. */
 function receiveFrames(port: number, frameBytes: number, onFrame: (frame: Uint8Array) => void): Socket {
   const ring = Buffer.allocUnsafeSlow(frameBytes * SLOTS);
   let slot = 0;

@@ -76,16 +76,16 @@ const MANY_CLUSTERS_PROGRAM = `${WATCH_EVENT_LOOP}
 `;
 
 /**
- * Startup times of fifty clusters that ran one after the other in one program, and the resources
- * that they did not release.
+ * Startup times of fifty clusters that ran in sequence in one program, and the resources that they
+ * leaked.
  */
 export interface ManyClusters {
   /** Time until the first cluster and its topic are ready, in ms. */
   readonly first: number;
   readonly others: readonly number[];
   /**
-   * Memory in use after a garbage collection, in bytes: `memoryBefore` after five clusters,
-   * `memoryAfter` after all.
+   * Memory in use after garbage collection, in bytes. `memoryBefore` is measured after the fifth
+   * cluster, and `memoryAfter` after the last.
    */
   readonly memoryBefore: number;
   readonly memoryAfter: number;

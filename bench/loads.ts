@@ -8,7 +8,10 @@ const PARTITIONS = 12;
 const MANY_PARTITIONS = 1000;
 const IDLE_READERS = 60;
 const LARGE_RECORDS = 60;
-/** Record sizes to test. Each test starts with a warm-up, which sends a quarter as many records. */
+/**
+ * Record sizes to test. Each test starts with a warm-up that sends a quarter as many records as the
+ * test itself.
+ */
 const SIZES = [
   { figure: "records of 10 B, acks=all", recordBytes: 10, records: 2_000_000 },
   { figure: "records of 10 KB, acks=all", recordBytes: 10_000, records: 20_000 },

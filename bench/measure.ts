@@ -17,9 +17,9 @@ export function turnFigures(row: string): { readonly wall: string; readonly cpu:
 }
 
 /**
- * Measures all rows with all contenders, which take turns. Each round reverses the order of the
- * previous one, because going first may in itself make a contender slower. If a row fails for a
- * contender, later rounds skip it for that contender. All other results are kept.
+ * Measures every row for every contender, with the contenders taking turns. Each round reverses the
+ * order of the previous one, because going first may itself make a contender slower. If a row fails
+ * for a contender, later rounds skip it for that contender. All other results are kept.
  */
 export async function measureRows(
   contenders: readonly Contender[],

@@ -54,7 +54,7 @@ class Reader {
 }
 
 /**
- * Runs `work` with readers that read all partitions of the topic, each through its own connections.
+ * Runs `work` with readers that each read all partitions of the topic over their own connections.
  */
 async function withReaders<R>(
   cluster: LocalCluster,

@@ -72,7 +72,7 @@ async function reassignedMs(cluster: LocalCluster, name: string): Promise<number
   }
 }
 
-/** Members of one group, each on its own connection, that only send heartbeats. */
+/** The members of one group. Each has its own connection and only sends heartbeats. */
 class Group {
   readonly name: string;
   members: readonly Member[] = [];

@@ -47,8 +47,8 @@ export function failureText({ row, contender, round, reason }: RowFailure): stri
 }
 
 /**
- * Formats one line per figure. It contains the medians, the factor by which the first engine is
- * better than the second, and the requirement.
+ * Formats one line per figure, with the medians, the factor by which the first engine beats the
+ * second, and the requirement.
  */
 function reportText(engines: readonly string[], lines: readonly ReportLine[]): string {
   const header = [

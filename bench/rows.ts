@@ -21,8 +21,8 @@ import { noteTurnsAt } from "./longest-turns.js";
 import { median } from "./statistics.js";
 
 /**
- * A row of the report: an experiment with one or more figures, which is run for one engine at a
- * time.
+ * A row of the report: an experiment that runs on one engine at a time and yields one or more
+ * figures.
  */
 export interface Row {
   readonly figures: Readonly<Record<string, { unit: string; better: "lower" | "higher"; bound: string }>>;
@@ -35,7 +35,7 @@ const PARTITIONS = 12;
 const SMALL_RECORD_BYTES = 100;
 const SMALL_RECORDS_FACTOR = 4;
 const IDLE_MS = 5_000;
-/** Records per second while a broker is killed, which is one record per partition every 10 ms. */
+/** Records per second during the failover test: one record per partition every 10 ms. */
 const FAILOVER_RATE = 1200;
 
 export const ROWS: Readonly<Record<string, Row>> = {
@@ -423,8 +423,8 @@ export const ROWS: Readonly<Record<string, Row>> = {
 };
 
 /**
- * Environment of the processes whose start is timed. Additional certificate authorities would make
- * `node -e 0` several times as slow, so the cluster's startup would look short by comparison.
+ * Environment of the processes whose startup is timed. Extra CA certificates would make `node -e 0`
+ * several times slower, so the cluster's startup would look short by comparison.
  */
 const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
 
@@ -559,7 +559,8 @@ async function consumerRate(cluster: LocalCluster, records: number): Promise<Rec
 }
 
 /**
- * Returns the fetch rate that the tool prints, in MB/s. It excludes the time for joining the group.
+ * Returns the fetch rate that the tool prints, in MB/s. The rate excludes the time spent joining
+ * the group.
  */
 function fetchedMegabytesPerSecond(output: string): number {
   const lines = output.trim().split("\n");

@@ -14,7 +14,9 @@ const IDLE_MS = 10_000;
 const SETTLED_MS = 60_000;
 const RETRY_MS = 20;
 const CONNECTIONS = 5000;
-/** Number of simultaneous connection attempts. It fits into the listen backlog on every system. */
+/**
+ * Number of simultaneous connection attempts, small enough for the listen backlog of any system.
+ */
 const CONCURRENT_CONNECTS = 100;
 const REQUEST_TIMEOUT_MS = 60_000;
 

@@ -7,9 +7,7 @@ import { SteadyLoad } from "../test/support/steady-load.js";
 
 const PARTITIONS = 12;
 const WARM_MS = 3000;
-/**
- * Duration of the fault, in ms, which is longer than the default of `broker.session.timeout.ms`.
- */
+/** Duration of the fault, in ms. It exceeds the default `broker.session.timeout.ms`. */
 const FAULT_MS = 16_000;
 
 export type Silence = "paused" | "cut off";

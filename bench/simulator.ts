@@ -3,9 +3,8 @@ import { productionParts, runBatch } from "../src/sim/index.js";
 const SEEDS = 100;
 
 /**
- * Returns the number of simulator seeds per minute of CPU time. Runs that are too short, idle or
- * free of faults do not count as seeds, and neither do repeated runs, but their CPU time is
- * included.
+ * Returns the number of simulator seeds per minute of CPU time. Runs that are repeated, too short,
+ * idle or fault-free do not count as seeds, but their CPU time is included.
  */
 export function simulatorRate(): number {
   const before = process.cpuUsage();

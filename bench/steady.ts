@@ -81,8 +81,8 @@ async function acknowledgementTimes(cluster: LocalCluster, leaders: readonly Bro
     }));
     return buildBatch({ timestamp: Date.now() }, records, ports);
   };
-  // Building the batches in advance leaves more of the CPU to the brokers, which share it with this
-  // client.
+  // The brokers share the CPU with this client, so build the batches in advance to leave them more
+  // of it.
   const batches = Array.from({ length: KEYS }, (_, at) => batchOf(at * RECORDS_PER_BATCH));
   const tookMs: number[] = [];
   let problem: unknown = null;

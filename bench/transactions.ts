@@ -22,8 +22,8 @@ export async function transactionFigures(cluster: LocalCluster): Promise<Record<
 }
 
 /**
- * Returns the number of transactions per second after the warm-up, and the brokers' CPU time per
- * 1,000 transactions of the whole run.
+ * Returns the transactions per second after the warm-up, and the brokers' CPU time per 1,000
+ * transactions over the whole run.
  */
 async function transactionRate(
   cluster: LocalCluster,

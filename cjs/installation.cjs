@@ -1,6 +1,6 @@
 "use strict";
-// Reports why this installation cannot run, before anything is loaded that would fail with a stack
-// trace. Older releases of Node run this file, too.
+// Reports why this installation cannot run, before loading any code that would fail with a stack
+// trace. This file must also run on older Node releases.
 const { existsSync } = require("node:fs");
 const { createRequire } = require("node:module");
 const { dirname, join } = require("node:path");
@@ -28,8 +28,8 @@ exports.problem = () => {
 };
 
 /**
- * Throws an error if this installation cannot run. The error has no stack, which would say nothing
- * about the reason.
+ * Throws if this installation cannot run. The error has no stack trace, because a trace would not
+ * help to find the cause.
  */
 exports.check = () => {
   const problem = exports.problem();

@@ -68,8 +68,8 @@ async function buildWeb() {
     .flatMap((folder) => collect(join(root, "src", folder), /\.(ts|tsx|css|html|svg|json)$/))
     .filter((path) => !serverFolders.some((folder) => path.startsWith(folder)));
   found.push(...IMPORTED_BY_PAGES.map((path) => join(root, path)));
-  // The digest uses the contents of the lock file, because npm rewrites the file even if nothing
-  // changes.
+  // The digest covers the lock file's contents, because npm rewrites the file even if nothing has
+  // changed.
   const lock = readFileSync(join(root, "package-lock.json"));
   const wanted = digest([lock, ...fileStates(found)]);
   const exists = existsSync(join(root, "dist", "web", "index.html")) && existsSync(WEB_STAMP);

@@ -28,9 +28,9 @@ const BUNDLED = ["@bufbuild/protobuf", "@cfworker/json-schema", "avsc"];
  */
 export async function bundle(root) {
   const compiled = (name) => join(root, "dist", "src", `${name}.js`);
-  // The entry point only loads the program, which is one CommonJS file, because Node 20 can cache
-  // the compiled code of scripts but not of modules. The entry point is CommonJS too, so that a
-  // broker does not start Node's loader for ES modules.
+  // The entry point only loads the program. The program is a single CommonJS file, because Node 20
+  // can cache the compiled code of scripts but not of modules. The entry point is CommonJS too, so
+  // that a broker does not start Node's ES module loader.
   const entry = { main: compiled("runtime/process/main") };
   await writeBundle(root, "program", entry, { format: "cjs", external: [/\/serve-node\.js$/] });
   const program = { "serve-node": compiled("runtime/process/serve-node") };
@@ -84,9 +84,9 @@ async function writeBundle(
       minify: false,
       sourcemap: true,
       rolldownOptions: {
-        // Disable two warnings that the first build of a clone would print. One is about the
-        // duration of our plugin, the other about dynamic imports of modules that `chunkGroups`
-        // puts into the same file.
+        // Disable two warnings that the first build in a clone would print. One is about the time
+        // that our plugin takes, and the other is about dynamic imports of modules that
+        // `chunkGroups` puts into the same file.
         checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
         input,
         external,
@@ -98,7 +98,8 @@ async function writeBundle(
           entryFileNames: format === "es" ? "[name].js" : "[name].cjs",
           chunkFileNames: "chunks/[name]-[hash].js",
           // Removing comments and indentation halves the size. Names are kept for stack traces and
-          // profiles. A single character beyond Latin-1 would make V8 use two bytes for all others.
+          // profiles. A single character outside Latin-1 would make V8 use two bytes for every
+          // character.
           minify: { compress: false, mangle: false, codegen: { removeWhitespace: true, asciiOnly: true } },
         },
       },
@@ -118,9 +119,9 @@ function withSourceMap(path) {
 
 /**
  * Turns dynamic imports of our own modules into static ones. Otherwise, the bundler would wrap the
- * modules behind such an import in functions, and their variables would become reassignable. V8
- * could then no longer treat these variables as constants, which costs a fifth of the CPU time of
- * reads.
+ * dynamically imported modules in functions, and their variables would become reassignable. V8
+ * could then no longer treat these variables as constants, which costs a fifth of the CPU time
+ * spent on reads.
  */
 function withStaticImports(path) {
   const loaded = withSourceMap(path);
@@ -135,7 +136,7 @@ function withStaticImports(path) {
   return { ...loaded, code: imports.join("") + code };
 }
 
-/** Returns whether a bundle is missing, or tsc has written files since the last bundling. */
+/** Returns whether a bundle is missing or tsc has written files since the bundles were built. */
 export function isBundleStale(root) {
   const last = join(root, "dist", "cjs", "index.cjs");
   const others = ["program/main.cjs", "program/serve-node.cjs", "lib/cli.js", "lib/index.js"].map((path) =>

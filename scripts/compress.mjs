@@ -1,13 +1,10 @@
-// Compresses the files for browsers, and stores them only in compressed form. This makes the
-// package half a megabyte smaller.
+// Compresses the browser assets and keeps only the compressed files. This makes the package half a
+// megabyte smaller.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
-/**
- * Replaces each script and style sheet below a folder with a compressed file, with `.gz` added to
- * its name.
- */
+/** Replaces each script and style sheet under `folder` with a compressed `.gz` file. */
 export function compress(folder) {
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile() || !/\.(js|css)$/.test(entry.name)) continue;

@@ -2,7 +2,7 @@
 // docs/decisions/0007-bundle-the-broker-into-one-file.md.
 
 /**
- * Declares module variables of a bundle with `const` if nothing assigns to them. The bundler turns
+ * Redeclares a bundle's module variables as `const` if they are never reassigned. The bundler turns
  * classes and many constants into `var`. When V8 optimizes a function, it treats only `const`
  * variables as constants.
  */

@@ -157,8 +157,8 @@ function cell(text) {
 
 const COMMENT = String.raw`\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\n`;
 /**
- * Matches a declaration in tsc's output. It ends at a line end that is not followed by an indented
- * line or a bracket.
+ * Matches a declaration in tsc's output. A declaration ends at a line break that is not followed by
+ * an indented line or a bracket.
  */
 const STATEMENT = new RegExp(
   `^(?:${COMMENT})?(?:export )?(?:declare )?(?:(?:class|interface) (\\w+)([^{]*)\\{\\n([\\s\\S]*?)^\\}|(?:type|function|const) (\\w+)[\\s\\S]*?;$(?!\\n[\\s})]))`,

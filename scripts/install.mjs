@@ -1,5 +1,5 @@
-// Installs the dependencies of the build if they are missing. Also decides whether a script that
-// npm runs during an installation must build.
+// Installs the build's dependencies if they are missing. Also decides whether npm's lifecycle
+// scripts need to run a build.
 import {
   accessSync,
   constants,
@@ -43,11 +43,11 @@ export async function install() {
 }
 
 /**
- * Returns whether `prepack` or `preprepare` has to build. npm and pnpm run `prepack` before
- * packing, and `preprepare` when installing from git and after installing a clone's dependencies.
- * (The script is not called `prepare`, because npm would warn about that when it installs the
- * archive.) `npm ci` in a clone and installations without development tools do not build, because
- * `npm start` and `npm test` build what they need.
+ * Returns whether `prepack` or `preprepare` has to run a build. npm and pnpm run `prepack` before
+ * packing. They run `preprepare` when installing from git, and after installing a clone's
+ * dependencies. (The script is not called `prepare`, because npm would warn about that when it
+ * installs the archive.) No build is needed for `npm ci` in a clone or for an installation without
+ * development tools, because `npm start` and `npm test` build what they need.
  */
 export function isBuildNeeded() {
   return !isInstalling() || (hasTools() && process.env.npm_command !== "ci");
@@ -90,9 +90,9 @@ function isWritable(folder) {
 }
 
 /**
- * Returns whether all installed packages exist. Some are missing after an interrupted installation,
- * or if folders were deleted. pnpm and yarn write no record, so their installations count as
- * complete.
+ * Returns whether all packages that npm recorded as installed still exist. Some may be missing
+ * after an interrupted installation, or if folders were deleted. pnpm and yarn write no record, so
+ * their installations count as complete.
  */
 export function isInstalledAsRecorded(folder = root) {
   const record = join(folder, "node_modules", ".package-lock.json");

@@ -1,5 +1,4 @@
-// Runs cleanups before a script ends. This covers Ctrl-C, SIGTERM, and the exit of the npm process
-// that runs the script.
+// Runs cleanups before a script exits on Ctrl-C, on SIGTERM, or because its npm process has exited.
 
 const SIGNALS = { SIGHUP: 1, SIGINT: 2, SIGTERM: 15 };
 const POLL_MS = 200;

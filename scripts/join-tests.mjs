@@ -1,5 +1,5 @@
 // Runs the unit tests of a folder in one process. Node's test runner starts a process for each
-// file, and loading the broker's modules again takes longer than most files' tests.
+// file, and for most files, reloading the broker's modules takes longer than the tests.
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,7 +8,7 @@ import { root } from "./build.mjs";
 /** Matches tests that leave no state in their process, and captures their folder. */
 const JOINABLE = /^dist[\\/]src[\\/](core[\\/][a-z]+|admin|console|learn)[\\/]/;
 
-/** Matches code that would affect the tests of the other files in a process. */
+/** Matches code that would affect the tests of other files in the same process. */
 const PROCESS_WIDE = /^(before|after)(Each)?\(|\bmock\.|process\.env/m;
 
 /**

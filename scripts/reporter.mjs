@@ -1,5 +1,5 @@
-// Prints each test result as one line of JSON, so that results are counted from events and not from
-// text.
+// Prints each test result as one line of JSON, so that results can be counted without parsing the
+// runner's text output.
 export default async function* lines(source) {
   for await (const event of source) {
     if (event.type !== "test:pass" && event.type !== "test:fail") continue;

@@ -62,7 +62,7 @@ switch (verb) {
     break;
   case "sim":
     await prepare();
-    // A seed uses only one thread. With parallel garbage collection, it would take cores from other
+    // Each seed runs on one thread. Parallel garbage collection would take cores away from other
     // processes.
     process.exitCode = await node(["--single-threaded-gc", join("dist", "src", "cli", "sim.js"), ...words]);
     break;
@@ -101,8 +101,8 @@ function chooseSystem(options) {
 }
 
 async function prepare() {
-  // This listens for signals even while no child process is running, because npm would otherwise
-  // continue with the next step after an interruption.
+  // Listen for signals even while no child process is running, because npm would otherwise continue
+  // with the next step after an interruption.
   const forget = onInterruption(() => undefined);
   try {
     await install();
@@ -141,8 +141,8 @@ async function site(options) {
 async function runInThisProcess(file, args) {
   const path = join(root, file);
   if (!existsSync(path)) fail(`${file} is missing after the build.`);
-  // npm only signals its shell. So the only sign of an interruption during the build is a new
-  // parent process.
+  // npm signals only its shell, so a new parent process is the only sign of an interruption during
+  // the build.
   if (process.env.npm_lifecycle_event !== undefined && process.ppid !== parent) process.exit(1);
   process.argv = [process.argv[0], path, ...args];
   await import(pathToFileURL(path).href);

@@ -1,4 +1,4 @@
-// Manages the folder for temporary files of a test run, and the processes that use it.
+// Manages a test run's temporary folder and the processes that use it.
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 

@@ -55,8 +55,7 @@ async function produceOrders() {
 }
 
 /**
- * Takes a screenshot of the overview. First produces records at a varying rate, so that the charts
- * are not empty.
+ * Takes a screenshot of the overview, after producing records at a varying rate to fill the charts.
  */
 async function captureOverview() {
   const page = await stage.page("overview");

@@ -1,4 +1,4 @@
-// Writes the console with simulated brokers as files for any static host; see docs/guide/site.md.
+// Builds the console with simulated brokers as a static site; see docs/guide/site.md.
 import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
@@ -69,7 +69,7 @@ async function writeRelease(folder) {
     ...[vite, "build", web, "--config", config, "--logLevel", "warn"],
     ...["--mode", "site", "--outDir", folder],
   ]);
-  // The build of the pages empties its target folder, so the worker is built in a temporary folder
+  // Building the pages empties the output folder, so the worker is built in a temporary folder
   // first.
   const worker = mkdtempSync(join(root, "dist", "worker-"));
   try {
@@ -81,8 +81,8 @@ async function writeRelease(folder) {
 }
 
 /**
- * Throws if the simulated brokers of an existing release have changed. Otherwise, existing links to
- * its runs would silently replay different runs.
+ * Throws if the simulated brokers of an existing release have changed, because links to that
+ * release's runs would then silently replay different runs.
  */
 function expectSameBrokers(release, built, version) {
   const old = join(release, WORKER);

@@ -16,8 +16,8 @@ import { clearScratch, removeScratch } from "./scratch.mjs";
 const FILE_TIMEOUT_MS = 420_000;
 
 /**
- * Duration above which a test file is listed, in ms. These files are the first candidates for
- * making a suite faster.
+ * Threshold for reporting a test file as slow, in ms. Slow files are the first place to look when
+ * speeding up a suite.
  */
 const SLOW_FILE_MS = 20_000;
 
@@ -153,7 +153,8 @@ const SUITES = [
     quick: false,
     concurrency: 1,
     needs: ["chromium"],
-    // The site's tests play every chapter in two browsers, and in CI they share the processor.
+    // The site's tests play every chapter in two browsers, and in CI they share the processor with
+    // other steps.
     fileTimeoutMs: 1_200_000,
     files: (path) => path.startsWith("test/browser/"),
   },
@@ -260,10 +261,10 @@ async function runSuite(suite, files) {
 }
 
 /**
- * Runs test files (paths from the root), and adds the results of their tests to `result`. A file
- * that takes longer than `fileTimeoutMs`, because a test or a handle hangs, is terminated and reported
- * as failed, and the other files continue. Since Node 24, the limit applies to each test instead,
- * so a handle that keeps a file from ending is not detected.
+ * Runs the test files (paths relative to the root) and adds their results to `result`. If a hanging
+ * test or an open handle keeps a file running past `fileTimeoutMs`, that file is terminated and
+ * reported as failed. The other files continue. Since Node 24, the limit applies to each test
+ * instead, so an open handle is not detected.
  */
 export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOUT_MS) {
   const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
@@ -275,7 +276,7 @@ export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOU
     `--test-concurrency=${suite.concurrency ?? (suite.quick ? 3 : 2)}`,
     `--test-reporter=${process.stdout.isTTY ? "spec" : "dot"}`,
     "--test-reporter-destination=stdout",
-    // Node takes the drive letter of a Windows path for the scheme of a URL.
+    // Node mistakes the drive letter of a Windows path for a URL scheme.
     `--test-reporter=${new URL("reporter.mjs", import.meta.url)}`,
     `--test-reporter-destination=${report}`,
     ...joinTestFiles(files, scratch),
@@ -284,8 +285,8 @@ export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOU
     // When a test calls this function, NODE_TEST_CONTEXT would make the test files report to the
     // outer test runner.
     const { NODE_TEST_CONTEXT: _, NODE_EXTRA_CA_CERTS: authorities, ...inherited } = process.env;
-    // Additional certificate authorities make each start of Node several times as expensive, and
-    // tests start thousands of processes. `withRegistryAccess` restores them for npm.
+    // Extra CA certificates make Node several times slower to start, and the tests start thousands
+    // of processes. `withRegistryAccess` restores the certificates for npm.
     if (authorities) inherited.REGISTRY_CA_CERTS = authorities;
     const env = { ...inherited, ...suite.environment, TMPDIR: scratch, TEMP: scratch, TMP: scratch };
     const child = spawn(process.execPath, args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], env });

@@ -1,5 +1,5 @@
-// Writes docs/protocol.md, and the README's list of supported APIs, from the registry of handlers
-// of the last build.
+// Writes docs/protocol.md and the README's list of supported APIs from the last build's handler
+// registry.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build, root } from "./build.mjs";

@@ -1,10 +1,10 @@
-// Builds the worker that runs a simulated cluster inside a page. It is a single file without
-// dependencies.
+// Builds the worker that runs a simulated cluster inside a page. The worker is a single file
+// without dependencies.
 import { join, relative, sep } from "node:path";
 
 /**
- * Modules that work only in Node, and their replacements for the browser. The simulated cluster
- * never uses them.
+ * Browser replacements for modules that work only in Node. The simulated cluster never uses these
+ * modules.
  */
 const REPLACEMENTS = {
   // This module provides real sockets and clocks.
@@ -44,7 +44,7 @@ export async function buildTabWorker(root, folder) {
       lib: { entry: join(compiled, "learn", "tab", "worker.js"), formats: ["es"], fileName: () => "tab-worker.js" },
       rolldownOptions: {
         checks: { bundlerTimings: false },
-        // Vite keeps white space in library builds, so minification must be enabled here.
+        // Vite keeps whitespace in library builds, so minification must be enabled here.
         output: { codeSplitting: false, minify: true },
       },
     },

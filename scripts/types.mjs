@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 /**
- * Writes the declarations of these modules and of all modules that they import. `modules` are paths
- * below src, without an extension.
+ * Writes the declarations of `modules` and of everything that they import. `modules` holds paths
+ * relative to src, without extensions.
  */
 export function writeTypes(root, modules) {
   const source = join(root, "dist", "src");

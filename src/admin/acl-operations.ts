@@ -1,4 +1,4 @@
-/** ACL operations, by their names in Apache Kafka's tools, with their codes in Kafka's protocol. */
+/** Protocol codes of the ACL operations, keyed by the names that Apache Kafka's tools use. */
 export const OPERATIONS = {
   any: 1,
   all: 2,

@@ -4,7 +4,7 @@ import { OPERATIONS } from "./acl-operations.js";
 import type { Admin } from "./admin.js";
 import { ExitCode, Failure } from "./failure.js";
 
-// Resource types, by their names in Apache Kafka's tools, with their protocol codes.
+// Protocol codes of the resource types, keyed by the names that Apache Kafka's tools use.
 const RESOURCE_TYPES = {
   any: 1,
   topic: 2,
@@ -18,8 +18,8 @@ const PATTERN_TYPES = { any: 1, match: 2, literal: 3, prefixed: 4 };
 const PERMISSIONS = { any: 1, deny: 2, allow: 3 };
 
 /**
- * An access control entry, or a filter for entries. In a filter, the types, the operation and the
- * permission may be "any", and principal, host and name may be null, which matches any value.
+ * An access control entry, or a filter for entries. A filter matches any value if a type, the
+ * operation or the permission is "any", or if the principal, host or name is null.
  */
 export interface Acl {
   readonly resourceType: string;

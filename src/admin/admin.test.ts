@@ -131,7 +131,7 @@ test("the timeout is extended while a response is still arriving", async () => {
   link.close();
 });
 
-test("a closed client makes no connections, even for pending requests", async () => {
+test("a closed client opens no connections, even for pending requests", async () => {
   const { addresses, fakes } = await startBrokers(NEW_VIEW, NEW_VIEW, NEW_VIEW);
   const admin = await Admin.connect(addresses);
   const late = admin.metadata(["orders"]);

@@ -35,9 +35,9 @@ export interface BrokerResponse<R> {
 }
 
 /**
- * A client that queries a running cluster of Holdfast or Apache Kafka. It sends requests to several
- * brokers at the same time and uses the newest response, because an isolated broker also responds,
- * but with outdated metadata.
+ * A client that queries a running Holdfast or Apache Kafka cluster. It sends requests to several
+ * brokers in parallel and uses the most up-to-date response, because an isolated broker still
+ * responds, but with outdated metadata.
  */
 export class Admin {
   private readonly bootstrap: readonly Address[];
@@ -119,14 +119,14 @@ export class Admin {
     }
   }
 
-  /** Returns a connection to the broker with this id. */
+  /** Returns a connection to broker `id`. */
   async broker(id: number): Promise<BrokerLink> {
     const address = this.brokers.get(id);
     if (address === undefined) throw new Failure(`Broker ${id} is not in the cluster's metadata.`);
     return this.linkTo(address).opened;
   }
 
-  /** Returns the metadata of these topics; null means all. */
+  /** Returns the metadata of `topics`, or of all topics if `topics` is null. */
   async metadata(topics: readonly string[] | null, allowAutoTopicCreation = false): Promise<MetadataResponse> {
     if (topics !== null && !allowAutoTopicCreation) return (await this.refreshMetadata(topics)).response;
     // This request goes to only one broker, because a response that lists all topics can be large,
@@ -233,8 +233,8 @@ export interface QuorumView {
 const QUORUM_TIMEOUT_MS = 3_000;
 
 /**
- * Returns the state of the controller quorum from all brokers that can reach its leader, highest
- * epoch first; empty if there is no leader.
+ * Returns the controller quorum's state as reported by each broker that can reach the quorum
+ * leader, highest epoch first. The list is empty if there is no leader.
  */
 export async function quorumViews(admin: Admin): Promise<QuorumView[]> {
   const request = { topics: [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }] };
@@ -263,7 +263,7 @@ export async function connectToBroker(admin: Admin, id: number): Promise<BrokerL
   return admin.broker(id);
 }
 
-/** Throws a `Failure` that begins with `what` if `errorCode` is an error. */
+/** Throws a `Failure` whose message begins with `what` if `errorCode` indicates an error. */
 export function throwIfError(errorCode: number, message: string | null | undefined, what: string): void {
   if (errorCode === ErrorCode.NONE) return;
   throw new Failure(`${what}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`);

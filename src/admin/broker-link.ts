@@ -27,7 +27,7 @@ interface PendingRequest extends SentRequest {
 
 const MAX_RESPONSE_BYTES = 128 * 1024 * 1024;
 const CLIENT_ID = "holdfast-cli";
-/** Time without a response after which a broker may be down, in ms. */
+/** Time without a response after which a broker is suspected to be down, in ms. */
 const MAX_SILENCE_MS = 6_000;
 
 /**
@@ -59,7 +59,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     const peer = { ...address, clientId, maxResponseBytes: MAX_RESPONSE_BYTES };
     this.session = new Session<PendingRequest>(runtime.network, peer, this);
     this.opened = this.open(timeoutMs);
-    // Callers that await `opened` receive the error, so it must not count as unhandled.
+    // Callers that await `opened` receive the error, so it must not count as an unhandled
+    // rejection.
     this.opened.catch(() => undefined);
   }
 

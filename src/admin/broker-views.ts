@@ -116,8 +116,8 @@ export class BrokerViews {
   }
 
   /**
-   * Returns the names of all topics that are not internal, as reported by one broker. Throws a
-   * `Failure` if no broker responds.
+   * Returns the names of all non-internal topics, as reported by one broker. Throws a `Failure` if
+   * no broker responds.
    */
   async topicNames(): Promise<string[]> {
     const link = await this.any();
@@ -129,7 +129,10 @@ export class BrokerViews {
     return topics.flatMap(({ name, isInternal }) => (name === null || isInternal ? [] : [name])).sort();
   }
 
-  /** Returns why the topic is not in sync on every running broker, or null if it is. */
+  /**
+   * Returns null if every running broker reports the topic as in sync. Otherwise, returns the
+   * reason.
+   */
   async whyNotInSync(topic: string): Promise<string | null> {
     for (const { id, response } of await this.metadata(topic)) {
       const [found] = response.topics;

@@ -2,15 +2,15 @@ import type { Network } from "../core/ports/index.js";
 import type { RecordPorts } from "./record-sender.js";
 
 /**
- * Services that a cluster client uses: network, codecs, time and random numbers. They are real in a
- * process, and simulated in a simulated cluster.
+ * Services that a cluster client uses: network, codecs, time and random numbers. A simulated
+ * cluster replaces them with simulated versions.
  */
 export interface ClientRuntime {
   readonly network: Network;
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;
-  /** Returns the time on the monotonic clock that is also used to timestamp events, in ns. */
+  /** Returns the current time on the monotonic clock that timestamps events, in ns. */
   monotonicNs(): number;
   /**
    * Calls `body` once after `ms` milliseconds. If `keepsAwake` is false, the pending call does not

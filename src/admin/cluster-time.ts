@@ -4,7 +4,7 @@ import { type Admin, quorumViews } from "./admin.js";
 /**
  * Returns the brokers' current time, including skipped time, in ms since 1970. The value is the
  * active controller's own last-caught-up timestamp. Falls back to this machine's time if there is
- * no controller, or the client is not allowed to describe the quorum.
+ * no controller or the client is not authorized to describe the quorum.
  */
 export async function clusterTimeMs(admin: Admin): Promise<number> {
   const hasQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;

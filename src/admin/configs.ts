@@ -5,13 +5,13 @@ import type { BrokerLink } from "./broker-link.js";
 import { ExitCode, Failure } from "./failure.js";
 import type { ConfigEntry } from "./reports.js";
 
-/** Types of resources that have configs, with their numbers in Kafka's protocol. */
+/** Protocol codes of the resource types that have configs. */
 const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;
 export type ResourceType = keyof typeof RESOURCE_TYPES;
 
 export interface Resource {
   readonly type: ResourceType;
-  /** Name of the resource; "" with the type `broker` for the defaults of all brokers. */
+  /** Name of the resource. For the type `broker`, "" means the cluster-wide defaults. */
   readonly name: string;
 }
 
@@ -38,8 +38,8 @@ const RESPONSE_TIMEOUT_MS = 5_000;
 const BROKER_TYPES = new Set<ResourceType>(["broker", "broker-logger"]);
 
 /**
- * Parses `topic/orders`, `broker/1`, `broker` (all) or `group/billing`. Throws a usage `Failure` if
- * `text` is invalid.
+ * Parses `topic/orders`, `broker/1`, `broker` (all brokers) or `group/billing`. Throws a usage
+ * `Failure` if `text` is invalid.
  */
 export function parseResource(text: string): Resource {
   const at = text.indexOf("/");
@@ -130,7 +130,7 @@ export async function alterConfigs(
 }
 
 /**
- * Returns all topics and brokers, and the groups and client metrics subscriptions that have
+ * Returns all topics and brokers, plus any groups and client metrics subscriptions that have
  * configs.
  */
 export async function listConfigResources(admin: Admin): Promise<Resource[]> {

@@ -8,7 +8,10 @@ import { describeTopics } from "./topics.js";
 
 const RESPONSE_TIMEOUT_MS = 30_000;
 
-/** The records to delete: all, those below an offset, or those before a time in ms since 1970. */
+/**
+ * The records to delete: all records, those before an offset, or those before a timestamp (in ms
+ * since 1970).
+ */
 export type DeletionTarget =
   | { readonly kind: "all" }
   | { readonly kind: "offset"; readonly offset: number }

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { EventSource, type EventSourceOptions, type StreamedEvent } from "./event-source.js";
 
 /**
- * Connects an `EventSource` to a server whose responses `serve` writes. `calls` records the calls
+ * Connects an `EventSource` to a server that responds by calling `serve`. `calls` records the calls
  * to the listener.
  */
 async function startStream(

@@ -31,12 +31,12 @@ export interface EventSourceOptions {
   readonly keepsAwake?: boolean;
   /**
    * Returns an id for the broker's current process. A restarted process numbers its events from 1
-   * again, so the source then reads from the beginning.
+   * again, so the source reads from the beginning when the id changes.
    */
   readonly processOf?: () => number | null;
   /**
    * Called before the first event of a connection is delivered. Events are held back until the
-   * promise resolves. If it resolves with false, the source reconnects.
+   * promise resolves. If it resolves to false, the source reconnects.
    */
   readonly admit?: (clock: string) => Promise<boolean>;
 }

@@ -36,7 +36,7 @@ export interface FetchPosition {
 export interface FetchLimits {
   /** Maximum size of the whole response, in bytes. */
   readonly bytes: number;
-  /** Maximum time that the broker waits for records, in ms; 0 to return only available records. */
+  /** Maximum time that the broker waits for records, in ms; 0 to respond immediately. */
   readonly waitMs: number;
   readonly timeoutMs?: number;
   /**
@@ -61,8 +61,8 @@ export interface FetchedPartition {
 }
 
 /**
- * Fetches partitions of a topic from one broker, leader or not. The caller handles errors of
- * individual partitions.
+ * Fetches partitions of a topic from one broker, which need not be their leader. The caller handles
+ * per-partition errors.
  */
 export async function fetchFrom(
   link: BrokerLink,

@@ -1,6 +1,6 @@
 /**
- * Returns `report` with some fields repeated under their former names, because programs that use
- * earlier releases read the former names in JSON output. `names` maps each former name to the
+ * Returns `report` with some fields duplicated under their former names, because programs written
+ * for earlier releases expect those names in the JSON output. `names` maps each former name to the
  * current one.
  */
 export function withFormerNames<T extends object>(report: T, names: Readonly<Record<string, keyof T>>): T {

@@ -22,7 +22,9 @@ export interface GroupMember {
 /** Members and committed offsets of a group, whatever its protocol. */
 export interface GroupDescription {
   readonly state: string;
-  /** Assignment strategy that the members agreed on, or name of the coordinator's assignor. */
+  /**
+   * Name of the assignment strategy that the members agreed on, or of the coordinator's assignor.
+   */
   readonly protocol: string;
   /** Group epoch; null for a classic group, which has generations instead. */
   readonly epoch: number | null;
@@ -60,11 +62,13 @@ export interface GroupPartition extends TopicPartition {
   /** Number of offsets between the committed offset and `end`; null without a committed offset. */
   readonly lag: number | null;
   /**
-   * Id of the member that owns the partition; null if there is none. A share group may have several
-   * owners, whose ids are separated by commas.
+   * Id of the member that owns the partition; null if there is none. In a share group, a partition
+   * may have several owners, whose ids are separated by commas.
    */
   readonly memberId: string | null;
-  /** Ids of the members that own the partition. Only a share group can have several. */
+  /**
+   * Ids of the members that own the partition. Only in a share group can there be more than one.
+   */
   readonly memberIds: readonly string[];
 }
 
@@ -248,8 +252,8 @@ async function withLags(
       if (!all.has(name)) all.set(name, { topic, partition });
     }
   }
-  // Offsets of deleted topics are ignored, because requesting their end offsets would fail for all
-  // topics.
+  // Ignore the offsets of deleted topics, because including those topics would make the request for
+  // end offsets fail for all topics.
   const existing = await existingPartitions(admin, [...all.values()]);
   const ends = await offsetsAt(admin, existing, LATEST);
   return existing

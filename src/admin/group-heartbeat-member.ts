@@ -4,8 +4,9 @@ import type { Admin } from "./admin.js";
 import { callCoordinator } from "./groups.js";
 
 /**
- * Interval between heartbeats, in ms. It is shorter than the interval that the coordinator requests
- * and matches `GroupReader`, so that members of both protocols notice a rebalance equally quickly.
+ * Interval between heartbeats, in ms. It is shorter than the interval that the coordinator
+ * requests. `GroupReader` uses the same value, so that members of both protocols notice a rebalance
+ * equally quickly.
  */
 const HEARTBEAT_MS = 1_000;
 const REBALANCE_TIMEOUT_MS = 60_000;

@@ -93,7 +93,7 @@ function fakeAdmin(fake: FakeCluster): { admin: Admin; requests: string[] } {
   return { admin: found as unknown as Admin, requests };
 }
 
-test("requesting the lags of many groups takes one request per coordinator and one request per leader", async () => {
+test("fetching the lag of many groups takes one request per coordinator and one per leader", async () => {
   const { admin: fake, requests } = fakeAdmin({
     committed: { a: { "t-0": 10, "t-1": 5 }, b: { "t-0": 90 }, c: {} },
     ends: { t: [100, 50] },
@@ -129,7 +129,7 @@ test("the lag of a share group is counted from its start offset", async () => {
   );
 });
 
-test("brokers that support only one group per request get several requests", async () => {
+test("a broker that supports only one group per request gets a request for each group", async () => {
   const wanted = ["a", "b"].map((group) => ({ group, coordinator: 1 }));
   const { admin: fake, requests } = fakeAdmin({
     committed: { a: { "t-0": 1 }, b: { "t-0": 2 } },

@@ -21,9 +21,9 @@ export interface WantedGroup {
 type Offsets = readonly CommittedOffset[];
 
 /**
- * Returns the lag of each of the first groups in `wanted`. Sends one request per coordinator and
- * then one per leader, and requests each partition only once. Omits groups beyond `maxGroups` or
- * beyond the partition limit, but always includes the first group.
+ * Returns the lag of the groups in `wanted`. Sends one request per coordinator and then one per
+ * leader, and requests each partition only once. Omits groups beyond `maxGroups` or beyond the
+ * partition limit, but always includes the first group.
  */
 export async function fetchGroupLags(
   admin: Admin,
@@ -56,8 +56,8 @@ export async function fetchGroupLags(
 }
 
 /**
- * Returns the committed offsets of each group, or the reason if its coordinator did not return
- * them. The groups are in the same order as in `wanted`.
+ * Returns each group's committed offsets, or the reason why its coordinator did not return them.
+ * The groups are in the same order as in `wanted`.
  */
 export async function committedOffsetsByGroup(
   admin: Admin,

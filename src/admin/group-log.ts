@@ -7,7 +7,7 @@ import type { Rebalance } from "./group-rebalance-report.js";
 // Derives a group's last rebalance from the records that its coordinator wrote. Holdfast and Apache
 // Kafka write the same records in the same order.
 
-/** A record of `__consumer_offsets` that concerns a group's members or their assignment. */
+/** A record in `__consumer_offsets` that concerns a group's members or their assignment. */
 type Change = { readonly offset: number; readonly at: number } & (
   | { readonly what: "generation"; readonly value: GroupMetadataValue | null }
   | { readonly what: "epoch"; readonly epoch: number | null; readonly isConsumerGroup: boolean }
@@ -17,7 +17,9 @@ type Change = { readonly offset: number; readonly at: number } & (
   | { readonly what: "regex"; readonly regex: string; readonly exists: boolean }
 );
 
-/** The changes to one group in one batch. A coordinator never splits an operation over batches. */
+/**
+ * The changes to one group in one batch. A coordinator never splits an operation across batches.
+ */
 export interface GroupBatch {
   /** Whether compaction has removed records from the batch. */
   readonly isCompacted: boolean;
@@ -113,8 +115,8 @@ export function findLastRebalance(batches: readonly GroupBatch[]): { last: Rebal
 }
 
 /**
- * Returns the reason for the group epoch bump in the record at `offset`. The operation that bumps
- * the epoch writes the records that show its cause immediately before that record.
+ * Returns the reason for the group epoch bump at `offset`. The records that show the cause
+ * immediately precede the bump, because the same operation writes them.
  */
 function epochCause({ changes }: GroupBatch, offset: number): string {
   const byOffset = new Map(changes.map((change) => [change.offset, change]));

@@ -28,7 +28,7 @@ export interface GroupReadOptions {
   readonly isolation?: Isolation;
   /** Session timeout, in ms. */
   readonly sessionTimeoutMs?: number;
-  /** Interval between metadata refreshes, which find new partitions, in ms. */
+  /** Interval between the metadata refreshes that discover new partitions, in ms. */
   readonly metadataRefreshMs?: number;
   /**
    * Called with the member's partitions when they are assigned, and with an empty list before the
@@ -51,9 +51,9 @@ const KEEPS_MEMBERSHIP: ReadonlySet<MemberRecovery> = new Set(["find-coordinator
 const NO_OFFSETS: ReadonlyMap<number, number> = new Map();
 
 /**
- * Reads a topic as a member of a consumer group, with the classic protocol. The member reads the
- * partitions that it is assigned, and commits delivered records. Before each rebalance, it commits
- * and stops reading. This lets it either revoke all partitions, as `range` and `roundrobin`
+ * Reads a topic as a consumer group member, using the classic protocol. The member reads its
+ * assigned partitions and commits the offsets of delivered records. Before each rebalance, it
+ * commits and stops reading. This lets it either revoke all partitions, as `range` and `roundrobin`
  * require, or keep them, as `cooperative-sticky` does.
  */
 export class GroupReader {
@@ -151,8 +151,8 @@ export class GroupReader {
   ): Promise<boolean> {
     const from = await this.startOffsets(partitions);
     this.nextOffsets = () => from;
-    // Committing the start offsets immediately ensures that a partition's next owner resumes from
-    // them, rather than from a later log end offset.
+    // Commit the starting offsets immediately, so that a partition's next owner resumes from them
+    // rather than from a later log end offset.
     await this.commitAll();
     let wantsMore = true;
     const reader = new RecordReader(this.admin, this.topic, this.ports, {
@@ -342,7 +342,7 @@ export class GroupReader {
 
   /**
    * Retries the commit until the coordinator accepts the offsets or rejects them permanently.
-   * Throws a `Failure` after a timeout.
+   * Throws a `Failure` on timeout.
    */
   private async commitAll(): Promise<void> {
     const deadline = this.admin.runtime.wallMs() + this.admin.retryLimitMs;

@@ -69,7 +69,7 @@ const member = (memberId: string, ...partitions: number[]) => ({
   partitions: partitions.map((partition) => ({ topic: "t", partition })),
 });
 
-test("reading a group's state takes one request per leader and includes partitions without an owner", async () => {
+test("reading a group's progress takes one request per leader and includes unassigned partitions", async () => {
   const { admin, requests } = cluster();
   const members = [member("m1", 0), member("m2", 1)];
   const found = await fetchGroupProgress(admin, [at(0, 40), at(1, 15), at(2, 30)], members, await recordPorts(), 7);

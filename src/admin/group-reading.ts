@@ -16,8 +16,8 @@ import type { PartitionReading } from "./reports.js";
  */
 const PARTITION_BYTES = 32_768;
 /**
- * Maximum number of bytes to fetch per leader. Partitions beyond this limit return only their end
- * offsets. A later round fetches their next record.
+ * Maximum number of bytes to fetch per leader. For partitions beyond this limit, the leader returns
+ * only the end offset, and a later round fetches the next record.
  */
 const RESPONSE_BYTES = 262_144;
 const RESPONSE_TIMEOUT_MS = 4_000;
@@ -31,11 +31,10 @@ interface ReadPartition extends PartitionWithLeader {
 }
 
 /**
- * Returns a group's state in each partition where it has a committed offset or an owner, and in
- * other partitions of the assigned topics. Sends one Fetch per leader, whose response contains the
- * log's bounds and the next unread record. `turn` is any integer and selects the partition that
- * comes first in the request. The order matters because only the first batch is exempt from the
- * size limit.
+ * Returns a group's progress in every partition of its assigned topics, and in any other partition
+ * with a committed offset. Sends one Fetch per leader, whose response contains the log's bounds and
+ * the next unread record. `turn` can be any integer, and selects the partition that comes first in
+ * the request. The order matters because only the first batch is exempt from the size limit.
  */
 export async function fetchGroupProgress(
   admin: Admin,

@@ -46,7 +46,10 @@ async function search(operations: readonly (readonly CoordinatorRecord[])[], err
   return { ...(await findRebalance(admin, "g", ports)), fetchedBytes };
 }
 
-/** Returns the record of a classic generation. A member is "ID" or "ID/INSTANCE". */
+/**
+ * Returns the record of a classic group's generation. Each member is given as "ID" or
+ * "ID/INSTANCE".
+ */
 function generation(number: number, ...members: string[]): CoordinatorRecord {
   const none = new Uint8Array(0);
   return record(GroupRecords.GroupMetadata, { group: "g" }, 3, {
@@ -66,7 +69,7 @@ const epoch = (number: number, group = "g") => groupEpochRecord(group, number, "
 const traffic = (count: number) =>
   new Array(count).fill(new Array(100).fill(memberRecord("other", newMember("m".repeat(1000)))));
 
-test("the cause of a classic rebalance is the difference between two generations", async () => {
+test("the cause of a classic rebalance is derived from the difference between two generations", async () => {
   const lastOf = async (...records: CoordinatorRecord[]) => (await search(records.map((each) => [each]))).last;
   assert.deepEqual(await lastOf(generation(1, "a")), { at: 1, cause: "a joined", generation: 0 });
   const changed = await lastOf(generation(1, "a", "b"), generation(2, "b", "c", "d", "e", "f"));
@@ -79,7 +82,7 @@ test("the cause of a classic rebalance is the difference between two generations
   assert.equal((await search([[epoch(4)], converted])).last?.cause, "the group changed to the classic protocol");
 });
 
-test("the cause of a new group epoch is the preceding change in the same batch", async () => {
+test("the cause of a group epoch bump is derived from the preceding change in the same batch", async () => {
   const causeOf = async (...operations: CoordinatorRecord[][]) => (await search(operations)).last?.cause;
   const removals = [...memberTombstones("g", "a"), ...memberTombstones("g", "b")];
   assert.equal(await causeOf([...removals, epoch(3)], [epoch(9, "other")]), "a, b left or were removed");
@@ -87,7 +90,7 @@ test("the cause of a new group epoch is the preceding change in the same batch",
   assert.equal(await causeOf([memberRecord("g", newMember("a"))], [epoch(3)]), "the partitions of its topics changed");
 });
 
-test("the search for a rebalance skips unrelated records, up to a limit of a few megabytes", async () => {
+test("the search for a rebalance skips up to a few megabytes of unrelated records", async () => {
   const near = await search([[generation(1, "a")], ...traffic(12), [generation(2)], ...traffic(12)]);
   assert.deepEqual(near.last, { at: 14, cause: "a left or was removed", generation: 1 });
   const far = await search([[generation(1, "a")], ...traffic(100)]);
@@ -96,7 +99,7 @@ test("the search for a rebalance skips unrelated records, up to a limit of a few
   assert.ok(far.fetchedBytes < 6_000_000, `${far.fetchedBytes} bytes`);
 });
 
-test("a log that the client is not allowed to read is reported as a problem", async () => {
+test("missing permission to read the log is reported as a problem", async () => {
   const { last, problem } = await search([[generation(1, "a")]], ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   assert.equal(last, null);
   assert.match(problem ?? "", /__consumer_offsets-0.*TOPIC_AUTHORIZATION_FAILED/);

@@ -16,7 +16,10 @@ import type { RecordPorts } from "./record-sender.js";
  */
 const MAX_SEARCH_BYTES = 4 * 1024 * 1024;
 const FETCH_BYTES = 256 * 1024;
-/** Number of offsets in the newest range of the log. Each earlier range is twice as long. */
+/**
+ * Number of offsets in the first range to search, at the end of the log. The size doubles with each
+ * further range.
+ */
 const FIRST_RANGE = 512;
 /** Size of a batch's offset and length fields, in bytes. */
 const BATCH_PREFIX_BYTES = 12;

@@ -10,8 +10,8 @@ import { THIS_PROCESS } from "./this-process.js";
 const { NONE, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE } = ErrorCode;
 
 /**
- * Simulates two brokers. The group's coordinator alternates between them, and it responds to each
- * change with the next code in `errors`.
+ * Simulates two brokers that take turns as the group's coordinator. The coordinator responds to
+ * each change with the next code in `errors`.
  */
 function movingCoordinator(errors: number[]): { admin: Admin; brokerIds: number[] } {
   const brokerIds: number[] = [];

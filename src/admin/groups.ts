@@ -181,7 +181,10 @@ export async function requestDeletion(link: BrokerLink, groups: readonly string[
   return new Map(results.map(({ groupId, errorCode }) => [groupId, errorCode]));
 }
 
-/** Deletes a group's committed offsets in partitions of one topic; null means all partitions. */
+/**
+ * Deletes a group's committed offsets for the given partitions of a topic, or for all its
+ * partitions if `partitions` is null.
+ */
 export async function deleteOffsets(
   admin: Admin,
   group: string,
@@ -203,13 +206,13 @@ export async function deleteOffsets(
   return wanted.map(({ partition }) => partition);
 }
 
-/** Types of coordinators, with their numbers in Kafka's protocol. */
+/** Protocol codes of the coordinator types. */
 const COORDINATOR_TYPES = { group: 0, transaction: 1 } as const;
 type CoordinatorType = keyof typeof COORDINATOR_TYPES;
 
 /**
- * Returns the coordinator of a group or transactional id. Waits if the coordinator's topic is being
- * created, or its leader is changing.
+ * Returns the coordinator of a group or transactional id. Waits while the internal topic is being
+ * created or its leader is changing.
  */
 export async function coordinatorOf(
   admin: Admin,
@@ -241,8 +244,8 @@ export async function findCoordinator(
 }
 
 /**
- * Returns whether the error means that the coordinator is loading, is not available yet or has
- * moved.
+ * Returns whether the error means that the coordinator is loading, has moved or is not yet
+ * available.
  */
 function isCoordinatorUnavailable(errorCode: number): boolean {
   return (
@@ -300,7 +303,7 @@ async function treatSilenceAsUnavailable<R>(send: () => Promise<CoordinatorReply
   }
 }
 
-/** Calls `send` again while it returns a temporary error. Throws a `Failure` for other errors. */
+/** Retries `send` as long as it returns a temporary error. Throws a `Failure` for other errors. */
 export async function retry<R>(
   admin: Admin,
   what: string,

@@ -15,8 +15,8 @@ export interface LogDirectory {
     readonly partition: number;
     readonly bytes: number;
     /**
-     * Whether this is a future replica, which replaces the log in another of the broker's
-     * directories once it has caught up.
+     * Whether this is a future replica. Once it has caught up, a future replica replaces the
+     * current log in another of the broker's directories.
      */
     readonly isFuture: boolean;
   }[];

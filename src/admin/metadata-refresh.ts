@@ -1,5 +1,5 @@
 /**
- * Interval at which readers and producers refresh metadata to find new partitions, new leaders and
- * recreated topics, in ms.
+ * Metadata refresh interval, in ms. Readers and producers refresh metadata to discover new
+ * partitions, new leaders and recreated topics.
  */
 export const METADATA_REFRESH_MS = 5_000;

@@ -10,10 +10,10 @@ export interface MetadataView {
 type Partition = MetadataResponse["topics"][number]["partitions"][number];
 
 /**
- * Returns the newest of several brokers' metadata. An isolated broker keeps returning outdated
- * metadata that lists the other brokers, although they no longer list it. This function therefore
- * uses the response of the broker that most responses list, or of the first such broker if there is
- * a tie. For each partition, the result contains the leader with the highest leader epoch.
+ * Returns the newest of several brokers' metadata responses. An isolated broker keeps returning
+ * outdated metadata that lists the other brokers, although they no longer list it. This function
+ * therefore uses the response of the broker that is listed most often, or the first such response
+ * in a tie. For each partition, the result contains the leader with the highest leader epoch.
  */
 export function newestMetadata<V extends MetadataView>(views: readonly V[]): V {
   const brokers = views.flatMap(({ response }) => response.brokers);

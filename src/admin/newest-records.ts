@@ -83,8 +83,8 @@ export async function newestRecords(
   };
   const newest: ReadRecord[] = [];
   while (newest.length < count) {
-    // The newest remaining record is only known once every partition has a record to compare, or
-    // has been read to its start.
+    // The newest remaining record is known only once every partition either has a record to compare
+    // or has been read back to its start.
     const incomplete = cursors.filter(({ records, readFrom, start }) => records.length === 0 && readFrom > start);
     if (incomplete.length > 0) {
       await read(incomplete);
@@ -98,8 +98,7 @@ export async function newestRecords(
 }
 
 /**
- * Returns the partition whose last record has the highest timestamp; null if no partition has a
- * record.
+ * Returns the cursor whose last record has the highest timestamp; null if no cursor has a record.
  */
 function cursorWithNewestRecord(cursors: readonly BackwardCursor[]): BackwardCursor | null {
   let found: BackwardCursor | null = null;

@@ -19,8 +19,8 @@ const RESPONSE_TIMEOUT_MS = 4_000;
 
 /**
  * Returns the first offset at or after a timestamp in each partition, or −1 if there is no such
- * record. The timestamp may also be EARLIEST or LATEST. Waits while a partition has no leader. With
- * `read_committed`, LATEST is the last stable offset.
+ * record. The timestamp may also be EARLIEST or LATEST. With `read_committed`, LATEST is the last
+ * stable offset. Waits while a partition has no leader.
  */
 export async function offsetsAt(
   admin: Admin,

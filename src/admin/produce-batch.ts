@@ -89,7 +89,7 @@ export async function produceUnacknowledged(
   await link.call(Apis.ApiVersions, {}, ACK_TIMEOUT_MS, 0);
 }
 
-/** Returns the reason why a batch was rejected, with Kafka's message and error name. */
+/** Returns the reason why a batch was rejected, including Kafka's message and error name. */
 export function rejectionReason({ errorCode, errorMessage: text }: ProduceResult): string {
   return `${text || errorMessage(errorCode)} (${errorName(errorCode)})`;
 }

@@ -18,8 +18,8 @@ export interface ReadinessOptions {
 const POLL_MS = 10;
 
 /**
- * Waits until every broker lists all brokers as unfenced. Returns null, or a description of what
- * was missing at the deadline.
+ * Waits until every broker lists all brokers as unfenced. Returns null on success, or a description
+ * of what was still missing at the deadline.
  */
 export async function waitForBrokers(addresses: readonly Address[], watch: ReadinessOptions): Promise<string | null> {
   const problems = await Promise.all(addresses.map((address) => waitForBroker(address, addresses.length, watch)));
@@ -53,9 +53,9 @@ async function waitForBroker(address: Address, count: number, watch: ReadinessOp
 
 /**
  * Creates missing topics, and waits until all brokers see each topic with its leaders and all
- * replicas in sync. Existing topics are not changed. `report` is called for each existing topic
- * whose number of partitions or replicas differs. Returns null, or a description of what was
- * missing at the deadline.
+ * replicas in sync. Existing topics are not changed, but `report` is called for each one whose
+ * partition count or replication factor differs from the requested value. Returns null on success,
+ * or a description of what was still missing at the deadline.
  */
 export async function waitForTopics(
   addresses: readonly Address[],

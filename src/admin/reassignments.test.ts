@@ -10,7 +10,7 @@ test("the replicas of a balanced topic do not move", () => {
   assert.deepEqual(spreadReplicas(partitions, [1, 2, 3], null), partitions);
 });
 
-test("a new broker gets its share of replicas, and a removed broker keeps none", () => {
+test("a new broker gets its share of replicas, and a removed broker is left with none", () => {
   const partitions = [at(0, 1, 2), at(1, 2, 1), at(2, 1, 2), at(3, 2, 1)];
   const grown = spreadReplicas(partitions, [1, 2, 3, 4], null).flatMap(({ replicas }) => replicas);
   assert.deepEqual(

@@ -57,7 +57,7 @@ export function spreadReplicas(
   });
 }
 
-/** Starts moving replicas. Old replicas are only removed once the new ones have all records. */
+/** Starts a reassignment. Old replicas are removed only after the new ones have caught up. */
 export async function reassign(admin: Admin, topic: string, placements: readonly Placement[]): Promise<void> {
   await alter(
     admin,
@@ -90,14 +90,15 @@ async function alter(
   const request = { topics: [{ name, partitions }], timeoutMs: DECISION_TIMEOUT_MS };
   const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
   throwIfError(response.errorCode, response.errorMessage, `The replicas of ${name} were not moved`);
-  // A reassignment that was completed in the meantime cannot be cancelled, which is not an error.
+  // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
+  // error.
   for (const topic of response.responses)
     for (const { partitionIndex, errorCode, errorMessage } of topic.partitions)
       if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
         throwIfError(errorCode, errorMessage, `The replicas of ${name}-${partitionIndex} were not moved`);
 }
 
-/** Returns the reassignments of a topic that are in progress. */
+/** Returns a topic's ongoing reassignments. */
 export async function fetchReassignments(admin: Admin, topic: string): Promise<Reassignment[]> {
   const [{ partitions }] = await describeTopics(admin, [topic]);
   const link = await admin.anyWithController();

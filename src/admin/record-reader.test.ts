@@ -10,7 +10,7 @@ import { recordPorts } from "./record-ports.js";
 import { RecordReader } from "./record-reader.js";
 import { THIS_PROCESS } from "./this-process.js";
 
-test("a reader that does not follow the log stops if an unclean leader election discarded the last records", async () => {
+test("a reader without `follow` stops if an unclean leader election has discarded the last records", async () => {
   const ports = await recordPorts();
   const value = new Uint8Array(1);
   const records = buildBatch({ timestamp: 1 }, new Array(4).fill({ key: null, value }), ports);

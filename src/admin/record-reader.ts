@@ -27,7 +27,7 @@ interface ReadPosition {
   readonly partition: number;
   /** Next offset to read. */
   offset: number;
-  /** Offset at which to stop; ignored by a reader that follows the log. */
+  /** Offset at which to stop; ignored if `follow` is set. */
   end: number;
   leader: number;
 }
@@ -48,8 +48,8 @@ export interface ReadOptions {
   /** Returns whether to stop. Called between fetches. */
   readonly stop?: () => boolean;
   /**
-   * Whether to wait for new records at the end of the log. Otherwise, the reader stops where the
-   * log ended when it started.
+   * Whether to wait for new records at the end of the log. If false, the reader stops at the end
+   * offsets that it found on startup.
    */
   readonly follow: boolean;
   /**
@@ -58,8 +58,8 @@ export interface ReadOptions {
    */
   readonly isolation?: Isolation;
   /**
-   * Interval between metadata refreshes, which find new partitions, new leaders and a recreated
-   * topic, in ms.
+   * Interval between metadata refreshes, in ms. A refresh detects new partitions, new leaders and a
+   * recreated topic.
    */
   readonly metadataRefreshMs?: number;
 }
@@ -85,8 +85,8 @@ export async function existingTopic(admin: Admin, name: string) {
 
 /**
  * Reads a topic without a consumer group. If a leader fails, the reader switches to the new leader.
- * A reader that follows the log also reads new partitions from their oldest record. If the topic is
- * deleted and recreated, it continues with the new topic.
+ * With `follow`, it also reads new partitions from their oldest record, and continues with the new
+ * topic if the topic is deleted and recreated.
  */
 export class RecordReader {
   private readonly admin: Admin;
@@ -122,7 +122,7 @@ export class RecordReader {
 
   /**
    * Calls `onRecord` for each record, in offset order within each partition. Stops when `onRecord`
-   * returns false or, unless the reader follows the log, at the end offsets.
+   * returns false. Without `follow`, also stops at the end offsets.
    */
   async read(onRecord: (record: ReadRecord) => boolean): Promise<void> {
     const { follow, stop, metadataRefreshMs = METADATA_REFRESH_MS } = this.options;
@@ -152,8 +152,8 @@ export class RecordReader {
   }
 
   /**
-   * Lowers the end offsets of partitions whose log became shorter in an unclean leader election.
-   * Otherwise the reader would wait for lost records.
+   * Lowers the end offsets of partitions whose log was truncated by an unclean leader election.
+   * Otherwise, the reader would wait for lost records.
    */
   private async clampEndOffsets(result: readonly FetchedBatches[]): Promise<void> {
     for (const { position } of result) {
@@ -326,9 +326,8 @@ export class RecordReader {
   }
 
   /**
-   * Continues with the topic that replaced a deleted one, from its oldest records. A reader that
-   * does not follow the log throws a `Failure` instead, because the records up to its end offsets
-   * are lost.
+   * Switches to the recreated topic, starting at its oldest records. Without `follow`, throws a
+   * `Failure` instead, because the records that the reader was meant to read are lost.
    */
   private restart(topicId: string): void {
     if (!this.options.follow)

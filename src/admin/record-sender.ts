@@ -33,7 +33,7 @@ const DELIVERY_TIMEOUT_MS = 60_000;
 const RETRY_PAUSE_MS = 2;
 const MAX_RETRY_PAUSE_MS = 20;
 const MAX_BATCH_BYTES = 512 * 1024;
-/** Time for which a batch must keep failing before the problem is reported, in ms. */
+/** How long a batch must keep failing before the problem is reported, in ms. */
 const REPORT_PROBLEM_AFTER_MS = 500;
 
 const TOO_LARGE: ReadonlySet<number> = new Set([ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE]);
@@ -49,7 +49,9 @@ export interface SenderOptions {
    * `acks`.
    */
   readonly transaction?: ProducerTransaction;
-  /** Interval between metadata refreshes, which find new partitions and new leaders, in ms. */
+  /**
+   * Interval between metadata refreshes, in ms. A refresh detects new partitions and new leaders.
+   */
   readonly metadataRefreshMs?: number;
   /**
    * Called with the reason, at most once per batch, if a batch is retried for longer than
@@ -118,7 +120,7 @@ export class RecordSender {
     return this.leaders.length;
   }
 
-  /** Number of replicas of the first partition, as of the last leader lookup. */
+  /** Returns the number of replicas of the first partition, as of the last leader lookup. */
   get replicationFactor(): number {
     return this.replicas;
   }
@@ -268,7 +270,8 @@ export class RecordSender {
   }
 
   /**
-   * Waits until the partition `needed` has a leader or, if none is given, until all partitions do.
+   * Waits until partition `needed` has a leader. If `needed` is not given, waits for all
+   * partitions.
    */
   private async findLeaders(
     create: boolean,

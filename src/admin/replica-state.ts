@@ -31,8 +31,8 @@ export async function fetchReplicaEndOffset(
 }
 
 /**
- * Returns the eligible leader replicas (ELR) of a partition, which are not in sync but have all
- * committed records. Empty if the brokers do not support the request.
+ * Returns a partition's eligible leader replicas (ELR), which are outside the ISR but have all
+ * committed records. The list is empty if the brokers do not support the request.
  */
 export async function fetchEligibleReplicas(
   admin: Admin,

@@ -1,5 +1,5 @@
-// Types of the reports about a cluster. This file has no code and no imports, so that the console's
-// pages can use it.
+// Types for cluster reports. This file has no code and no imports, so that the console's pages can
+// use it.
 
 export interface ClusterStatus {
   readonly clusterId: string;
@@ -98,7 +98,7 @@ export interface ElectionPlan {
   readonly elects: number | null;
   /** Log end offset of the elected broker, for an unclean election; null if unknown. */
   readonly logEnd: number | null;
-  /** Ids of brokers with acknowledged records that the election would discard. */
+  /** Ids of the brokers that hold acknowledged records that the election would discard. */
   readonly givenUp: readonly number[];
   /** Description of the effect, including lost records. */
   readonly says: string;
@@ -109,7 +109,7 @@ export interface ConfigEntry {
   readonly name: string;
   /** Value of the config; null if it is secret or not set. */
   readonly value: string | null;
-  /** Source of the value, as a number in Kafka's protocol. */
+  /** Protocol code of the value's source. */
   readonly source: number;
   readonly readOnly: boolean;
   readonly sensitive: boolean;
@@ -118,7 +118,7 @@ export interface ConfigEntry {
   readonly documentation: string;
 }
 
-/** A group's total lag in all partitions with a committed offset. */
+/** A group's total lag across all partitions with a committed offset. */
 export interface GroupLag {
   readonly group: string;
   /** Sum of the lags in partitions whose leaders respond. */
@@ -139,11 +139,13 @@ export interface PartitionReading {
   readonly end: number;
   readonly start: number;
   /**
-   * Lag; −1 if no leader responds or the group has committed no offset (then `committed` is −1
-   * too).
+   * Lag; −1 if no leader responds or the group has no committed offset. In the latter case,
+   * `committed` is also −1.
    */
   readonly lag: number;
-  /** Ids of the members that own the partition. Only a share group can have several. */
+  /**
+   * Ids of the members that own the partition. Only in a share group can there be more than one.
+   */
   readonly owners: readonly string[];
   /**
    * Offset and timestamp (in ms) of the first uncommitted record; null if there is none or it was
@@ -155,7 +157,7 @@ export interface PartitionReading {
 /** Statistics about a topic, for the console's topic list. */
 export interface TopicFigures {
   readonly name: string;
-  /** Number of offsets between the start and end of the logs of all partitions; −1 if unknown. */
+  /** Sum of end offset minus start offset over all partitions; −1 if unknown. */
   readonly records: number;
   /** Total size of the leaders' logs, in bytes; −1 if unknown. */
   readonly bytes: number;
@@ -175,7 +177,7 @@ export interface TopicGroup {
   readonly partitions: number;
 }
 
-/** A partition whose replicas are being moved. */
+/** A partition whose replicas are being reassigned. */
 export interface Reassignment {
   readonly topic: string;
   readonly partition: number;
@@ -236,8 +238,8 @@ export interface TransactionReport {
   readonly producerId: number;
   readonly producerEpoch: number;
   /**
-   * Time at which the transaction started, in ms since 1970. For a hanging transaction, the time of
-   * its last write.
+   * Time at which the transaction started, in ms since 1970. For a hanging transaction, this is the
+   * time of its last write.
    */
   readonly since: number | null;
   /**
@@ -268,7 +270,7 @@ export interface TransactionsReport {
   readonly transactions: readonly TransactionReport[];
   /** Number of unfinished transactions that were omitted from `transactions`. */
   readonly more: number;
-  /** Partitions whose leader did not report its producers, with the reason. */
+  /** Partitions whose leader did not report its producers, each with the reason. */
   readonly unreportedPartitions: readonly string[];
 }
 

@@ -14,7 +14,7 @@ const HEALTHY = {
   lost: [],
 };
 
-test("the health line names missing brokers, why they exited, and brokers that have not caught up", () => {
+test("the health line lists missing brokers with their exit reasons, as well as lagging brokers", () => {
   assert.equal(healthLine(HEALTHY), "All 3 brokers are up; all 4 partitions have their full ISR.");
   assert.equal(
     healthLine({ ...HEALTHY, underReplicated: ["a-0"], missing: new Map([[3, "SIGKILL"]]) }),
@@ -42,7 +42,7 @@ test("the health line uses the singular for one broker with one partition", () =
   );
 });
 
-test("the health line begins with lost acknowledged records, even if the cluster is healthy again", () => {
+test("the health line reports the loss of acknowledged records first, even after the cluster recovers", () => {
   assert.equal(
     healthLine({ ...HEALTHY, lost: ["a-0"] }),
     "Acknowledged records of a-0 are lost: the disk with their only complete replica was wiped. " +

@@ -11,9 +11,8 @@ const FIRST_VERSION_WITH_FENCED = 2;
 
 /**
  * Returns the state of a cluster. `down` contains the brokers that the caller knows to be down,
- * each with the reason why its process exited ("" if unknown). `losses` are records that were lost
- * with wiped disks, as the supervisor reports them. Each loss is reported until the topic is
- * deleted.
+ * each with the reason why its process exited ("" if unknown). `losses` lists the data lost to disk
+ * wipes, as reported by the supervisor. Each loss is reported until its topic is deleted.
  */
 export async function clusterStatus(
   admin: Admin,
@@ -134,7 +133,7 @@ async function fencedBrokers(admin: Admin): Promise<number[]> {
 }
 
 /**
- * Returns whether the cluster has a controller. Also returns true if the brokers are too old to
+ * Returns whether the cluster has a controller. Assumes that it does if the brokers are too old to
  * report this.
  */
 export async function hasController(admin: Admin): Promise<boolean> {

@@ -8,7 +8,7 @@ import type { ClientRuntime } from "./client-runtime.js";
 
 let network: Network | null = null;
 
-/** The real network, clocks and random numbers of this process. */
+/** The client runtime of this process, with the real network, clocks and random numbers. */
 export const THIS_PROCESS: ClientRuntime = {
   get network() {
     if (network === null) {

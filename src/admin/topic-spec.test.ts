@@ -6,7 +6,7 @@ import { parseTopicSpec } from "./topic-spec.js";
 
 const isUsageFailure = (error: unknown): boolean => error instanceof Failure && error.exitCode === ExitCode.usage;
 
-test("a topic argument has a name, and optionally partitions and a replication factor", () => {
+test("a topic argument consists of a name, an optional partition count and an optional replication factor", () => {
   assert.deepEqual(parseTopicSpec("orders"), { name: "orders", partitions: null, replicationFactor: null });
   assert.deepEqual(parseTopicSpec("orders:6"), { name: "orders", partitions: 6, replicationFactor: null });
   assert.deepEqual(parseTopicSpec("o.r_d-1:6:3"), { name: "o.r_d-1", partitions: 6, replicationFactor: 3 });
@@ -34,7 +34,7 @@ for (const invalid of [
   });
 }
 
-test("addresses are HOST:PORT, comma-separated, with IPv6 hosts in brackets", () => {
+test("addresses are parsed as comma-separated HOST:PORT pairs, with IPv6 hosts in brackets", () => {
   assert.deepEqual(parseBootstrapServers("a:1, [::1]:9092,"), [
     { host: "a", port: 1 },
     { host: "::1", port: 9092 },

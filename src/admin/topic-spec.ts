@@ -17,8 +17,8 @@ export function isTopicName(text: string): boolean {
 export const TOPIC_NAMES = '1 to 249 letters, digits, ".", "_" and "-"';
 
 /**
- * Parses `NAME[:PARTITIONS[:REPLICATION-FACTOR]]`. Throws a usage `Failure` that begins with
- * `source`, such as the name of the option.
+ * Parses `NAME[:PARTITIONS[:REPLICATION-FACTOR]]`. If `text` is invalid, throws a usage `Failure`
+ * whose message begins with `source`, such as the option's name.
  */
 export function parseTopicSpec(text: string, source = "The topic"): TopicSpec {
   const invalid = (why: string) => invalidSpec(source, text, why);

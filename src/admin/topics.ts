@@ -12,7 +12,10 @@ import type { TopicSpec } from "./topic-spec.js";
 const CONTROLLER_TIMEOUT_MS = 30_000;
 const RESPONSE_TIMEOUT_MS = CONTROLLER_TIMEOUT_MS + 5_000;
 
-/** Describes topics; null means all. Throws a `Failure` if a topic does not exist. */
+/**
+ * Describes the named topics, or all topics if `names` is null. Throws a `Failure` if a topic does
+ * not exist.
+ */
 export async function describeTopics(admin: Admin, names: readonly string[] | null): Promise<TopicReport[]> {
   const { topics } = await admin.metadata(names);
   return topics

@@ -91,7 +91,8 @@ export interface PartitionTrace {
   readonly replicas: readonly ReplicaTrace[];
   /**
    * Storage step after which a replica acknowledges a record; null if no record is traced or the
-   * brokers do not report this. (Apache Kafka acknowledges records after writing them to memory.)
+   * brokers do not report the step. (Apache Kafka acknowledges records after writing them to
+   * memory.)
    */
   readonly ackAfter: "write" | "fsync" | null;
   readonly batch: BatchTrace | null;

@@ -79,7 +79,7 @@ function hangingReport(each: OpenTransaction, waiting: ReadonlyMap<OpenTransacti
   return { ...ownerless, producerId, producerEpoch, since: lastWrite, partitions };
 }
 
-/** Returns the number of offsets that each transaction withholds from read_committed consumers. */
+/** Returns the number of offsets that each transaction holds back from read_committed consumers. */
 async function countWithheldOffsets(
   admin: Admin,
   open: readonly OpenTransaction[],

@@ -23,7 +23,7 @@ export interface TransactionDescription extends TransactionListing {
   readonly startedAt: number | null;
   /**
    * Partitions that still need the transaction's marker. `startOffset` is the transaction's first
-   * offset in the partition; null if it has written nothing.
+   * offset in the partition, or null if the transaction has written nothing there.
    */
   readonly partitions: readonly (TopicPartition & { readonly startOffset: number | null })[];
 }
@@ -91,9 +91,9 @@ export async function describeTransaction(admin: Admin, transactionalId: string)
 }
 
 /**
- * Returns hanging transactions. These are open in a partition, but no coordinator will end them,
- * and they have written nothing for longer than the maximum transaction timeout.
- * `unreportedPartitions` are partitions whose leader did not report its producers.
+ * Returns hanging transactions. A transaction is hanging if it is open in a partition, no
+ * coordinator will end it, and it has written nothing for longer than the maximum transaction
+ * timeout. `unreportedPartitions` lists the partitions whose leader did not report its producers.
  */
 export async function hangingTransactions(
   admin: Admin,
@@ -114,7 +114,7 @@ export async function olderThanMaxTimeout(admin: Admin): Promise<(open: OpenTran
 }
 
 /**
- * Aborts a hanging transaction that starts at `startOffset`, by writing an abort marker to the
+ * Aborts the hanging transaction that starts at `startOffset` by writing an abort marker to the
  * partition.
  */
 export async function abortHanging(
@@ -161,7 +161,7 @@ async function findOpenTransaction(
   admin: Admin,
   place: TopicPartition & { readonly startOffset: number },
 ): Promise<OpenTransaction> {
-  // Throws an error that names the topic or partition if it does not exist.
+  // If the topic or partition does not exist, this call throws an error that names it.
   await leaderOf(admin, place);
   const { open, unreportedPartitions } = await openTransactions(admin, [place]);
   if (unreportedPartitions.length > 0)
@@ -192,8 +192,8 @@ async function leaderOf(admin: Admin, { topic, partition }: TopicPartition): Pro
 }
 
 /**
- * Returns the open transactions in these partitions, as their leaders report them; null means all
- * partitions.
+ * Returns the open transactions in the given partitions (all partitions if null), as reported by
+ * their leaders.
  */
 export async function openTransactions(
   admin: Admin,

@@ -18,7 +18,7 @@ import { reportTransactions } from "./transaction-report.js";
 
 const FETCH_BYTES = 1024 * 1024;
 /**
- * Time for which to watch a group if nothing else explains the missing record, in ms. Kafka's Java
+ * How long to watch a group if nothing else explains the missing record, in ms. Kafka's Java
  * consumer commits every 5 s by default.
  */
 export const WATCH_MS = 6_000;
@@ -258,8 +258,8 @@ class Investigation {
   }
 
   /**
-   * Returns advice if a fetch from `position` contains only batches that compaction emptied, which
-   * kafkajs refetches endlessly. Returns null otherwise.
+   * Returns advice if a fetch from `position` contains only batches emptied by compaction, because
+   * kafkajs refetches such batches endlessly. Returns null otherwise.
    */
   private async describeEmptyBatch(position: number): Promise<string | null> {
     if (position < this.start) return null;

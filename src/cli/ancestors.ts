@@ -38,9 +38,9 @@ function readFromPs(pid: number): Ancestor | null {
 
 /**
  * Returns whether `parent` adopted `child` after the child's original parent exited. A process
- * starts in the session of its parent or creates its own, so a child in any other session was
- * adopted. An adoption within one session, as in a container, is not detected. If the sessions are
- * unknown, all children of process 1 count as adopted.
+ * either inherits its parent's session or creates its own, so a child in any other session must
+ * have been adopted. An adoption within one session, as in a container, is not detected. If the
+ * sessions are unknown, all children of process 1 count as adopted.
  */
 export function hasAdopted(parent: Ancestor, child: Pick<Ancestor, "pid" | "session">): boolean {
   if (parent.session === null || child.session === null) return parent.pid === 1;

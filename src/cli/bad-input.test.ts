@@ -244,8 +244,8 @@ const NAMES = [""];
 const PORTS = [...NUMBERS, "65536"];
 
 /**
- * Invalid values for each option, or for an option of one command. A string in place of the list
- * explains why every value is valid, or where the option is tested.
+ * Invalid values, keyed by option or by command and option. A string in place of the list explains
+ * why every value is valid, or where the option is tested.
  */
 const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--brokers": [...NUMBERS, "0", "10"],
@@ -329,7 +329,7 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--initial-controllers": "like --cluster-id",
 };
 
-/** Additional options without which a command fails before it checks the tested option. */
+/** Additional options that a command needs in order to get as far as checking the tested option. */
 const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   "group reset --topic": ["--to-earliest"],
   "group reset --to-datetime": ["--all-topics"],
@@ -341,7 +341,7 @@ const REQUIRED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   "consume --assignor": ["--group", "g"],
 };
 
-test("every option rejects invalid values and describes valid ones", async () => {
+test("every option rejects invalid values with a message that describes the valid ones", async () => {
   const failures: string[] = [];
   let count = 0;
   for (const line of await commandLines()) {
@@ -499,7 +499,7 @@ const INVALID_VARIABLES: readonly (readonly [
   [{ KAFKA_BROKERS: "localhost:0" }, ["env"], /KAFKA_BROKERS localhost:0/],
 ];
 
-test("a misspelled environment variable is reported", async () => {
+test("a misspelled environment variable name is reported", async () => {
   const misspelled = { HOLDFAST_BROKER: "5", HOLDFAST_LOG_LEVEL: "warn" };
   await assertRejectedWith(
     misspelled,

@@ -42,7 +42,7 @@ export function securityLines(security: ClusterSecurity): string[] {
     "",
     "  For librdkafka:",
     "",
-    // Unlike Java's properties files, the files of librdkafka's tools have no escapes.
+    // Unlike Java properties files, librdkafka's config files have no escape sequences.
     ...Object.entries(librdkafka).map(([name, value]) => indented(`${name}=${value}`)),
     "",
     "  For kafkajs:",

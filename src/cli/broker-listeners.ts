@@ -4,7 +4,8 @@ import type { ClusterChoice } from "./options.js";
 
 export interface ListenerSelection extends ClusterChoice {
   /**
-   * HTTP addresses (`HOST:PORT,…`) to use instead of those of a cluster that `holdfast up` runs.
+   * HTTP addresses (`HOST:PORT,…`) to use instead of the addresses of a cluster started by
+   * `holdfast up`.
    */
   readonly http?: string;
   /** Id of the only broker to read events from; undefined for all brokers. */
@@ -18,8 +19,8 @@ export async function brokerListeners(options: ListenerSelection): Promise<HttpA
       import("../admin/addresses.js"),
       import("../admin/clock-probe.js"),
     ]);
-    // Each broker returns its id. If a broker does not respond, its position in the list is used
-    // instead.
+    // Each broker reports its own id. If a broker does not respond, its position in the list serves
+    // as its id.
     return Promise.all(
       parseBootstrapServers(options.http).map(async ({ host, port }, index) => {
         const reading = await probeClock({ host, port }, 1);

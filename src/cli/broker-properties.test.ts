@@ -53,7 +53,7 @@ num.partitions=1
 log.retention.hours=168
 `;
 
-test("per-node properties that the cluster sets itself are ignored with one warning", async () => {
+test("per-node properties that the cluster sets itself are ignored with a single warning", async () => {
   const { properties, notes } = await read(SHIPPED);
   assert.deepEqual(properties, { "num.partitions": "1", "log.retention.hours": "168" });
   assert.equal(notes.length, 1);
@@ -63,12 +63,12 @@ test("per-node properties that the cluster sets itself are ignored with one warn
   assert.deepEqual(kept.notes, ["Ignored: log.dirs. The data is kept in ./data."]);
 });
 
-test("invalid values in a file are rejected, and so are --set properties that the cluster sets itself", async () => {
+test("an invalid value in a file is rejected, and so is --set for a reserved property", async () => {
   await assert.rejects(read(null, {}, { set: ["node.id=7"] }), /--set node\.id=7: the cluster sets node\.id itself/);
   await assert.rejects(read("\nnum.partitions=many\n"), /--config .*: num\.partitions=many \(line 2\): it must be/);
 });
 
-test("unknown and invalid environment variables are ignored with one warning", async () => {
+test("unknown and invalid environment variables are ignored with a single warning", async () => {
   const { properties, notes } = await read(null, {
     KAFKA_COMPRESSION_TYPE: "none",
     KAFKA_TOPIC: "orders",
@@ -86,7 +86,7 @@ test("unknown and invalid environment variables are ignored with one warning", a
   assert.doesNotMatch(notes[0], /s3cret/);
 });
 
-test("the warning summarizes environment variables that are meant for a node in a container", async () => {
+test("the warning summarizes environment variables meant for a containerized node", async () => {
   const { properties, notes } = await read(null, { KAFKA_NODE_ID: "1", KAFKA_LISTENERS: "PLAINTEXT://:9092" });
   assert.deepEqual(properties, {});
   assert.equal(notes.length, 1);
@@ -98,7 +98,7 @@ test("a single note lists all properties that have no effect", async () => {
   assert.deepEqual(notes, ["Accepted for compatibility, without effect: num.io.threads, num.network.threads."]);
 });
 
-test("Apache Kafka's brokers get properties that only they support", async () => {
+test("properties that only Apache Kafka supports are passed to its brokers", async () => {
   const variables = { KAFKA_COMPRESSION_TYPE: "none", KAFKA_REPORTER_URL: "http://x" };
   const { properties, notes } = await read(null, variables, { engine: "kafka" });
   assert.deepEqual(properties, { "reporter.url": "http://x" });

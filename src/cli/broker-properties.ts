@@ -101,7 +101,7 @@ function ignoreReservedProperties(sources: Sources, dataDir: string | undefined)
  */
 async function validateAndWarn(sources: Sources, engine: UpOptions["engine"]): Promise<void> {
   const removed = await removeInvalidVariables(sources, engine);
-  // Apache Kafka supports all properties, and checks combinations of them itself.
+  // Apache Kafka supports all properties and validates their combinations itself.
   if (engine === "holdfast") {
     removed.push(...(await validateTogether(sources)));
     const ignored = (await import("../core/config/unsupported.js")).describeIgnoredConfigs(sources.keys());
@@ -130,7 +130,7 @@ async function removeInvalidVariables(sources: Sources, engine: UpOptions["engin
       if (reason === null) continue;
       messages.push(`${variable}=${definition.isSensitive ? "[hidden]" : property.value} (${reason})`);
     } else {
-      // Plugins of Apache Kafka may define their own properties.
+      // Apache Kafka plugins may define their own properties.
       const why = engine === "kafka" ? null : describeUnknownConfig(name);
       if (why === null) continue;
       unknown.set(why, [...(unknown.get(why) ?? []), variable]);
@@ -141,8 +141,8 @@ async function removeInvalidVariables(sources: Sources, engine: UpOptions["engin
 }
 
 /**
- * Checks all properties together with those that the cluster sets, as a node would. Removes invalid
- * environment variables and returns descriptions of them for the warning.
+ * Validates the properties in combination with those that the cluster sets, as a node would.
+ * Removes invalid environment variables and returns descriptions of them for the warning.
  */
 async function validateTogether(sources: Sources): Promise<string[]> {
   const [{ nodeConfigFrom }, { brokerProperties }] = await Promise.all([

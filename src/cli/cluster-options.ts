@@ -29,8 +29,8 @@ export async function clusterOptionsFrom(
     );
   }
   if (options.dataDir === "") {
-    // An empty value is an error. It usually comes from an unset variable in a script, and without
-    // a data directory, the data would be deleted on exit.
+    // An empty value is an error, because it usually comes from an unset variable in a script.
+    // Without a data directory, the data would be deleted on exit.
     const what = process.env.HOLDFAST_DATA_DIR === "" ? "--data-dir (HOLDFAST_DATA_DIR)" : "--data-dir";
     throw new Failure(`${what} is empty.`, "Use the path of a directory.", ExitCode.usage);
   }

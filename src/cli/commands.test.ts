@@ -25,7 +25,7 @@ test("every command's help contains an example", async () => {
   }
 });
 
-test("every command for a running cluster has options to select the cluster and to print JSON", async () => {
+test("every command that uses a running cluster has options for selecting the cluster and printing JSON", async () => {
   for (const name of ["topic", "group", "config", "acl", "produce", "consume", "events", "trace", "status", "env"]) {
     const command = (await COMMANDS[name]()).define();
     for (const each of command.commands.length > 0 ? command.commands : [command]) {

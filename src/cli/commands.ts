@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 
 /**
- * Functions that load the commands. A command's file is only loaded when the command is used or
- * when help lists all commands, which keeps startup fast.
+ * Loaders for the commands. To keep startup fast, a command's module is loaded only when the
+ * command is used or when the help lists all commands.
  */
 export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   up: () => import("./up.js"),

@@ -123,7 +123,10 @@ export async function alterResource(
   });
 }
 
-/** Returns the config changes for NAME=VALUE arguments, and for the names of configs to reset. */
+/**
+ * Returns the config changes that apply the NAME=VALUE arguments in `words` and reset the configs
+ * in `deleted`.
+ */
 export async function configChanges(words: readonly string[], deleted: readonly string[]): Promise<ConfigChange[]> {
   const { parseAssignments } = await import("../admin/assignments.js");
   const changes: ConfigChange[] = Object.entries(parseAssignments(words, "")).map(([name, value]) => ({

@@ -13,9 +13,9 @@ import { httpUrl, httpUrls } from "./options.js";
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
 
 /**
- * Reads several clusters from a properties file. Each property is prefixed with the name of its
- * cluster, as in `production.bootstrap.servers`. The rest of the name is a Kafka client property or
- * a console property. Throws a usage `Failure` that names the file and the property.
+ * Reads several clusters from a properties file. Each key is a cluster name followed by a Kafka
+ * client property or a console property, as in `production.bootstrap.servers`. If a property is
+ * invalid, throws a usage `Failure` that names the file and the property.
  */
 export async function clustersFromFile(path: string): Promise<NamedCluster[]> {
   const byName = new Map<string, Map<string, string>>();

@@ -100,8 +100,8 @@ async function singleCluster(options: ConsoleChoice): Promise<NamedCluster> {
 }
 
 /**
- * Returns the clusters in a file, even if some do not respond. The console shows the problem on the
- * pages of the unreachable clusters.
+ * Returns the clusters listed in a file, even if some do not respond. The console reports an
+ * unreachable cluster on that cluster's pages.
  */
 async function loadClusters(path: string): Promise<NamedCluster[]> {
   const { clustersFromFile } = await import("./console-clusters.js");

@@ -199,8 +199,8 @@ async function readAsGroup(
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
   });
-  // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise
-  // its partitions would only be reassigned after the session timeout.
+  // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
+  // its partitions would not be reassigned until the session timed out.
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => reader.stop());
   await reader.read(show);
 }

@@ -14,7 +14,9 @@ export interface CsvLayout {
 /** Line endings in the order in which they are tried. CR LF must come before CR. */
 export const LINE_ENDS = ["\r\n", "\n", "\r"];
 const SEPARATORS = [",", ";", "\t", "|"];
-/** Number of rows to search for a table. If there is none, the file has a single column. */
+/**
+ * Number of rows to search for a table. If none is found, the file is treated as a single column.
+ */
 const MAX_ROWS = 100;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
@@ -22,8 +24,8 @@ const CARRIAGE_RETURN = 13;
 /**
  * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
  * first row with several non-empty cells is the header, provided that the next row has the same
- * number of cells. Returns null if more bytes are needed, or if the file ends without a row. Throws
- * a `Failure` if the separator is ambiguous.
+ * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
+ * `Failure` if the separator is ambiguous.
  */
 export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | null): CsvLayout | null {
   const end = isEnd ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;

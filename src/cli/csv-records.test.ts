@@ -46,7 +46,7 @@ function csvOf(separator: string, lineEnd: string, everywhere = false): string {
   return lines.map((cells) => cells.map(cell).join(separator) + lineEnd).join("");
 }
 
-test("rows become JSON objects with string values, whatever the separator", async () => {
+test("rows become JSON objects with string values, regardless of the separator", async () => {
   const random = new SeededRandom(14);
   for (const separator of [",", ";", "\t", "|"]) {
     for (const lineEnd of ["\n", "\r\n", "\r"]) {
@@ -61,7 +61,7 @@ test("rows become JSON objects with string values, whatever the separator", asyn
   }
 });
 
-test("the fields keep the order of the columns, and the key comes from the chosen column", async () => {
+test("fields keep the column order, and the key comes from the chosen column", async () => {
   const [batch] = [
     await recordsOfCsv(inputOf("2024,name,1\n5,x,y\n"), {
       separator: null,
@@ -115,7 +115,7 @@ test("a title, blank lines, empty columns and empty rows are ignored", async () 
     assert.deepEqual(await read(text).then(({ rows, error }) => [rows, error]), [[], ""], text);
 });
 
-test("semicolons are detected even if prices contain commas, and ambiguous separators are reported", async () => {
+test("semicolons are detected despite commas in prices, but an ambiguous separator is reported", async () => {
   assert.deepEqual((await read("item;price\nx;1,50\ny;2,50\n")).rows, [
     { item: "x", price: "1,50" },
     { item: "y", price: "2,50" },
@@ -125,7 +125,7 @@ test("semicolons are detected even if prices contain commas, and ambiguous separ
   assert.deepEqual((await read(ambiguous, { separator: ";" })).rows, [{ "last, first": "Müller, Anna", city: "Köln" }]);
 });
 
-test("an error names its line, and the rows before it are still returned", async () => {
+test("an error includes its line number, and the preceding rows are still returned", async () => {
   const wrong: readonly (readonly [text: string, sent: number, error: RegExp, given?: Given])[] = [
     ['t\n\nid,name\n1,"a\nb"\n2,x,y\n', 1, /^line 6: this row has 3 cells, but the header in line 3 has 2: 2,x,y$/],
     ["id,name,city\n1,a,b\n2,x\n", 1, /^line 3: this row has 2 cells, but the header in line 1 has 3/],

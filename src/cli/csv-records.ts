@@ -7,7 +7,7 @@ import { withEnd } from "./input-encoding.js";
 import { type KeyFormat, keyBytes } from "./number-keys.js";
 
 export interface CsvFormat {
-  /** Separator of the cells; null to detect it. */
+  /** Cell separator; null to detect it. */
   readonly separator: string | null;
   /** Name of the column that contains the keys; null for records without keys. */
   readonly keyColumn: string | null;

@@ -2,7 +2,7 @@ import { type CsvError, type Parser, parse } from "csv-parse";
 import { Failure } from "../admin/failure.js";
 import { type CsvLayout, countLines, LINE_ENDS, nameOf } from "./csv-layout.js";
 
-/** A row of a table, and the number of its first line. */
+/** A table row and the line number at which it starts. */
 export interface CsvRow {
   readonly cells: readonly string[];
   readonly line: number;

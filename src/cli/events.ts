@@ -40,8 +40,8 @@ export const KINDS = [
   "compacted",
 ];
 /**
- * Time to buffer events before sorting them, in ms. Each broker has its own connection, so events
- * that happened at about the same time may arrive out of order.
+ * How long events are buffered before they are sorted, in ms. Each broker has its own connection,
+ * so events that happened at about the same time may arrive out of order.
  */
 const SORT_DELAY_MS = 50;
 

@@ -191,7 +191,10 @@ function isAtTerminal(): boolean {
   return process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
 }
 
-/** Signal numbers, which shells add to 128 in exit codes. */
+/**
+ * Signal numbers. Shells report a process killed by a signal with the exit code 128 plus this
+ * number.
+ */
 const SIGNAL_NUMBERS: Record<string, number> = { SIGHUP: 1, SIGINT: 2, SIGKILL: 9, SIGTERM: 15 };
 
 function exitCodeOf(signal: StopSignal | string): number {

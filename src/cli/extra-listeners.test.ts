@@ -27,7 +27,7 @@ test("a non-loopback address requires --allow-plaintext and is advertised to cli
   assert.deepEqual(extraListeners({ listen: "127.0.0.1", advertise: [] }, machine), []);
 });
 
-test("invalid host names and addresses of other machines are rejected with the reason", () => {
+test("an invalid host name or another machine's address is rejected with an explanation", () => {
   assert.throws(
     () => extraListeners({ listen: "10.0.0.1", advertise: [] }, machine),
     /this machine does not have this address/,
@@ -68,7 +68,7 @@ test("two advertised names become two valid listeners with their own ports", () 
   assert.match(properties.listeners, /ADVERTISED1:\/\/0\.0\.0\.0:9192,ADVERTISED2:\/\/0\.0\.0\.0:9292/);
 });
 
-test("--docker only listens on the address that containers use", { skip: process.platform !== "linux" }, () => {
+test("--docker listens only on the address that containers use", { skip: process.platform !== "linux" }, () => {
   assert.deepEqual(extraListeners({ docker: true, advertise: [] }, machine), [
     { bind: "172.17.0.1", host: "host.docker.internal" },
   ]);

@@ -74,7 +74,7 @@ function parseBrokers(text: string): number[] {
   throw new Failure(`Invalid list of brokers: "${text}".`, "Use comma-separated ids, such as 2,3.", ExitCode.usage);
 }
 
-/** Maximum delay that can be added to a disk, in ms. */
+/** Maximum latency that can be injected into a disk, in ms. */
 const DELAY_MAX_MS = 60_000;
 
 function parseDelay(ms: string): number {
@@ -136,7 +136,7 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
 /** Time allowed for a newly started broker to begin accepting connections, in ms. */
 const LISTEN_LIMIT_MS = 10_000;
 
-/** Waits until a broker accepts connections. Returns false if it does not do so in time. */
+/** Waits until a broker accepts connections. Returns false on timeout. */
 async function startsListening({ host, port }: { host: string; port: number }): Promise<boolean> {
   const [{ acceptsConnections }, { pause }] = await Promise.all([
     import("../cluster/port-plan.js"),

@@ -136,7 +136,10 @@ async function reset(name: string, options: ResetOptions): Promise<void> {
   await resetOffsets(name, options, target, false);
 }
 
-/** Commits new offsets. `mustBeNew` rejects partitions that already have committed offsets. */
+/**
+ * Commits new offsets. If `mustBeNew` is true, rejects partitions that already have committed
+ * offsets.
+ */
 async function resetOffsets(
   name: string,
   options: ResetOptions,

@@ -6,8 +6,8 @@ import { StopSignals } from "./stop-signals.js";
 export type Stoppable = <T>(batches: AsyncIterable<T> | Iterable<T>) => AsyncGenerator<T>;
 
 /**
- * Runs `work`, whose records all belong to one transaction. Commits the transaction at the end.
- * Aborts it if `work` fails or the command is stopped.
+ * Runs `work` in a single transaction. Commits the transaction at the end, or aborts it if `work`
+ * fails or the command is stopped.
  */
 export async function runInTransaction(
   transaction: ProducerTransaction,
@@ -32,7 +32,7 @@ export async function runInTransaction(
  * added to its message.
  */
 async function abort(transaction: ProducerTransaction, error: unknown): Promise<never> {
-  // Closing standard input ensures that this process does not wait for the rest of the input.
+  // Close standard input so that this process does not wait for the remaining input.
   process.stdin.destroy();
   const { transactionalId } = transaction;
   const result = await transaction.end(false).then(

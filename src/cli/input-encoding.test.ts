@@ -21,7 +21,7 @@ const FORMS = ["text", "json", "csv"] as const;
 const bigEndian = (text: string): Buffer => Buffer.from(text, "utf16le").swap16();
 const latin1 = (text: string): Buffer => Buffer.from(text, "latin1");
 
-test("UTF-16 with or without a byte order mark is converted to UTF-8 in every format", async () => {
+test("UTF-16 input, with or without a byte order mark, is converted to UTF-8 for every input format", async () => {
   const random = new SeededRandom(11);
   const written: readonly (readonly [name: string | null, bytes: Buffer])[] = [
     [null, Buffer.from(TEXT)],
@@ -42,7 +42,7 @@ test("UTF-16 with or without a byte order mark is converted to UTF-8 in every fo
   }
 });
 
-test("lines of text keep binary values, even if they start like UTF-16", async () => {
+test("text input preserves binary values, even if they start like UTF-16", async () => {
   for (const bytes of [
     latin1("M\xfcller\n"),
     latin1("a\0\nb\0\n"),
@@ -66,7 +66,7 @@ test("a table that is not UTF-8 is read as Windows-1252", async () => {
   }
 });
 
-test("the error for lines with different encodings names the first line that differs", async () => {
+test("the error for mixed encodings names the first line that differs", async () => {
   const mixed = [latin1("name\nM\xfcller\n"), Buffer.from("Müller\n")];
   await assert.rejects(
     read({ form: "csv" }, ...mixed),
@@ -78,7 +78,7 @@ test("the error for lines with different encodings names the first line that dif
   );
 });
 
-test("--encoding applies to every format, and invalid bytes are reported with their line", async () => {
+test("--encoding applies to every format, and invalid bytes are reported with their line number", async () => {
   for (const form of FORMS) {
     assert.equal((await read({ form, encoding: "windows-1250" }, latin1("\xe8\n"))).bytes.toString(), "č\n");
     assert.equal((await read({ form, encoding: "windows-1252" }, latin1("\x80\n"))).bytes.toString(), "€\n");

@@ -28,8 +28,8 @@ type Decode = (bytes: Uint8Array, isEnd: boolean) => Uint8Array;
 
 /**
  * Yields the input as UTF-8 without a byte order mark. UTF-16 is detected by its byte order mark or
- * by its zero bytes. In any other encoding, a table is read as Windows-1252, but lines of text are
- * left unchanged because values may be binary.
+ * by its zero bytes. If the input is neither UTF-8 nor UTF-16, a table is read as Windows-1252, but
+ * lines of text are left unchanged because values may be binary.
  */
 export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: EncodingOptions): AsyncGenerator<Uint8Array> {
   let start: Uint8Array = EMPTY_BYTES;

@@ -10,12 +10,12 @@ const read = (chunks: readonly Uint8Array[]): Promise<Uint8Array[]> =>
 const latin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
 
-test("LF and CR LF end a line, and all other bytes stay unchanged", async () => {
+test("only LF and CR LF end a line, and all other bytes are preserved", async () => {
   const lines = await read([bytesOf("a;1\r\nb;\xfc\n\r\n\xef\xbb\xbfb\n\x00\xff\r\r\nlast")]);
   assert.deepEqual(lines.map(latin1), ["a;1", "b;\xfc", "", "\xef\xbb\xbfb", "\x00\xff\r", "last"]);
 });
 
-test("a line that is too long is rejected early, after the preceding lines are returned", async () => {
+test("an overlong line is rejected early, but the preceding lines are still returned", async () => {
   const seen: string[] = [];
   const limits = { maxBytes: 4, limitName: "the limit" };
   async function* endless() {
@@ -28,7 +28,7 @@ test("a line that is too long is rejected early, after the preceding lines are r
   assert.deepEqual(seen, ["ab"]);
 });
 
-test("lines do not depend on how the input is split into chunks", async () => {
+test("the same lines are returned regardless of how the input is split into chunks", async () => {
   const random = new SeededRandom(7);
   for (let round = 0; round < 300; round++) {
     const size = random.below(60);

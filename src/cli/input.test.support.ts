@@ -7,7 +7,7 @@ export async function allOf<T>(batches: AsyncIterable<readonly T[]>): Promise<T[
   return all;
 }
 
-/** Yields the given chunks as an input. */
+/** Yields the given chunks as an input stream. */
 export async function* inputOf(...chunks: readonly (string | Uint8Array)[]): AsyncGenerator<Uint8Array> {
   for (const chunk of chunks) yield typeof chunk === "string" ? new TextEncoder().encode(chunk) : chunk;
 }

@@ -14,7 +14,7 @@ test("a time without a zone is local time, and a date without a time means the s
   assert.equal(parse("2026-12-10T08:30"), new Date(2026, 11, 10, 8, 30).getTime());
 });
 
-test("on a machine in New York, a date means midnight in New York, and is printed with that time zone", () => {
+test("on a machine in New York, a date means local midnight and is printed in that time zone", () => {
   const module = fileURLToPath(new URL("./instant.js", import.meta.url));
   const code = `const { timeParser, formatTime } = await import(${JSON.stringify(module)}); console.log(formatTime(timeParser("x")("2026-12-10")))`;
   const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", code], {

@@ -50,7 +50,7 @@ function valueFrom(random: SeededRandom, depth = 0): unknown {
   return kind === 4 ? items : Object.fromEntries(items.map((item) => [text(), item]));
 }
 
-test("random JSON values are read unchanged, whatever white space separates them", async () => {
+test("random JSON values are read unchanged, regardless of the whitespace between them", async () => {
   const random = new SeededRandom(13);
   for (let round = 0; round < 500; round++) {
     const values = Array.from({ length: random.below(5) }, () => ({ value: valueFrom(random) }));

@@ -6,7 +6,7 @@ import { concatBytes } from "../core/base/bytes.js";
  */
 export interface JsonValue {
   readonly bytes: Uint8Array;
-  /** Number of the value's first line, counted from 1. */
+  /** Line number at which the value begins (1-based). */
   readonly line: number;
 }
 
@@ -55,7 +55,7 @@ class JsonSplitter {
   private depth = 0;
   private isInString = false;
   private isEscaped = false;
-  /** Last byte of the incomplete value, ignoring white space. */
+  /** Last non-whitespace byte of the incomplete value. */
   private lastByte = 0;
 
   constructor(maxBytes: number) {
@@ -92,8 +92,8 @@ class JsonSplitter {
   }
 
   /**
-   * Returns the last value, complete or truncated, at the end of the input; null if none is
-   * pending.
+   * Returns the pending value at the end of the input, whether complete or truncated; null if there
+   * is none.
    */
   end(): JsonValue | null {
     return this.valueLine === 0 ? null : this.completeValue(new Uint8Array(0));

@@ -33,7 +33,7 @@ export function listenToKeys(
   }
 
   function onKey(key: string): void {
-    // In raw mode, Ctrl-C and Ctrl-D arrive as characters and not as signals.
+    // In raw mode, Ctrl-C and Ctrl-D arrive as characters rather than signals.
     if (key === "q" || key === "\u0003" || key === "\u0004") quit();
     else if (key === "h" || key === "?") note(HELP);
     else if (key === "s") showProcesses();

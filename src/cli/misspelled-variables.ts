@@ -2,7 +2,7 @@ import type { Command } from "commander";
 
 const PREFIX = "HOLDFAST_";
 
-/** Warns about each unrecognized environment variable whose name resembles an option's variable. */
+/** Warns about each unrecognized environment variable whose name resembles a known one. */
 export async function warnAboutMisspelledVariables(command: Command): Promise<void> {
   const known = command.options.flatMap(({ envVar }) => (envVar === undefined ? [] : [envVar]));
   const unknown = Object.keys(process.env).filter((name) => name.startsWith(PREFIX) && !known.includes(name));

@@ -1,7 +1,7 @@
 import { Failure } from "../admin/failure.js";
 
 /**
- * Formats of keys. Text is used unchanged; numbers are big-endian, as in Java's `IntegerSerializer`
+ * Key formats. Text is used unchanged; numbers are big-endian, as in Kafka's `IntegerSerializer`
  * and `LongSerializer`.
  */
 export const KEY_FORMATS = ["text", "int", "long"] as const;

@@ -48,7 +48,7 @@ export function httpUrl(text: string): URL | null {
 
 /** Parses a comma-separated list of http or https URLs. Returns null if any of them is invalid. */
 export function httpUrls(text: string): URL[] | null {
-  // A password may contain a comma, so only a comma in front of a scheme separates addresses.
+  // A password may contain a comma, so split only at commas that precede a URL scheme.
   const urls = text.split(/,\s*(?=\w+:\/\/)/).map(httpUrl);
   return urls.every((url) => url !== null) ? urls : null;
 }
@@ -76,8 +76,8 @@ export function jsonOption(): Option {
 }
 
 /**
- * Returns a parser for whole numbers from `min` to `max`. It throws a usage `Failure` that names
- * the option, the value and the range.
+ * Returns a parser for whole numbers from `min` to `max`. For any other value, the parser throws a
+ * usage `Failure` that names the option, the value and the range.
  */
 export function wholeNumber(option: string, min: number, max: number, variable = ""): (text: string) => number {
   return (text) => {
@@ -112,8 +112,8 @@ export function nonEmpty(option: string, variable = ""): (value: string) => stri
 }
 
 /**
- * Returns a parser for separators, in which \t, \n and \\ are escape sequences. These are needed
- * because a shell does not interpret escapes inside single quotes.
+ * Returns a parser for separators that interprets the escape sequences \t, \n and \\. A shell does
+ * not interpret them inside single quotes.
  */
 export function separator(option: string): (value: string) => string {
   const notEmpty = nonEmpty(option);

@@ -68,8 +68,8 @@ async function sendInTransaction(
 }
 
 /**
- * Prints the records instead of sending them, in the format of `consume --json` without topic,
- * partition and offset.
+ * Prints the records instead of sending them. The format is that of `consume --json`, without the
+ * topic, partition and offset.
  */
 async function printRecords(batches: Batches): Promise<void> {
   let count = 0;
@@ -127,8 +127,8 @@ class ProduceRun {
   }
 
   /**
-   * Prints the number of sent records if a signal ends this process. Returns a function that
-   * removes the signal handlers.
+   * Installs signal handlers that print the number of records sent so far. Returns a function that
+   * removes the handlers.
    */
   reportWhenStopped(): () => void {
     const onSignal = (signal: NodeJS.Signals): void => {
@@ -205,7 +205,7 @@ function batchesOf(values: readonly string[], options: ProduceOptions, limits: L
 function formatOf({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {
   const encoder = new TextEncoder();
   return {
-    // The keys of a table are in one of its columns.
+    // In CSV input, the keys come from a column.
     key: key === undefined || input === "csv" ? null : keyBytes(encoder.encode(key), keyFormat),
     keySeparator: keySeparator === undefined ? null : encoder.encode(keySeparator),
     keyFormat,
@@ -217,8 +217,8 @@ function formatOf({ input, key, keySeparator, keyFormat, header }: ProduceOption
 }
 
 /**
- * Returns the maximum length of a line, so that a line that is too long for the topic is rejected
- * without being read in full. Compressed lines may be longer, up to the maximum request size.
+ * Returns the maximum line length, so that a line that is too long for the topic can be rejected
+ * without being read in full. With compression, lines may be as long as the maximum request size.
  */
 async function lineLimit(admin: Admin, topic: string, { compression, input }: ProduceOptions): Promise<LineLimits> {
   if (compression !== "none" || input !== "text") return REQUEST_LIMIT;
@@ -246,7 +246,10 @@ async function readNumericConfig(admin: Admin, resource: Resource, name: string)
   }
 }
 
-/** Returns whether the brokers report that the topic does not exist. False if none responds. */
+/**
+ * Returns whether the brokers report that the topic does not exist. Returns false if no broker
+ * responds.
+ */
 async function isTopicMissing(admin: Admin, topic: string): Promise<boolean> {
   try {
     const { topics } = await admin.metadata([topic]);
@@ -257,7 +260,10 @@ async function isTopicMissing(admin: Admin, topic: string): Promise<boolean> {
   }
 }
 
-/** Shows the progress of a long input on standard error, if that is a terminal. */
+/**
+ * Shows progress on standard error while a long input is being sent, provided that standard error
+ * is a terminal.
+ */
 class Progress {
   private readonly isShown: boolean;
   private lastShownAt = 0;

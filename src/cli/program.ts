@@ -43,9 +43,9 @@ function exitWithPackageManager(): void {
 }
 
 /**
- * Returns the parser for a command line, and the arguments to parse. Only the command that the
- * arguments name is loaded, or all commands if they name none. `args` begins with the default
- * command if `words` contains no command.
+ * Returns the parser for a command line, and the arguments to parse. Loads only the command named
+ * in `words`, or all commands if none is named. `args` begins with the default command if `words`
+ * contains no command.
  */
 export async function programFor(words: readonly string[]): Promise<{ program: Command; args: string[] }> {
   const [first] = words;
@@ -69,7 +69,7 @@ function pathOf(command: Command): string {
   return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
 }
 
-/** Makes usage errors of a command and its subcommands end with the documented exit code. */
+/** Makes a command and its subcommands exit with the documented code on usage errors. */
 function configureErrors(command: Command): void {
   command.exitOverride();
   command.configureHelp({ optionDescription });

@@ -40,7 +40,7 @@ export async function* recordsOf(
 /** A line of text or a JSON value. */
 interface Part {
   readonly bytes: Uint8Array;
-  /** Number of the first line, counted from 1. */
+  /** Line number at which this part begins (1-based). */
   readonly line: number;
 }
 
@@ -65,7 +65,7 @@ async function* recordsOfParts(
   }
 }
 
-/** Yields the lines with their numbers, omitting blank lines at the end of the input. */
+/** Yields the lines with their line numbers, omitting blank lines at the end of the input. */
 async function* withoutLastBlanks(
   lines: AsyncIterable<readonly Uint8Array[]>,
   { keySeparator }: LineFormat,

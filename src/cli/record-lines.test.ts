@@ -24,7 +24,7 @@ test("produce accepts the output of consume --json and of the console's export",
   assert.throws(() => read(shown('{"text":"beg","hex":null,"cut":true}')), /value was truncated/);
 });
 
-test("keys, values and headers that are not strings become JSON text, with numbers exactly as written", () => {
+test("non-string keys, values and headers become JSON text that preserves numbers exactly", () => {
   const typed = read(
     '{ "key": 12345678901234567890, "value": { "b" : 1.10, "2":[ 1E+2, "a  \\" b" ], "1": {} },\n "headers": {"n": 1.0, "o": {"x": [ ]}, "none": null, "t": "x"} }',
   );
@@ -55,7 +55,7 @@ test("invalid timestamps and unknown fields are ignored, but reported", () => {
   assert.deepEqual(ignored, { timestamps: 1, fields: new Set(["unit"]) });
 });
 
-test("an invalid record is rejected with the reason", () => {
+test("an invalid record is rejected with an explanation", () => {
   for (const [line, why] of [
     ["[]", /invalid record/],
     ["7", /invalid record/],

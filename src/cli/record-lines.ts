@@ -20,7 +20,10 @@ export function recordOfLine(line: Uint8Array, { key, keySeparator, keyFormat, h
   return { key: keyBytes(line.subarray(0, at), keyFormat), value: line.subarray(at + keySeparator.length), headers };
 }
 
-/** Ignored parts of JSON records: the number of timestamps and the names of unknown fields. */
+/**
+ * The parts of JSON records that were ignored: a count of the timestamps, and the names of unknown
+ * fields.
+ */
 export interface IgnoredInput {
   timestamps: number;
   /** Names of unknown fields. */
@@ -79,8 +82,8 @@ function parseJson(text: string): unknown {
 }
 
 /**
- * Returns a record's headers. They may be an object with names and values, or an array of headers,
- * in which names may repeat.
+ * Returns a record's headers. The input is either an object that maps names to values, or an array
+ * of headers, in which names may repeat.
  */
 function headersOf(headers: unknown, originalText: () => string): NonNullable<RecordInput["headers"]> {
   if (headers === null) return [];

@@ -7,7 +7,7 @@ export function textOf(bytes: Uint8Array | null): string | null | { base64: stri
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
-    // Decoding would replace the invalid bytes, while Base64 preserves them.
+    // Decoding would replace the invalid bytes, whereas Base64 preserves them.
     return { base64: Buffer.from(bytes).toString("base64") };
   }
 }

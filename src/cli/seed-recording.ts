@@ -7,7 +7,7 @@ import type { SimNode } from "../sim/sim-node.js";
 
 type RecordedEvent = Omit<ConsoleEvent, "seq">;
 
-/** Kinds of events that belong to every recording, whichever partition it shows. */
+/** Event kinds that every recording includes, regardless of the partition that it shows. */
 const CLUSTER_EVENTS: ReadonlySet<string> = new Set(["process", "fenced", "unfenced"]);
 /**
  * Client id under which the recording shows the producer of the followed record. In the simulation,
@@ -49,8 +49,8 @@ export class SeedRecording implements Recorder {
   }
 
   /**
-   * Returns the recording of the partition where an invariant was violated or, if there is none, of
-   * the partition whose leader changed most often.
+   * Returns the recording of the partition where an invariant was violated. If there was no
+   * violation, uses the partition whose leader changed most often.
    */
   toSavedRun(violation: Violation | null): SavedRun {
     const name = violation?.partition ?? this.partitionWithMostLeaderChanges();

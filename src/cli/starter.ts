@@ -29,9 +29,9 @@ export class Starter {
   }
 
   /**
-   * Watches the package manager that runs this command. Its exit would otherwise go unnoticed: it
-   * forwards SIGTERM to its shell, which does not forward the signal, and SIGKILL is never
-   * forwarded. A command that a script started in the background continues to run.
+   * Watches the package manager that runs this command. Its exit would otherwise go unnoticed,
+   * because it forwards SIGTERM only to its shell, which does not pass the signal on, and SIGKILL
+   * is never forwarded. A command that a script started in the background continues to run.
    */
   watchPackageManager(): void {
     const { npm_execpath: path, npm_lifecycle_event: event } = process.env;
@@ -40,15 +40,14 @@ export class Starter {
     const ancestors = this.ancestors();
     const manager = ancestors.findLastIndex(({ command }) => PACKAGE_MANAGER.test(command));
     if (manager >= 0) this.watch(ancestors.slice(0, manager + 1));
-    // The package manager exited before this program could read its ancestors. The current parent
-    // only adopted this program.
+    // The package manager exited before this program could read its ancestors, and the current
+    // parent has merely adopted this program.
     else if ((ancestors.length > 1 || THIS_PROGRAM.test(this.script)) && isOrphaned(ancestors)) this.end();
   }
 
   /**
-   * Watches the parent process, even if it is not a package manager. Package managers and shells
-   * that only run this command do not count as the parent. On Windows, they do count, because
-   * reading ancestors is expensive there.
+   * Watches the parent process, even if it is not a package manager. Skips package managers and
+   * shells that only run this command, except on Windows, where reading ancestors is expensive.
    */
   watchParent(): void {
     if (process.platform === "win32") {
@@ -71,7 +70,8 @@ export class Starter {
   }
 
   /**
-   * The parent process with only its id, for cases where other details are unknown or not needed.
+   * Returns a placeholder for the parent process that contains only its id, for use when the other
+   * details are unknown or not needed.
    */
   private get unknownParent(): Ancestor {
     return { pid: this.parent, parent: 0, session: null, command: "" };

@@ -63,9 +63,9 @@ function remedyFor(down: readonly ProcessReport[]): string {
 }
 
 /**
- * Returns the states of the broker processes if `holdfast up` runs the cluster on this machine;
- * empty otherwise. The supervisor notices immediately that a broker has exited, whereas the other
- * brokers take a while.
+ * Returns the states of the broker processes if `holdfast up` runs the cluster on this machine, or
+ * an empty list otherwise. The supervisor notices immediately that a broker has exited, whereas the
+ * other brokers take a while.
  */
 async function fetchProcessStates(admin: Admin): Promise<readonly ProcessReport[]> {
   const [{ runningClusters }, { sendControl }] = await Promise.all([

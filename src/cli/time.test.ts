@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseDuration } from "./time.js";
 
-test("the parts of a duration, each a number with a unit, are added up", () => {
+test("a duration with several units is the sum of its parts", () => {
   for (const [text, minutes] of [
     ["8d", 8 * 1440],
     ["1d12h", 36 * 60],

@@ -5,7 +5,7 @@ import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 type AdvanceOptions = ClusterChoice & { json?: boolean; clients: "alive" | "silent" };
 
 const UNITS_MS: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000 };
-/** Longest time to skip, in ms: 100 years. */
+/** Maximum time that can be skipped, in ms (100 years). */
 const MAX_SKIP_MS = 36_500 * UNITS_MS.d;
 
 export function define(): Command {

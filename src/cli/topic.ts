@@ -148,7 +148,7 @@ async function create(name: string, options: TopicOptions): Promise<void> {
 
 /**
  * Returns a value that may be set by the topic's suffix (`orders:3`) or by an option. Throws a
- * usage `Failure` if both set different values.
+ * usage `Failure` if the two disagree.
  */
 function mergeValues(inText: number | null, given: number | undefined, option: string, text: string): number | null {
   if (given === undefined) return inText;
@@ -168,8 +168,7 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
     const { alterConfigs } = await import("../admin/configs.js");
     const { print, printJson } = await import("./output.js");
     const hasChanges = changes.length > 0;
-    // Validating the configs first ensures that an invalid config does not leave the topic with new
-    // partitions.
+    // Validate the configs first, so that no partitions are added if a config is invalid.
     if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
     if (partitions !== undefined) await addPartitions(admin, name, partitions);
     if (hasChanges) await alterConfigs(admin, resource, changes);

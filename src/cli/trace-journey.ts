@@ -185,8 +185,8 @@ class EventCollector {
 
 /**
  * Formats the journey as a waterfall chart. Each bar begins where the previous one ends, and the
- * scale runs from the arrival of the request to its acknowledgement. `~` marks times that are
- * ranges.
+ * scale runs from the arrival of the request to its acknowledgement. `~` marks times that are known
+ * only as a range.
  */
 export function formatWaterfall({ journey, boundsNote, unreachableBrokers }: SentRecord): string[] {
   if (journey.length === 0) return ["No broker reported events for this record."];
@@ -215,7 +215,7 @@ export function formatWaterfall({ journey, boundsNote, unreachableBrokers }: Sen
   return lines;
 }
 
-/** Formats the time of a step, in ms: "0.412", or the range that contains it. */
+/** Formats the time of a step in ms, either as a single value ("0.412") or as a range. */
 function formatRange({ low, high }: JourneyStop): string {
   const ms = (ns: number): string => (ns / 1e6).toFixed(3);
   if (low === high) return ms(low);

@@ -19,7 +19,8 @@ export class BrokerEndReporter {
     this.allDown = new Promise((_, reject) => {
       this.rejectAllDown = reject;
     });
-    // This promise may reject before it is awaited, which must not count as an unhandled rejection.
+    // This promise may reject before it is awaited, and that must not count as an unhandled
+    // rejection.
     this.allDown.catch(() => undefined);
   }
 

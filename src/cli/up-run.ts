@@ -99,8 +99,8 @@ async function waitUntilStopped(stop: StopSignals, endReporter: BrokerEndReporte
 }
 
 /**
- * Validates the console and ports file options before anything starts, so that errors appear
- * immediately.
+ * Validates the options for the console and the ports file before anything starts, so that errors
+ * appear immediately.
  */
 async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOptions): Promise<void> {
   if (open && !wantsConsole) throw new Failure("--open and --no-console cannot be combined.", "", ExitCode.usage);
@@ -154,7 +154,7 @@ function readyLine(cluster: LocalCluster, console: string | null, readyMs: numbe
 
 /**
  * Writes the ready line to a file. The file is replaced atomically, so that programs that poll it
- * never read an incomplete line, or one from an earlier cluster. Returns a function that deletes
+ * never read an incomplete line or a line from an earlier cluster. Returns a function that deletes
  * the file.
  */
 async function reportPorts(cluster: LocalCluster, path: string, line: string): Promise<() => Promise<void>> {
@@ -166,8 +166,8 @@ async function reportPorts(cluster: LocalCluster, path: string, line: string): P
     throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
   }
   return async () => {
-    // Another `holdfast up` may have replaced the file in the meantime, so it is only deleted if it
-    // belongs to this cluster.
+    // Another `holdfast up` may have replaced the file in the meantime, so delete the file only if
+    // it still belongs to this cluster.
     const text = await readFile(path, "utf8").catch(() => "");
     if (text.includes(clusterId)) await rm(path, { force: true });
   };

@@ -74,7 +74,7 @@ log.retention.hours, and so on. Options override the environment, which override
     });
 }
 
-/** Returns whether the user set an option, even to its default. */
+/** Returns whether the user set an option explicitly, even if the value equals the default. */
 export type IsExplicit = (option: keyof UpOptions) => boolean;
 
 export function explicitOptionChecker(command: Command): IsExplicit {

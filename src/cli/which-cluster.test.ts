@@ -4,7 +4,7 @@ import { ownsAddresses, sharesBroker } from "./which-cluster.js";
 
 const brokers = [9092, 9093].map((port, id) => ({ id, host: "127.0.0.1", port, httpPort: null, dataDir: "" }));
 
-test("a cluster's credentials are used for any spelling of its addresses, and for no other address", () => {
+test("a cluster's credentials are used only for its own addresses, however they are written", () => {
   for (const own of ["127.0.0.1:9092,127.0.0.1:9093", "localhost:9092", "[::1]:9093, LOCALHOST:9092"]) {
     assert.equal(ownsAddresses({ brokers }, own), true, own);
   }

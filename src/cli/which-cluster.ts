@@ -8,8 +8,8 @@ import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
 
 /**
- * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS, and falls back
- * to those of the only cluster running on this machine.
+ * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS. If none is set
+ * and only one cluster is running on this machine, returns its servers.
  */
 export async function chosenBootstrapServers(choice: ClusterChoice): Promise<string> {
   if (choice.bootstrapServer !== undefined) return choice.bootstrapServer;
@@ -33,7 +33,7 @@ export interface ClusterAccess {
 
 /**
  * Like `chosenBootstrapServers`, but adds the credentials and TLS settings from --command-config.
- * For a secured cluster that `up` runs on this machine, these settings are found automatically.
+ * For a secured cluster started by `up` on this machine, these settings are found automatically.
  */
 export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess> {
   const bootstrapServers = await chosenBootstrapServers(choice);
@@ -74,7 +74,7 @@ export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
 }
 
 /**
- * Returns the cluster selected by the options, from those that this user is running on this
+ * Returns the cluster that the options select from among this user's running clusters on this
  * machine.
  */
 export async function chosenCluster(choice: ClusterChoice): Promise<ClusterRecord> {

@@ -6,7 +6,7 @@ export interface CommonOptions extends ClusterChoice {
   readonly json?: boolean;
 }
 
-/** Adds the options that all commands for a running cluster share. */
+/** Adds the options shared by all commands that use a running cluster. */
 export function forCluster(command: Command): Command {
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
   return command;

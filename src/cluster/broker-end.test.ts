@@ -69,7 +69,7 @@ for (const [words, reason] of [
   ["java.io.IOException: Too many open files", /too many open files .*ulimit -n/],
   ["java.lang.OutOfMemoryError: Java heap space", /^The broker ran out of memory\./],
 ] as const) {
-  test(`Apache Kafka's error "${words}" is explained with the remedy`, async () => {
+  test(`Apache Kafka's error "${words}" is explained with a remedy`, async () => {
     const log = `2026-11-25 18:25:27,033 ERROR kafka.Kafka$ Exiting Kafka due to fatal exception\n${words}\n`;
     assert.match((await explainEnd(new KafkaEngine(), { ...evidence, log })).reason, reason);
   });

@@ -15,7 +15,7 @@ export interface BrokerEnd {
   readonly isPermanent: boolean;
   /** Last meaningful lines of the broker's log. */
   readonly lastLogLines: string;
-  /** Exit code that the command which started the broker should use. */
+  /** Exit code for the command that started the broker. */
   readonly exitCode: ExitCode;
 }
 

@@ -32,7 +32,7 @@ const TIMEOUT_MS = 2_000;
 
 /**
  * Returns the `Server` header of a broker's HTTP server, such as `Holdfast/0.1.0`; null if the
- * server does not respond or sends none.
+ * server does not respond or omits the header.
  */
 export function serverNameOf({ host, port }: Address): Promise<string | null> {
   return new Promise((resolve) => {

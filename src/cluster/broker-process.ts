@@ -14,7 +14,10 @@ import { type BrokerSignal, SIGNAL_OPTIONS, signalBroker } from "./process-signa
 import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
 import { asFailure } from "./system-failure.js";
 
-/** Descriptors 0 to 2 are standard input, output and error, and 3 is the guardian's pipe. */
+/**
+ * File descriptor for the exit report. Descriptors 0 to 2 are the standard streams, and 3 is the
+ * guardian's pipe.
+ */
 const REPORT_DESCRIPTOR = 4;
 /**
  * Number of bytes to read from the end of the log. Earlier lines do not explain why a broker

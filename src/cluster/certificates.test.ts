@@ -7,7 +7,7 @@ import { CertificateAuthority } from "./certificates.js";
 const authority = new CertificateAuthority("Holdfast test CA");
 const root = new X509Certificate(authority.certificate);
 
-test("an issued certificate is valid for its hosts and verified by the authority", () => {
+test("an issued certificate is valid for its hosts and signed by the authority", () => {
   const { certificate, key } = authority.issue("broker-1", ["localhost", "127.0.0.1", "::1", "fe80::a:1"]);
   const issued = new X509Certificate(certificate);
   assert.equal(issued.verify(root.publicKey), true);

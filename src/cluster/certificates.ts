@@ -2,7 +2,7 @@ import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } fr
 import { isIP } from "node:net";
 import { wallMs } from "../runtime/time/real-time.js";
 
-/** A certificate and its private key, both in PEM. */
+/** A certificate and its private key, both in PEM format. */
 export interface CertifiedKey {
   readonly certificate: string;
   readonly key: string;
@@ -26,7 +26,7 @@ const CLIENT_AUTH = [0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x02];
 
 /** A certificate authority for test clusters. Its private key exists only in memory. */
 export class CertificateAuthority {
-  /** The authority's own certificate in PEM, which clients must trust. */
+  /** The authority's own PEM certificate, which clients must trust. */
   readonly certificate: string;
   private readonly name: string;
   private readonly privateKey: KeyObject;

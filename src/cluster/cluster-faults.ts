@@ -42,7 +42,7 @@ export class ClusterFaults {
     this.lastId = 0;
   }
 
-  /** Adds a fault. Resolves when the fault is in effect, with a function that heals it. */
+  /** Adds a fault. Once the fault is in effect, resolves to a function that heals it. */
   async add(fault: ClusterFault): Promise<() => Promise<void>> {
     const id = ++this.lastId;
     this.active.set(id, fault);
@@ -57,7 +57,7 @@ export class ClusterFaults {
     };
   }
 
-  /** Heals all faults that affect `broker`, or all faults in the cluster if it is null. */
+  /** Heals all faults that affect `broker`, or all faults in the cluster if `broker` is null. */
   async heal(broker: number | null): Promise<void> {
     for (const [id, fault] of [...this.active]) {
       const brokers = affectedBrokers(fault);

@@ -6,8 +6,8 @@ import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } 
 const SETTINGS_SOURCE = "The settings of the secured cluster";
 
 /**
- * Waits until all brokers are ready, and then logs in as a broker to create the user for clients.
- * Returns a client runtime that logs in as the new user.
+ * Waits until all brokers are ready, and then logs in with the brokers' credentials to create the
+ * client user. Returns a client runtime that logs in as the new user.
  */
 export async function createClusterUser(
   security: ClusterSecurity,

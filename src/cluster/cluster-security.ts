@@ -8,9 +8,9 @@ import { formatProperties } from "../core/config/properties.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
 
-/** Certificates and users of a cluster that requires TLS and a login. */
+/** Certificates and users of a cluster that requires TLS and authentication. */
 export interface ClusterSecurity {
-  /** Certificate of the authority, in PEM, which clients must trust. */
+  /** The authority's PEM certificate, which clients must trust. */
   readonly authority: string;
   /** Certificate and key shared by all brokers. */
   readonly broker: CertifiedKey;
@@ -20,8 +20,8 @@ export interface ClusterSecurity {
   /** Password that the brokers use to log in to each other. */
   readonly brokerPassword: string;
   /**
-   * Directory with these certificates and passwords, which only its owner can read; null if they
-   * are only in memory.
+   * Directory that stores these certificates and passwords, readable only by its owner; null if
+   * they exist only in memory.
    */
   readonly directory: string | null;
 }
@@ -31,11 +31,11 @@ type ClientSecurity = Pick<ClusterSecurity, "authority" | "directory" | "usernam
 
 /** Settings that clients of a secured cluster can use unchanged. */
 export interface ClientSettings {
-  /** Properties of Apache Kafka's own clients and tools. */
+  /** Properties for Apache Kafka's own clients and tools. */
   readonly java: Readonly<Record<string, string>>;
-  /** Configuration of librdkafka and of clients that are based on it. */
+  /** Configuration for librdkafka and the clients based on it. */
   readonly librdkafka: Readonly<Record<string, string>>;
-  /** Options of kafkajs, in addition to `brokers`. */
+  /** Options for kafkajs, to be used together with `brokers`. */
   readonly kafkajs: {
     readonly ssl: { readonly ca: string[] };
     readonly sasl: { readonly mechanism: "scram-sha-512"; readonly username: string; readonly password: string };
@@ -55,7 +55,7 @@ const AUTHORITY_FILE = "ca.pem";
 const CLIENT_FILE = "client.properties";
 const SECURITY_FILE = "security.json";
 
-/** Creates passwords, and certificates for these hosts. */
+/** Generates the passwords, as well as certificates for `hosts`. */
 export function newSecurity(hosts: readonly string[]): ClusterSecurity {
   const passwords = { password: newPassword(), brokerPassword: newPassword() };
   return { ...newCertificates(hosts), username: CLIENT_USER, ...passwords, directory: null };

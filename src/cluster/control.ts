@@ -34,9 +34,9 @@ type Request = ControlRequest | SaveRequest | RestoreRequest | SkipRequest;
 const MAX_LINE_LENGTH = 1_048_576;
 
 /**
- * Accepts commands from other processes of this user. Each connection carries one request and one
- * response, each as a line of JSON. After responding to an `end` request, calls `end`, which must
- * stop this process and thereby close the connection.
+ * Accepts commands from this user's other processes. Each connection carries one request and one
+ * response, each as a line of JSON. After responding to an `end` request, the server calls `end`,
+ * which must stop this process and thereby close the connection.
  */
 export async function serveControl(cluster: RunningCluster, path: string, end: () => void): Promise<Server> {
   if (process.platform !== "win32") await rm(path, { force: true });
@@ -164,8 +164,8 @@ async function send(path: string, request: Request): Promise<SuccessReply> {
 }
 
 /**
- * Requests that the supervisor stop its cluster and exit. Resolves with true when it has exited, or
- * with false after `limitMs`.
+ * Requests that the supervisor stop its cluster and exit. Resolves to true when the supervisor has
+ * exited, or to false after `limitMs`.
  */
 export async function endSupervisor(path: string, limitMs: number): Promise<boolean> {
   const socket = createConnection(path);

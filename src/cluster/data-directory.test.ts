@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => rm(directory, { recursive: true, force: true }));
 
-test("cluster.json may be saved as UTF-8 or UTF-16 with a byte order mark", async () => {
+test("cluster.json can be read as UTF-8 or UTF-16 with a byte order mark", async () => {
   const ports = { brokers: [9092], controllers: [19092], http: [29092], console: null, advertised: [] };
   const saved: SavedClusterState = { format: 1, engine: "holdfast", clusterId: "MkU3OEVBNTcwNTJENDM2Qg", ports };
   await saveClusterState(directory, saved);

@@ -15,7 +15,7 @@ import type { ClusterPorts } from "./port-plan.js";
 import { identityOf, isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
 import { asFailure } from "./system-failure.js";
 
-/** State of a cluster that is saved in its persistent data directory. */
+/** The cluster state that is saved in a persistent data directory. */
 export interface SavedClusterState {
   readonly format: 1;
   readonly engine: EngineName;
@@ -27,8 +27,9 @@ const STATE_FILE = "cluster.json";
 const OWNER_FILE = "owner.json";
 
 /**
- * Creates a temporary directory for a cluster, and deletes those that killed processes left behind.
- * Calls `announce` with the path before the directory exists, so that the cleanup cannot miss it.
+ * Creates a temporary directory for a cluster, and deletes any directories left behind by killed
+ * processes. Calls `announce` with the path before the directory exists, so that the cleanup cannot
+ * miss it.
  */
 export async function createTemporaryDirectory(announce: (directory: string) => void): Promise<string> {
   const parent = join(tmpdir(), `holdfast-${userName()}`);
@@ -82,14 +83,16 @@ async function deleteAbandoned(parent: string): Promise<void> {
     if (!name.startsWith("cluster-")) continue;
     const directory = join(parent, name);
     const owner = await readOwner(directory);
-    // A directory without an owner may belong to a process that has just created it, unless it is
-    // older than a minute.
+    // A directory without an owner may have just been created, so it counts as abandoned only after
+    // a minute.
     const isAbandoned = owner === null ? wallMs() - (await modifiedMs(directory)) > 60_000 : !isAlive(owner);
     if (isAbandoned) await removeTemporary(directory);
   }
 }
 
-/** Deletes a temporary directory. If Windows cannot delete it yet, a later start deletes it. */
+/**
+ * Deletes a temporary directory. If Windows cannot delete it yet, it is deleted on a later startup.
+ */
 export async function removeTemporary(directory: string): Promise<void> {
   try {
     await rm(directory, { recursive: true, force: true, maxRetries: 5 });

@@ -39,7 +39,7 @@ export interface Engine {
 export interface LogExcerpt {
   /** Last relevant lines of the log. */
   readonly text: string;
-  /** Exit code that the command which started the broker should use. */
+  /** Exit code for the command that started the broker. */
   readonly exitCode: ExitCode;
 }
 

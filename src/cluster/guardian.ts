@@ -2,16 +2,16 @@ import { type ChildProcess, spawn } from "node:child_process";
 import type { Writable } from "node:stream";
 
 /**
- * Cleans up after this process, even if it was killed: kills the brokers and deletes temporary
- * data. The guardian is a shell in its own session that reads from a pipe, and starts the cleanup
- * when the pipe closes. (Brokers cannot watch a pipe themselves, because a paused broker would not
- * react.)
+ * Kills the brokers and deletes temporary data when this process exits, even if it is killed. The
+ * guardian is a shell in its own session that reads from a pipe and starts the cleanup when the
+ * pipe closes. (Brokers cannot watch a pipe themselves, because a paused broker would not react.)
  */
 export class Guardian {
   private readonly shell: ChildProcess | null;
 
   constructor() {
-    // Without a POSIX shell, brokers that outlive this process are only found at the next start.
+    // Without a POSIX shell, brokers that outlive this process are not found until the next
+    // startup.
     this.shell = process.platform === "win32" ? null : startShell();
   }
 
@@ -46,8 +46,8 @@ export class Guardian {
   }
 
   /**
-   * Registers a file to delete during cleanup. Other programs may replace it, so it is only deleted
-   * if it still contains this text.
+   * Registers a file to delete during cleanup. Other programs may replace the file, so it is
+   * deleted only if it still contains `text`.
    */
   removeFileWith(text: string, path: string): void {
     this.send("w", `${text} ${path}`);
@@ -60,8 +60,8 @@ export class Guardian {
   }
 
   private send(command: string, value: string): void {
-    // A path with a line break would break the protocol, so it is left for the next start to
-    // delete.
+    // A path that contains a newline would break the protocol, so it is left for the next startup
+    // to delete.
     if (this.shell?.stdin?.writable && !value.includes("\n")) this.shell.stdin.write(`${command} ${value}\n`);
   }
 }
@@ -70,8 +70,9 @@ export class Guardian {
 const GUARDED_COMMAND = `trap '' PIPE; echo "+ $$" >&3; exec "$@" 3>&-`;
 
 /**
- * Process ids are kept in a space-separated list, and paths in a newline-separated list. A killed
- * process may still write for a moment, so directories are deleted repeatedly until they are gone.
+ * The guardian's shell script. It keeps process ids in a space-separated list, and paths in a
+ * newline-separated list. A killed process may still write for a moment, so the script deletes
+ * directories repeatedly until they are gone.
  */
 const GUARDIAN_SCRIPT = `trap '' INT TERM HUP
 pids=' '; terms=''; nl='

@@ -8,13 +8,13 @@ import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 export interface LocalClusterOptions {
   readonly brokers: number;
   /**
-   * Whether the user set `brokers`, even to the default. If so, a data directory with a different
-   * number of brokers is rejected.
+   * Whether the user set `brokers` explicitly, even to its default value. If so, a data directory
+   * with a different number of brokers is rejected.
    */
   readonly isBrokerCountExplicit?: boolean;
   /**
-   * Whether the user set `port`, even to the default. If so, a data directory with other ports
-   * causes a warning.
+   * Whether the user set `port` explicitly, even to its default value. If so, a data directory with
+   * different ports causes a warning.
    */
   readonly isPortExplicit?: boolean;
   /** Whether the user set `consolePort`, which then overrides the port in the data directory. */
@@ -23,7 +23,9 @@ export interface LocalClusterOptions {
   /** Data directory; null for a temporary directory that is deleted when the cluster stops. */
   readonly dataDir: string | null;
   readonly port: number;
-  /** Client ports, one per broker; null or undefined to choose them by `port` and `anyPort`. */
+  /**
+   * Client ports, one per broker; null or undefined to choose them based on `port` and `anyPort`.
+   */
   readonly brokerPorts?: readonly number[] | null;
   readonly anyPort: boolean;
   readonly strictPorts: boolean;

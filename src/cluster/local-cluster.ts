@@ -202,7 +202,7 @@ export class LocalCluster implements RunningCluster {
     );
   }
 
-  /** Throws a `Failure` if the brokers are Apache Kafka's, which only support process faults. */
+  /** Throws a `Failure` if the engine is Apache Kafka, which supports only process faults. */
   requireFaults(): void {
     if (this.engine.hasHttp) return;
     throw new Failure(
@@ -217,7 +217,7 @@ export class LocalCluster implements RunningCluster {
     return this.clock.wallMs();
   }
 
-  /** Returns the state of all brokers. They are paused while their files are read. */
+  /** Returns a snapshot of all brokers. They are paused while their files are read. */
   async snapshot(): Promise<ClusterSnapshot> {
     if (this.engine.name === "kafka") {
       const text = "Snapshots of Apache Kafka's brokers are not supported. This requires the holdfast engine.";
@@ -281,9 +281,9 @@ export class LocalCluster implements RunningCluster {
   }
 
   /**
-   * Sends faults to a broker. If the broker is just starting, its initial faults may be outdated
-   * and it may not listen yet, so this method retries. Returns the reason if the broker rejects the
-   * faults.
+   * Sends the faults to a broker. Retries if the broker is still starting, because it may have
+   * started with outdated faults and may not be listening yet. Returns the reason if the broker
+   * rejects the faults.
    */
   private async sendFaults(broker: BrokerProcess, address: Address): Promise<string | null> {
     const { pid } = broker;
@@ -337,8 +337,8 @@ export class LocalCluster implements RunningCluster {
   }
 
   /**
-   * Whether all brokers are down and restarting them would not help, because at least one has a
-   * permanent failure.
+   * Returns whether all brokers are down and restarting them would not help, because at least one
+   * has a permanent failure.
    */
   get areAllPermanentlyDown(): boolean {
     const isExplained = this.brokers.every(
@@ -382,7 +382,7 @@ ${lastLogLines}`,
 }
 
 /**
- * Returns `options`, completed with the values that the snapshot dictates. Throws a `Failure` if an
+ * Returns `options` merged with the values that the snapshot dictates. Throws a `Failure` if an
  * option contradicts the snapshot.
  */
 function withSnapshot(options: LocalClusterOptions, from: ClusterSnapshot): LocalClusterOptions {

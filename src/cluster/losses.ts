@@ -17,14 +17,15 @@ export interface InspectedCluster {
     readonly state: string;
   }[];
   /**
-   * Returns whether the broker's log of the partition has records, even while the broker is down.
+   * Returns whether the broker's log for the partition has records. Works even while the broker is
+   * down.
    */
   hasRecords(id: number, topic: string, partition: number): Promise<boolean>;
 }
 
 /**
- * Returns the non-empty partitions whose only complete replica is on this broker; empty if no
- * broker is running.
+ * Returns the non-empty partitions whose only complete replica is on `broker`. The list is empty if
+ * no broker is running.
  */
 export async function findOnlyCopies(cluster: InspectedCluster, broker: number): Promise<Loss[]> {
   const up = cluster.brokers.filter(({ state }) => state === "running");

@@ -151,8 +151,8 @@ export async function makePlan(
   }
 
   /**
-   * Returns the ports that are saved in the data directory. The console gets its last port, unless
-   * the user set another port or the last run had no console.
+   * Returns the ports saved in the data directory. The console keeps its previous port, unless the
+   * user set a different one or the last run had no console.
    */
   async function withConsolePort(remembered: ClusterPorts): Promise<ChosenPorts> {
     const { consolePort, isConsolePortExplicit = false, anyPort, strictPorts: strict } = options;

@@ -12,7 +12,7 @@ export interface ClusterPlan {
   readonly host: string;
   /**
    * A second address at which brokers accept clients on the same ports, because `localhost` may
-   * resolve to either address; null if the machine has none.
+   * resolve to either address. Null if the machine has no second address.
    */
   readonly secondHost: string | null;
   readonly brokers: readonly BrokerPlan[];
@@ -27,7 +27,7 @@ export interface ClusterPlan {
   readonly security?: ClusterSecurity | null;
 }
 
-/** An additional listener for clients on each broker. */
+/** An additional client listener on each broker. */
 export interface ExtraListener {
   /** The address to listen on. */
   readonly bind: string;
@@ -97,7 +97,7 @@ export function brokerProperties(plan: Omit<ClusterPlan, "ports">, broker: Broke
   };
 }
 
-/** Returns a host in the form that is used before a port, with brackets around IPv6 addresses. */
+/** Formats a host for use in `HOST:PORT`, with brackets around IPv6 addresses. */
 export function bracketed(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }

@@ -17,7 +17,7 @@ const FIRST_HOLDER_PORT = FIRST_PORT + BLOCK_SIZE * BLOCK_COUNT;
 export const BLOCK_PORTS = { from: FIRST_PORT, to: FIRST_HOLDER_PORT - 1 };
 
 /**
- * Interval at which the starting point of the search for a free block advances by one block, in ms.
+ * How often the search for a free block moves its starting point forward by one block, in ms.
  * Released ports therefore stay free for a while, so a restarted cluster can use them again.
  */
 const STEP_MS = 250;
@@ -33,8 +33,8 @@ interface Block {
 const blocks = new Map<number, Block>();
 
 /**
- * Returns free ports from blocks that this program owns or reserves now; null if there are none
- * left.
+ * Returns free ports from this program's blocks, reserving more blocks if needed; null if no ports
+ * are left.
  */
 export async function takePorts(count: number, isFree: (port: number) => Promise<boolean>): Promise<number[] | null> {
   const taken: number[] = [];
@@ -77,8 +77,8 @@ function blockOf(port: number): number | null {
 }
 
 /**
- * Returns an unused port of the reserved blocks, and marks it as used immediately, because clusters
- * in one program may start at the same time; null if there is none.
+ * Returns an unused port from the reserved blocks; null if there is none. Marks the port as used
+ * immediately, because clusters in one program may start at the same time.
  */
 function takeUnused(): number | null {
   for (const [index, block] of blocks) {

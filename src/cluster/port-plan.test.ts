@@ -22,7 +22,7 @@ function occupyPort(port: number): Promise<Server> {
   });
 }
 
-/** Returns a port for the first broker at which all ports of the cluster are free. */
+/** Returns a port for the first broker such that all the cluster's ports are free. */
 async function firstPort(): Promise<number> {
   const { ports } = await choosePorts(anyPorts);
   const laidOut = await choosePorts({ ...anyPorts, any: false, port: ports.brokers[0], consolePort: null });
@@ -85,7 +85,7 @@ test("a console port set by the user is kept when the brokers' ports are shifted
   }
 });
 
-test("with `strict`, a port that is in use causes exit code 4 and a message that names the port", async () => {
+test("with `strict`, an occupied port causes exit code 4 and a message that names the port", async () => {
   const { ports } = await choosePorts(anyPorts);
   const squatter = await occupyPort(ports.brokers[0]);
   try {

@@ -105,9 +105,9 @@ async function chooseBrokerPorts(
 }
 
 /**
- * Reserves and returns the console's preferred port if it is free, and otherwise the next free
- * port. Throws if the preferred port is taken and the user set it, or `strict` is set. `others` are
- * the cluster's other ports.
+ * Reserves and returns the console's preferred port or, if that port is taken, another free one.
+ * Throws instead of falling back if the user chose the port or `strict` is set. `others` are the
+ * cluster's other ports.
  */
 export async function chooseConsolePort(
   { host, strict, isConsolePortExplicit }: Pick<PortPreferences, "host" | "strict" | "isConsolePortExplicit">,
@@ -133,8 +133,8 @@ export async function chooseConsolePort(
 const SAVED_PORT_ADVICE = "The cluster in this data directory requires this port. Stop the program that uses it.";
 
 /**
- * Reserves exactly these ports, because clients of a persistent cluster know them. Throws a
- * `Failure` if one of them is taken or equals `consolePort`.
+ * Reserves exactly these ports, because the clients of a persistent cluster already use them.
+ * Throws a `Failure` if one of them is taken or equals `consolePort`.
  */
 export async function requirePorts(
   host: string,
@@ -153,7 +153,9 @@ export function releasePorts(ports: ClusterPorts): void {
   freePorts(allPorts(ports));
 }
 
-/** Returns a cluster's ports with these client ports, and any free ports for everything else. */
+/**
+ * Returns a cluster's ports, using `brokers` as the client ports and any free ports for the rest.
+ */
 export async function portsForBrokers(brokers: readonly number[], host: string): Promise<ClusterPorts> {
   const rest = { controllers: [], http: [], advertised: [], console: null };
   await requirePorts(host, { ...rest, brokers }, null, "Stop the program that uses it, or choose other ports.");
@@ -249,7 +251,10 @@ async function isFree(host: string, port: number): Promise<boolean> {
   });
 }
 
-/** Returns whether a program accepts connections at an address, or false after `limitMs`. */
+/**
+ * Returns whether a program accepts connections at an address. Returns false if connecting takes
+ * longer than `limitMs` (0 for no limit).
+ */
 export function acceptsConnections(host: string, port: number, limitMs = 0): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createConnection({ host, port });

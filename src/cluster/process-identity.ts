@@ -9,7 +9,7 @@ export interface ProcessIdentity {
   readonly pid: number;
   /** Start time in clock ticks since boot, as a string; "" if the system does not provide it. */
   readonly started: string;
-  /** Boot id; absent if `started` is "", and in files of earlier releases. */
+  /** Boot id; absent if `started` is "" or the file was written by an earlier release. */
   readonly boot?: string;
 }
 

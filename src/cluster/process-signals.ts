@@ -7,7 +7,8 @@ export type BrokerSignal = "SIGTERM" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
 
 const HAS_SIGNALS = process.platform !== "win32";
 /**
- * Descriptor of the pipe that resumes a broker. It follows the descriptors that every broker has.
+ * File descriptor of the pipe that resumes a broker. It comes after the descriptors that every
+ * broker has.
  */
 const RESUME_DESCRIPTOR = 5;
 
@@ -31,8 +32,8 @@ export const SIGNAL_OPTIONS: {
 const paused = new WeakSet<ChildProcess>();
 
 /**
- * Sends a signal to a broker's process. Windows only has SIGKILL, so Holdfast's own brokers receive
- * messages there. Other programs cannot be paused on Windows, and SIGTERM kills them.
+ * Sends a signal to a broker's process. Windows has only SIGKILL, so Holdfast's own brokers receive
+ * messages instead. Other programs cannot be paused on Windows, and SIGTERM kills them.
  */
 export function signalBroker(child: ChildProcess, signal: BrokerSignal, acceptsMessages: boolean): void {
   if (HAS_SIGNALS || signal === "SIGKILL" || (signal === "SIGTERM" && !acceptsMessages)) child.kill(signal);

@@ -8,18 +8,18 @@ import type { BrokerPlan, ClusterPlan } from "./plan.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 
 /**
- * State of a broker. `pause` and `resume` switch between `running` and `paused`. In both states,
- * the broker can be stopped or killed, or can die, and `start` makes it run again. `died` is the
- * only state in which the broker exited unexpectedly.
+ * State of a broker. `pause` and `resume` switch between `running` and `paused`. From either state,
+ * the broker can be stopped, be killed or die, after which `start` runs it again. Only `died` means
+ * that the broker exited unexpectedly.
  */
 export type BrokerState = "running" | "paused" | "stopped" | "killed" | "died";
 
-/** Timeout for a controlled shutdown, in ms, after which the process is killed. */
+/** Timeout for a controlled shutdown, in ms. After that time, the process is killed. */
 export const STOP_LIMIT_MS = 10_000;
 
 /**
- * One broker of a cluster that this program runs: a separate process, a part of this process, or a
- * simulation.
+ * One broker of a cluster that this program runs. It may be a separate process, an in-process
+ * broker or a simulated broker.
  */
 export interface RunningBroker {
   /** Part of the broker's plan. `host` is only set if it differs from the cluster's host. */
@@ -35,7 +35,10 @@ export interface RunningBroker {
    * Listeners that are called after each change of `state`, with the process id if there is one.
    */
   readonly stateListeners: Set<(broker: RunningBroker, pid: number | null) => void>;
-  /** Starts the broker, and returns long before it is ready. Does nothing if the broker is up. */
+  /**
+   * Starts the broker without waiting for it to become ready. Does nothing if the broker is already
+   * up.
+   */
   start(): Promise<void> | void;
   /** Acts like SIGKILL: the broker's code stops, and data already written is kept. */
   kill(): Promise<void> | void;
@@ -79,9 +82,12 @@ export interface RunningCluster {
   broker(id: number): RunningBroker;
   /** Throws a `Failure` if the cluster only supports process faults, such as a crash. */
   requireFaults(): void;
-  /** Stops a broker in any state, and starts it again. */
+  /** Restarts a broker, regardless of its current state. */
   restart(id: number): Promise<void>;
-  /** Records that were lost because their only disk was wiped; absent if this is not tracked. */
+  /**
+   * Records that were lost because the only disk that held them was wiped; absent if losses are not
+   * tracked.
+   */
   readonly losses?: readonly Loss[];
   /**
    * Adds the records that exist only on this broker's disk to `losses`. Call this before wiping the

@@ -3,8 +3,8 @@ import { fileURLToPath } from "node:url";
 import { DISTRIBUTION } from "../../runtime/distribution.js";
 
 /**
- * Returns the path of the program that runs a broker: the bundled file, or the separate modules if
- * they are newer or there is no bundle.
+ * Returns the path of the program that runs a broker. This is the bundle, unless it is missing or
+ * older than the unbundled modules.
  */
 export function brokerProgram(): string {
   const program = new URL("program/main.cjs", DISTRIBUTION);
@@ -17,7 +17,7 @@ export function brokerProgram(): string {
   );
 }
 
-/** Returns the time of the last change, in ms since 1970; 0 if the file does not exist. */
+/** Returns the file's modification time, in ms since 1970; 0 if the file does not exist. */
 function modifiedMs(url: URL): number {
   return statSync(url, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }

@@ -9,7 +9,7 @@ async function environmentWith(properties: Record<string, string>): Promise<Read
   return engine.command({ configFile: "broker.properties" } as BrokerPlan).env;
 }
 
-test("brokers inherit Node's additional certificate authorities only if the user configures TLS", async () => {
+test("brokers inherit Node's extra CA certificates only if the user configures TLS", async () => {
   assert.equal((await environmentWith({ "num.partitions": "3" })).NODE_EXTRA_CA_CERTS, "");
   assert.equal((await environmentWith({ "ssl.keystore.location": "broker.pem" })).NODE_EXTRA_CA_CERTS, undefined);
 });

@@ -5,7 +5,10 @@ import { brokerProgram } from "./broker-program.js";
 
 const LAST_LINES = 12;
 
-/** Holdfast's own broker processes. Each formats its empty directory on its first start. */
+/**
+ * Runs Holdfast's own brokers as processes. Each broker formats its empty directory when it first
+ * starts.
+ */
 export class HoldfastEngine implements Engine {
   readonly name = "holdfast";
   readonly hasHttp = true;
@@ -41,9 +44,9 @@ export class HoldfastEngine implements Engine {
         // Each fsync blocks a thread until the disk has finished, so reads and writes need
         // additional threads.
         UV_THREADPOOL_SIZE: process.env.UV_THREADPOOL_SIZE ?? "8",
-        // If this variable is set, Node parses all its certificate authorities at startup, which
-        // takes longer than loading the broker. Brokers do not need it, because they only connect
-        // to each other.
+        // If this variable is set, Node parses all its CA certificates at startup, which takes
+        // longer than loading the broker. Brokers do not need the variable, because they connect
+        // only to each other.
         ...(this.hasCustomTls ? {} : { NODE_EXTRA_CA_CERTS: "" }),
       },
       acceptsMessages: true,
@@ -52,7 +55,7 @@ export class HoldfastEngine implements Engine {
 
   lastLogLines(log: string, exitStatus: string): LogExcerpt {
     const text = log.trimEnd().split("\n").slice(-LAST_LINES).join("\n");
-    // The node has its own exit codes for invalid usage and for a port that another program uses.
+    // The node has dedicated exit codes for a usage error and for a port that is already in use.
     const knownCode = [ExitCode.usage, ExitCode.portTaken].find((each) => exitStatus === `exit code ${each}`);
     return { text, exitCode: knownCode ?? ExitCode.failure };
   }

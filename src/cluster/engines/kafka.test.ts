@@ -5,7 +5,7 @@ import { KafkaEngine } from "./kafka.js";
 
 const { lastLogLines } = KafkaEngine.prototype;
 
-test("the last error of a broker that exited is reported without its stack trace", () => {
+test("an exited broker's last error is reported without its stack trace", () => {
   const log = `2026-11-25 18:25:26,409 ERROR kafka.network.DataPlaneAcceptor Unable to start acceptor for PLAINTEXT
 org.apache.kafka.common.KafkaException: Socket server failed to bind to 127.0.0.1:26100: Address already in use.
 \tat kafka.network.Acceptor.openServerSocket(SocketServer.scala:623)
@@ -24,14 +24,14 @@ Caused by: java.net.BindException: Address already in use`,
   });
 });
 
-test("a port that another program is using results in a dedicated exit code", () => {
+test("a port that is already in use results in a dedicated exit code", () => {
   const log = `2026-11-25 18:25:27,033 ERROR kafka.Kafka$ Exiting Kafka due to fatal exception during startup.
 Caused by: org.apache.kafka.common.KafkaException: Socket server failed to bind to 127.0.0.1:26100: Address already in use.
 `;
   assert.equal(lastLogLines(log).exitCode, ExitCode.portTaken);
 });
 
-test("the last lines of the output are reported if it is not a Kafka log, for example if the JVM did not start", () => {
+test("the last lines of output are reported if there is no Kafka log, as when the JVM fails to start", () => {
   const lines = Array.from({ length: 20 }, (_, index) => `line ${index}`);
   assert.deepEqual(lastLogLines(lines.join("\n")).text.split("\n"), lines.slice(-12));
   assert.equal(lastLogLines("").text, "");

@@ -37,8 +37,8 @@ export class KafkaEngine implements Engine {
   }
 
   /**
-   * Runs Kafka's StorageTool for the first broker only. The other brokers get a copy of the
-   * bootstrap checkpoint, and their own ids.
+   * Runs Kafka's StorageTool for the first broker only. Each of the other brokers gets its own ids
+   * and a copy of the bootstrap checkpoint.
    */
   async format(plan: ClusterPlan, brokers: readonly BrokerPlan[]): Promise<void> {
     await this.writeLogConfig(plan.directory);
@@ -86,9 +86,7 @@ export class KafkaEngine implements Engine {
 /** Java version that Apache Kafka's brokers are compiled for. */
 const MIN_JAVA_VERSION = 17;
 
-/**
- * Returns the version line of the `java` on the PATH, and the reason if that Java cannot be used.
- */
+/** Returns the version line of the `java` on the PATH and, if that Java is unusable, the reason. */
 export async function findJava(): Promise<{ name: string; problem: Failure | null }> {
   const { code, output } = await runProgram("java", ["-version"]);
   const version = /version "([^"]+)"/.exec(output)?.[1] ?? "";
@@ -143,8 +141,8 @@ async function hasJars(folder: string): Promise<boolean> {
 }
 
 /**
- * Downloads to a temporary folder next to the cache first, so that an incomplete download is never
- * used.
+ * Downloads the jars into the cache. They go to a temporary folder next to the cache first, so that
+ * an incomplete download is never used.
  */
 async function downloadJars(cache: string, cancel: AbortSignal | null): Promise<void> {
   const partial = `${cache}.${process.pid}.part`;
@@ -174,7 +172,7 @@ const BROKER_ARTIFACTS: readonly Artifact[] = [
 ];
 
 /**
- * Copies the jars of these artifacts and their dependencies into a folder. `options` are those of
+ * Copies the jars of these artifacts and their dependencies into a folder. `options` are passed to
  * Maven's `dependency:copy-dependencies`.
  */
 export async function copyWithMaven(
@@ -216,7 +214,10 @@ ${dependencies.join("\n")}
 `;
 }
 
-/** Runs a program until it exits or is cancelled. `code` is null if it could not be started. */
+/**
+ * Runs a program until it exits or is cancelled. `code` is null if the program could not be
+ * started.
+ */
 export function runProgram(
   file: string,
   args: readonly string[],

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 
 /**
- * Returns a new 128-bit id in Kafka's format, without a leading "-", which would look like an
- * option on the command line.
+ * Returns a new 128-bit id in Kafka's format. The id never begins with "-", because it would then
+ * look like a command-line option.
  */
 export function newUuid(): string {
   for (;;) {

@@ -87,9 +87,7 @@ export class GatedNetwork implements Network {
   }
 }
 
-/**
- * One connection, which sends on behalf of the broker and delivers events to the broker's handler.
- */
+/** A connection that sends on behalf of the broker and delivers events to the broker's handler. */
 class GatedConnection extends ForwardingConnection implements GateResource {
   private readonly gate: ProcessGate;
   private readonly sockets: OpenSockets;

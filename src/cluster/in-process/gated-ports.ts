@@ -155,8 +155,8 @@ class GatedCompletion implements DiskCompletion {
 }
 
 /**
- * A file that is closed when its broker is killed, as the operating system would do. Callbacks of
- * pending operations are then never called.
+ * A file that is closed when its broker is killed, just as the operating system closes a dead
+ * process's files. Callbacks of pending operations are then never called.
  */
 class GatedFile extends ForwardingFile implements GateResource {
   private readonly gate: ProcessGate;
@@ -209,7 +209,7 @@ export class GatedWorker implements Worker {
   }
 }
 
-/** Cryptography that delivers derived keys through a broker's gate. */
+/** Cryptographic functions that deliver derived keys through a broker's gate. */
 export class GatedSecrets implements Secrets {
   private readonly inner: Secrets;
   private readonly gate: ProcessGate;

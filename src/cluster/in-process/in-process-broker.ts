@@ -119,7 +119,10 @@ export class InProcessBroker implements RunningBroker {
     this.readyWaiters = [];
   }
 
-  /** Latest metadata that the broker knows, or knew when it stopped. */
+  /**
+   * Returns the broker's latest metadata or, if the broker is down, the metadata that it had when
+   * it stopped.
+   */
   get image(): MetadataImage | null {
     return this.node?.image ?? this.lastImage;
   }
@@ -134,9 +137,10 @@ export class InProcessBroker implements RunningBroker {
   }
 
   /**
-   * Starts the broker, and returns before it is ready. Throws a `Failure` with the remedy if it
-   * cannot start. `isRestored` means that the disk was reset to a snapshot. Producers that stayed
-   * connected are then ahead of the logs, so their next sequence numbers must not be rejected.
+   * Starts the broker without waiting for it to become ready. Throws a `Failure` with a remedy if
+   * the broker cannot start. `isRestored` means that the disk was reset to a snapshot. Producers
+   * that stayed connected are then ahead of the logs, so their next sequence numbers must not be
+   * rejected.
    */
   start(isRestored = false): void {
     if (this.gate !== null) return;
@@ -287,8 +291,7 @@ export class InProcessBroker implements RunningBroker {
   }
 
   /**
-   * Removes members from a group. Resolves with false if this broker is not the group's
-   * coordinator.
+   * Removes members from a group. Resolves to false if this broker is not the group's coordinator.
    */
   removeMembers(groupId: string, members: LeaveRequest["members"]): Promise<boolean> {
     const { gate, node } = this;
@@ -299,7 +302,7 @@ export class InProcessBroker implements RunningBroker {
     });
   }
 
-  /** Sets all faults of the broker. They also apply after a restart. */
+  /** Sets the broker's complete fault state, which persists across restarts. */
   setFaults(state: FaultState): void {
     this.faultState = state;
     this.faults?.set(state);

@@ -32,8 +32,8 @@ import { hasOutOfSyncReplicas, latestImage, membersOf, missingMembers, removeFro
 
 export interface InProcessOptions {
   /**
-   * Number of brokers; null for the number in the data directory or the snapshot, or three for a
-   * new cluster.
+   * Number of brokers. If null, the number comes from the data directory or the snapshot, and is
+   * three for a new cluster.
    */
   readonly brokers: number | null;
   /** Data directory; null to keep all data in memory. */
@@ -44,7 +44,7 @@ export interface InProcessOptions {
   readonly readyTimeoutMs: number;
   /** Whether clients must use TLS and log in. */
   readonly secure?: boolean;
-  /** Initial data; null for an empty cluster. Requires that all data is in memory. */
+  /** Initial data; null for an empty cluster. Supported only if all data is kept in memory. */
   readonly from: ClusterSnapshot | null;
 }
 
@@ -197,8 +197,8 @@ export class InProcessCluster implements RunningCluster {
   }
 
   /**
-   * Moves the brokers' wall clocks forwards. Resolves when all running brokers have done the work
-   * that became due.
+   * Advances the brokers' wall clocks. Resolves when all running brokers have done the work that
+   * became due.
    */
   async advance(ms: number): Promise<void> {
     await this.waitForMarkers();
@@ -249,8 +249,8 @@ export class InProcessCluster implements RunningCluster {
       return { ...stored, security, members: membersOf(brokers) };
     }
     // Checkpoint first, because each restore must verify all records after the last checkpoint. The
-    // first round saves the logs' indexes and epochs, and the second one records that they are
-    // saved.
+    // first round saves the logs' indexes and epochs, and the second round records that they have
+    // been saved.
     for (let round = 0; round < 2; round++) {
       for (const broker of brokers) broker.checkpointNow();
       await pause(DUE_WORK_POLL_MS);
@@ -298,7 +298,7 @@ export class InProcessCluster implements RunningCluster {
       broker.kill();
       broker.forgetImage();
     }
-    // The brokers' listeners only release their ports after the current task.
+    // The brokers' listeners do not release their ports until the current task ends.
     await new Promise((resolve) => setImmediate(resolve));
     this.requireNotStopped();
     shared.clock.skips = snapshot.skips;

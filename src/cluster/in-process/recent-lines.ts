@@ -3,7 +3,8 @@ import type { LogFields, Logger } from "../../core/ports/index.js";
 const MAX_LINES = 200;
 
 /**
- * Logger of a broker in this process. Keeps the last lines for error messages, and prints nothing.
+ * Logger for an in-process broker. Keeps the most recent lines for error messages, and prints
+ * nothing.
  */
 export class RecentLines implements Logger {
   private readonly lines: string[];
