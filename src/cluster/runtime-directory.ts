@@ -9,9 +9,7 @@ import type { EngineName } from "./engine.js";
 import { isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
 import { asFailure } from "./system-failure.js";
 
-/**
- * Information about a cluster that `holdfast up` or `exec` started, for the user's other commands.
- */
+/** Describes a cluster started by `holdfast up` or `exec`, so that other commands can find it. */
 export interface ClusterRecord {
   readonly clusterId: string;
   readonly engine: EngineName;
@@ -29,7 +27,7 @@ export interface ClusterRecord {
   /** Path of the client properties file; absent if the cluster is not secured. */
   readonly clientProperties?: string;
   /**
-   * Whether `exec` started the cluster for its command. Other commands only use such a cluster if
+   * Whether `exec` started the cluster to run a command. Other commands use such a cluster only if
    * it is selected by name.
    */
   readonly isForCommand?: boolean;
@@ -45,7 +43,7 @@ const reportedDirectories = new Set<string>();
 /**
  * Returns the directory with information about running clusters. Only its owner may access it,
  * because anybody who can write to the control socket can kill brokers. If XDG_RUNTIME_DIR is
- * unusable, this reports the problem once and returns the fallback that all commands use.
+ * unusable, reports the problem once and returns a fallback directory shared by all commands.
  */
 export async function runtimeDirectory(): Promise<string> {
   const base = process.env.XDG_RUNTIME_DIR;
@@ -108,7 +106,7 @@ export async function controlSocketOf(name: string): Promise<string> {
 
 /**
  * Returns the base name of a cluster's files in the runtime directory. The name is the cluster id,
- * unless that id is taken by `twin`, a running cluster that uses a copy of the same data directory.
+ * unless that id is taken by `twin`, a running cluster that uses a copy of the data directory.
  */
 export function runtimeFileName(clusterId: string, twin: ClusterRecord | undefined): string {
   return twin === undefined ? clusterId : `${clusterId.slice(0, 12)}-${process.pid}`;

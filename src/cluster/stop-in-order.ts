@@ -2,8 +2,8 @@ import { wallMs } from "../runtime/time/real-time.js";
 import { type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
 
 /**
- * Shuts down the running brokers within `STOP_LIMIT_MS` in total. Stops them one at a time while a
- * majority remains, and then stops the rest in parallel.
+ * Shuts down all running brokers within `STOP_LIMIT_MS`. Stops them one at a time while a majority
+ * remains, and then stops the rest in parallel.
  */
 export async function stopInOrder(brokers: readonly RunningBroker[]): Promise<void> {
   const deadline = wallMs() + STOP_LIMIT_MS;

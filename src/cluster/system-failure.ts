@@ -3,9 +3,9 @@ import { explainSystemError } from "../core/base/system-error.js";
 import { withDiskName } from "../runtime/disk/mounted-disk.js";
 
 /**
- * Converts a system error, such as a full disk, to a `Failure` with the remedy. Returns other
- * errors unchanged. The message names `defaultPath` if the error contains no path, as for files
- * that are already open.
+ * Converts a system error, such as a full disk, to a `Failure` that suggests a remedy. Returns
+ * other errors unchanged. The message names `defaultPath` if the error contains no path, which is
+ * the case for files that are already open.
  */
 export function asFailure(error: unknown, defaultPath?: string): unknown {
   if (!(error instanceof Error) || error instanceof Failure) return error;

@@ -6,7 +6,7 @@ const entry = (principal: string, operation: string, permission = "allow", host 
   return { principal, operation, permission, host };
 };
 
-test("each principal gets one sentence about what it can and cannot do", () => {
+test("each principal's permissions are described in one sentence", () => {
   const sentences = accessSentences([
     entry("User:billing", "read"),
     entry("User:billing", "describe"),

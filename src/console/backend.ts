@@ -20,7 +20,7 @@ export interface Watcher {
  * the same for both.
  */
 export interface Backend {
-  /** Whether the brokers run in this page, without a server that could send a security policy. */
+  /** Whether the brokers run in this page. If so, there is no server to send a security policy. */
   readonly isInPage: boolean;
   /**
    * Runs simulations that kill the leader at a chosen event; null for real brokers, which do not
@@ -31,13 +31,14 @@ export interface Backend {
   command(path: string, body: unknown): Promise<Response>;
   /** Opens an event stream. Returns a function that closes it. */
   watch(path: string, watcher: Watcher): () => void;
-  /** Returns the brokers' current time, in ms since 1970. It may have a fraction. */
+  /** Returns the brokers' current time, in ms since 1970. The value may be fractional. */
   now(): number;
   /** Returns a unique name for the next run of the page's producer. */
   nameRun(): string;
   /**
    * Returns a link that replays this run for anyone who opens it, or null if the run is too long
-   * for a link. The function itself is null for real brokers, because their run cannot be repeated.
+   * for a link. The function itself is null for real brokers, because their runs cannot be
+   * replayed.
    */
   readonly linkToRun: (() => Promise<string | null>) | null;
 }

@@ -1,9 +1,10 @@
-// Builds the commands that pages show, for a POSIX shell.
+// Builds the POSIX shell commands that pages show.
 
 import type { ProduceRequest } from "./shapes.js";
 
 /**
- * Returns the `holdfast` command line with these arguments, for the cluster that the page shows.
+ * Returns a `holdfast` command line that has `words` as its arguments and targets the cluster shown
+ * on the page.
  */
 export type HoldfastCommand = (words: readonly string[]) => string;
 

@@ -1,6 +1,6 @@
 import type { BrokerEvent, BrokerEventKind } from "../core/base/events.js";
 
-/** An event as the console sends it to its pages and writes it into a saved run. */
+/** An event in the form that the console sends to its pages and writes to saved runs. */
 export interface ConsoleEvent extends Omit<BrokerEvent, "kind"> {
   /** Sequence number of the event, counted from 1 since the console started. */
   readonly seq: number;
@@ -20,11 +20,10 @@ export interface Hello {
   readonly newest: number;
   /** "events" if the brokers publish events, "protocol" if the console polls them. */
   readonly source: "events" | "protocol";
-  /** Id of the console's process. If it changes, event numbers have restarted at 1. */
+  /** Id of the console's process. A new id means that event numbers have restarted at 1. */
   readonly run: string;
   /**
-   * Reading of the monotonic clock that events use, in ns, taken at the wall-clock time `ms` (ms
-   * since 1970).
+   * Reading of the events' monotonic clock, in ns, taken at wall-clock time `ms` (ms since 1970).
    */
   readonly tNs: number;
   readonly ms: number;
@@ -54,8 +53,7 @@ export type ConsoleEventKind =
   | "clock";
 
 /**
- * Kinds of events that occur for each record. Pages receive them only for the topic that they
- * watch.
+ * Kinds of events that occur for each record. A page receives them only for the topic it watches.
  */
 export const RECORD_KINDS: ReadonlySet<string> = new Set([
   "produce-received",
@@ -111,7 +109,9 @@ export interface StoryBase {
   readonly source: "events" | "protocol";
   /** Reason why faults cannot be injected into this cluster; null if they can. */
   readonly noFaults: string | null;
-  /** Whether the brokers run in a single process, and so cannot be killed as separate processes. */
+  /**
+   * Whether the brokers share a single process, so that no broker has a process of its own to kill.
+   */
   readonly inProcess: boolean;
   /**
    * State of the second cluster, which is for destructive experiments. "here" means that this is

@@ -9,7 +9,7 @@ const { picture, sections } = readGlossary(
 );
 const terms = sections.flatMap((section) => section.terms);
 
-test("the console's glossary contains every section of the guide as text without markup", () => {
+test("the console's glossary contains every section of the guide as plain text", () => {
   assert.match(picture, /high watermark: 5/);
   assert.deepEqual(
     sections.map(({ title }) => title),

@@ -20,7 +20,7 @@ export interface Glossary {
 
 /**
  * Reads the glossary from the guide (`docs/guide/concepts.md`), so that the text is not duplicated.
- * Links to other documents become plain text, because the console does not serve these documents.
+ * Links to other documents become plain text, because the console does not serve those documents.
  */
 export function readGlossary(markdown: string): Glossary {
   const [, picture = ""] = /```\n([\s\S]*?)\n```/.exec(markdown) ?? [];

@@ -30,7 +30,7 @@ test("text that is not JSON is not indented", () => {
   for (const text of ["", "{", "{a:1}", "[1,]", "01", '"a\nb"']) assert.equal(indentedJson(text), null, text);
 });
 
-test("members of objects and items of arrays are returned unchanged, except for white space", () => {
+test("object members and array items are returned unchanged, except for whitespace", () => {
   const object = '{ "2": 1.10, "a\\"b" :\n{ "x y":[ "}, " , 1E3 ], "z":{} }, "1":"", "2" : null }';
   assert.deepEqual(
     [...membersOf(object)],
@@ -54,7 +54,7 @@ test("only numbers that JavaScript cannot represent become strings", () => {
   );
 });
 
-test("indenting keeps the meaning of random JSON and is idempotent", () => {
+test("indenting random JSON preserves its meaning and is idempotent", () => {
   const random = new SeededRandom(1);
   const texts = ["", "a", '"', "\\", "\n", "{", "[1,2]", "é", "\u2028", "10"];
   const value = (depth: number): unknown => {

@@ -47,7 +47,7 @@ export function quoteLongNumbers(text: string): string {
 
 /**
  * Returns the members of an object by name, or the items of an array by index, as JSON without
- * white space. `text` must be an object or array.
+ * whitespace. `text` must be an object or array.
  */
 export function membersOf(text: string): Map<string, string> {
   const members = new Map<string, string>();

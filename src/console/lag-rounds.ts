@@ -12,10 +12,9 @@ export const LAG_REFRESH_MS = 3_000;
 export const HIDDEN_LAG_REFRESH_MS = 30_000;
 
 /**
- * Returns the groups whose lag should be requested now, at most `MAX_GROUPS_PER_ROUND`. Only groups
- * whose lag is missing or out of date are returned: first the visible groups, then those in
- * `others`, each with the least recently refreshed group first. `requestedAt` contains the time of
- * each group's last request, in ms.
+ * Returns up to `MAX_GROUPS_PER_ROUND` groups whose lag is missing or out of date. Visible groups
+ * come before those in `others`; within each list, the least recently refreshed group comes first.
+ * `requestedAt` contains the time of each group's last request, in ms.
  */
 export function nextRound<T extends { readonly group: string }>(
   now: number,

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SeededRandom } from "../core/base/random.js";
 import { diffLines } from "./line-diff.js";
 
-test("a diff shows a changed line as removed and added, and an equal line as unchanged", () => {
+test("a diff shows a changed line as removed and added, and an identical line as unchanged", () => {
   const shown = diffLines("a\nb\nc", "a\nx\nc\nd").map(({ kind, text }) => `${kind} ${text}`);
   assert.deepEqual(shown, ["same a", "removed b", "added x", "same c", "added d"]);
 });

@@ -4,7 +4,8 @@ export interface DiffLine {
 }
 
 /**
- * Maximum number of line pairs to compare. Larger texts are shown as completely removed and added.
+ * Maximum number of line pairs to compare. Above this limit, the diff shows all old lines as
+ * removed and all new lines as added.
  */
 const MAX_PAIRS = 4_000_000;
 
@@ -16,8 +17,7 @@ export function diffLines(before: string, after: string): DiffLine[] {
   const [a, b] = [before.split("\n"), after.split("\n")];
   const withKind = (kind: DiffLine["kind"], lines: readonly string[]) => lines.map((text) => ({ kind, text }));
   if (a.length * b.length > MAX_PAIRS) return [...withKind("removed", a), ...withKind("added", b)];
-  // common[i][j] is the length of the longest common subsequence of a's lines from i and b's lines
-  // from j.
+  // common[i][j] is the length of the longest common subsequence of a.slice(i) and b.slice(j).
   const common = Array.from({ length: a.length + 1 }, () => new Uint32Array(b.length + 1));
   for (let i = a.length - 1; i >= 0; i--)
     for (let j = b.length - 1; j >= 0; j--)

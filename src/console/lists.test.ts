@@ -7,7 +7,7 @@ function groups(from: number, to: number): { group: string }[] {
   return Array.from({ length: to - from }, (_, index) => ({ group: `g${from + index}` }));
 }
 
-test("the lags of visible groups are requested only when they are missing or out of date", () => {
+test("the lag of a visible group is requested only when it is missing or out of date", () => {
   const visible = groups(0, 3);
   const none: { group: string }[] = [];
   assert.deepEqual(nextRound(10_000, new Map(), visible, none), visible);
@@ -21,7 +21,7 @@ test("the lags of visible groups are requested only when they are missing or out
   );
 });
 
-test("rounds of limited size eventually request the lag of every visible group", () => {
+test("the lag of every visible group is eventually requested, despite the limit per round", () => {
   const visible = groups(0, 100);
   const requestedAt = new Map<string, number>();
   let now = 10_000;
@@ -35,7 +35,7 @@ test("rounds of limited size eventually request the lag of every visible group",
   assert.deepEqual(nextRound(now, requestedAt, visible, []), []);
 });
 
-test("the lags of hidden groups are refreshed with a lower priority than those of visible groups", () => {
+test("visible groups take priority over hidden groups when lag is refreshed", () => {
   const visible = groups(0, 10);
   const all = groups(0, 200);
   const requestedAt = new Map<string, number>();

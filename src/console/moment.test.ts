@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatTimestamp, formatTimestampInput } from "./moment.js";
 
-test("timestamps within the range of dates are shown in the user's time zone", () => {
+test("timestamps that are valid dates are shown in the user's time zone", () => {
   const noon = new Date(2026, 11, 17, 12, 30, 5, 7);
   assert.equal(formatTimestamp(noon.getTime()), "2026-12-17 12:30:05.007");
   assert.equal(formatTimestampInput(noon.getTime()), "2026-12-17T12:30");

@@ -8,16 +8,16 @@ export function zoneName(): string {
 }
 
 /**
- * Formats ms since 1970 as local date and time. Clients may write any number as a timestamp, so a
- * number outside the range of dates is returned unchanged.
+ * Formats ms since 1970 as a local date and time. Clients may write any number as a timestamp, so a
+ * number that is not a valid date is returned unchanged.
  */
 export function formatTimestamp(ms: number): string {
   return localIso(ms)?.replace("T", " ") ?? String(ms);
 }
 
 /**
- * Formats ms since 1970 for a date-and-time input, to the minute. Returns "" if the time is outside
- * the range of dates.
+ * Formats ms since 1970 for a date-and-time input, to the minute. Returns "" if the number is not a
+ * valid date.
  */
 export function formatTimestampInput(ms: number): string {
   return localIso(ms)?.slice(0, 16) ?? "";

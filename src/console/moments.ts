@@ -1,5 +1,5 @@
-// The events between sending a message and its acknowledgement, and what happens to the message if
-// the leader is killed at one of them.
+// The events that occur between sending a message and receiving its acknowledgement, and what
+// happens to the message if the leader is killed at one of those events.
 
 /** Conditions under which the message is sent. */
 export interface Setup {
@@ -43,9 +43,9 @@ export interface Way {
 }
 
 /**
- * What happened to the message: "kept" means acknowledged and still in the log, "unpromised" still
- * in the log without an acknowledgement, "gone" lost without an acknowledgement, "lost" lost
- * despite an acknowledgement.
+ * What happened to the message: "kept" (acknowledged and still in the log), "unpromised" (not
+ * acknowledged but in the log), "gone" (not acknowledged and lost) or "lost" (acknowledged but
+ * lost).
  */
 export type Fate = "kept" | "unpromised" | "gone" | "lost";
 

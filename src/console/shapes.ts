@@ -45,9 +45,7 @@ export interface Status {
   readonly clusters: readonly string[];
 }
 
-/**
- * Path below which each cluster has its own pages and routes if the console shows several clusters.
- */
+/** Path prefix of each cluster's pages and routes if the console shows several clusters. */
 export const CLUSTERS_PATH = "/clusters";
 
 export interface Process {
@@ -59,7 +57,7 @@ export interface Process {
   readonly logFile: string;
 }
 
-/** The software that a broker runs, as far as it is known. */
+/** The software that a broker runs, if known. */
 export interface Software {
   readonly name: string | null;
   readonly release: string | null;
@@ -113,7 +111,7 @@ export interface TopicDetail extends TopicReport {
   readonly configs: readonly ConfigEntry[];
 }
 
-/** A part of a record as it is shown: text if it is valid UTF-8, otherwise hex. */
+/** A record field formatted for display: text if it is valid UTF-8, otherwise hex. */
 export interface Shown {
   readonly bytes: number;
   readonly text: string | null;
@@ -125,9 +123,12 @@ export interface Shown {
 
 /** The result of decoding a key or value with its schema. */
 export interface Decoded {
-  /** Id of the schema, or its GUID if it is in a header; null if the reference is invalid. */
+  /**
+   * Id of the schema, or its GUID if the reference is in a header; null if the reference is
+   * invalid.
+   */
   readonly id: number | string | null;
-  /** Whether a header refers to the schema, rather than the first bytes of the data. */
+  /** Whether the schema reference is in a header rather than in the first bytes of the data. */
   readonly inHeader: boolean;
   readonly type: string;
   readonly name: string;
@@ -141,7 +142,7 @@ export interface Message {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
-  /** Timestamp with all its digits, if a JavaScript number cannot represent it. */
+  /** Exact timestamp; present only if a JavaScript number cannot represent it. */
   readonly exactTimestamp?: string;
   readonly key: Shown | null;
   readonly value: Shown | null;
@@ -151,7 +152,9 @@ export interface Message {
 }
 
 export interface Slice {
-  /** Id of the topic. If it changes, the topic was recreated and its offsets have restarted. */
+  /**
+   * Id of the topic. A new id means that the topic was recreated and its offsets have restarted.
+   */
   readonly topicId?: string;
   readonly records: readonly Message[];
   readonly highWatermark: number;
@@ -167,7 +170,9 @@ export const MAX_SEND_RECORDS = 1000;
 /** The records that a page wants to send. All fields except `topic` and `value` may be omitted. */
 export interface ProduceRequest {
   readonly topic: string;
-  /** Partition to send to. Null to choose it by the key, or arbitrarily if there is no key. */
+  /**
+   * Partition to send to; null to choose the partition by key, or arbitrarily if there is no key.
+   */
   readonly partition: number | null;
   readonly key: string | null;
   /** Value of the records; null for a tombstone, which requires a key. */
@@ -190,7 +195,7 @@ export interface ProduceRequest {
  */
 export type InputFormat = "text" | "json" | SchemaChoice;
 
-/** A schema in the registry that is used to encode a key or value that the user entered. */
+/** The registry schema used to encode a key or value that the user entered. */
 export interface SchemaChoice {
   readonly subject: string;
   readonly version: number | "latest";
@@ -207,7 +212,7 @@ export interface MergedSlice {
   readonly topicId: string;
   /** Merged records, oldest first. */
   readonly records: readonly Message[];
-  /** Number of partitions that the topic has. */
+  /** Number of partitions in the topic. */
   readonly partitions: number;
   /** Number of partitions that have records in the requested range. */
   readonly holding: number;
@@ -215,7 +220,7 @@ export interface MergedSlice {
   readonly merged: number;
   /** First offset that this slice covers in each merged partition. */
   readonly low: readonly PartitionOffset[];
-  /** Offset after the last one that this slice covers in each merged partition. */
+  /** Exclusive end offset of this slice in each merged partition. */
   readonly high: readonly PartitionOffset[];
   readonly hasOlder: boolean;
   readonly hasNewer: boolean;
@@ -247,13 +252,13 @@ export interface MergedRequest {
   /** Start offset in each partition, if `from` is "before" or "after". */
   readonly positions?: readonly PartitionOffset[];
   /**
-   * Whether the request is for a live tail. `MergedSlice.high` then contains all partitions, or
-   * only the changed ones if `from` is "after". Partitions that are missing from `positions` are
-   * read from their log start offset.
+   * Whether the request is for a live tail. If so, `MergedSlice.high` contains all partitions (only
+   * the changed ones if `from` is "after"), and partitions missing from `positions` are read from
+   * their log start offset.
    */
   readonly follow?: boolean;
   readonly limit: number;
-  /** Whether fields may be up to a megabyte long, which filters need. */
+  /** Whether to return up to a megabyte of each field, as filters require. */
   readonly whole?: boolean;
 }
 
@@ -307,7 +312,7 @@ export interface CompatibilityCheck {
 }
 
 /**
- * A connector of Kafka Connect with its tasks. Some tasks may have failed even if the connector is
+ * A Kafka Connect connector and its tasks. Some tasks may have failed even if the connector is
  * running.
  */
 export interface Connector {
@@ -327,7 +332,7 @@ export interface Connector {
 }
 
 export interface ConnectorDetail extends Connector {
-  /** Config of the connector, in which secrets are hidden. */
+  /** Config of the connector, with secrets hidden. */
   readonly config: Readonly<Record<string, string>>;
 }
 

@@ -1,4 +1,4 @@
-// Sorts the rows of a table. The order is a string, because pages store it in their URL.
+// Sorts the rows of a table. The sort order is a string, because pages store it in their URL.
 
 /**
  * Name of the sorted column, with a leading `-` for descending order; undefined for the original
@@ -22,8 +22,8 @@ export function sortRows<T>(rows: readonly T[], keyOf: (row: T) => string | numb
 }
 
 /**
- * Returns the order after a click on the header of `column`. The first click sorts numbers in
- * descending and names in ascending order. The second click reverses the order, and the third one
+ * Returns the sort order after a click on the header of `column`. The first click sorts numbers in
+ * descending order and names in ascending order. The second click reverses the order, and the third
  * restores the original order.
  */
 export function nextSort(sort: Sort, column: string, isNumber: boolean): Sort {

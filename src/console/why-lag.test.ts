@@ -39,7 +39,7 @@ function committedAt(second: number, perSecond: number, every = 4): number {
   return Math.floor(second / every) * every * perSecond;
 }
 
-test("the explanation of a lag names the cause and the numbers that support it", () => {
+test("a lag explanation names the cause and the supporting numbers", () => {
   const cases: [string, string][] = [
     [
       explanationAfter(40, (s) => ({ end: 1000 + 120 * s, committed: committedAt(s, 80) })),
@@ -101,7 +101,7 @@ test("a consumer that commits every five seconds never seems to lag between its 
   }
 });
 
-test("a record that just arrived in a quiet partition does not count as lag", () => {
+test("a record that has just arrived in a quiet partition does not count as lag", () => {
   const text = explanationAfter(60, (s) => ({ end: s === 60 ? 10 : 9, committed: 9 }));
   assert.equal(text, "The group keeps up.");
 });

@@ -17,7 +17,8 @@ export interface PartitionHistory {
   /** Whether the group has committed an offset. */
   readonly hasCommitted: boolean;
   /**
-   * Next unread record. It is kept from an earlier response if the latest one does not contain it.
+   * Next unread record. It is carried over from an earlier response if the latest response omits
+   * it.
    */
   readonly next: Reading["next"];
 }
@@ -27,11 +28,11 @@ export type History = ReadonlyMap<string, PartitionHistory>;
 
 const HISTORY_MS = 60_000;
 /**
- * Minimum time for measuring a rate. Consumers commit every 5 s by default, so they would appear
- * stuck over a shorter period.
+ * Minimum period over which a rate is measured, in ms. Consumers commit every 5 s by default, so
+ * they would appear stuck over a shorter period.
  */
 const MIN_MEASURING_MS = 8_000;
-/** Time without a commit after which a consumer counts as stuck. */
+/** Time without a commit after which a consumer counts as stuck, in ms. */
 const STUCK_MS = 15_000;
 /** Maximum relative difference between two rates that count as equal. */
 const RATE_TOLERANCE = 0.1;
@@ -116,7 +117,7 @@ function perSecond(from: number, to: number, ms: number): number {
 }
 
 /**
- * States of a partition, the worst first. The sentence about a group describes its worst partition.
+ * Lag states of a partition, worst first. The sentence about a group describes its worst partition.
  */
 const LAG_STATES = [
   "silent",
@@ -157,7 +158,7 @@ function countUnread({ committed, start, end, lag }: Reading): number {
 
 /**
  * Describes the total lag of a group. If a partition's leader does not respond, the text says so,
- * because that lag is unknown rather than 0.
+ * because that partition's lag is unknown rather than 0.
  */
 export function lagText(readings: readonly Reading[]): string {
   const known = readings.map(countUnread).filter((each) => each >= 0);
@@ -234,8 +235,8 @@ function describeState(
 }
 
 /**
- * Formats a difference of offsets as "about … records". Some offsets have no record, because they
- * belong to transaction markers or to aborted or compacted records.
+ * Formats a difference between offsets as "about … records". The count is approximate because some
+ * offsets belong to transaction markers or to aborted or compacted records.
  */
 function recordsText(many: number): string {
   const text = rateText(many);
@@ -246,7 +247,7 @@ function formatNumber(value: number): string {
   return value.toLocaleString("en");
 }
 
-/** Formats a rate, with one decimal if it is below ten. */
+/** Formats a rate, with one decimal place if it is below ten. */
 export function rateText(perSecondNow: number): string {
   return perSecondNow.toLocaleString("en", { maximumFractionDigits: perSecondNow < 10 ? 1 : 0 });
 }

@@ -41,9 +41,8 @@ export interface RestorePorts {
 }
 
 /**
- * Returns the files that the restored brokers start with. The files begin a new metadata log,
- * because the snapshot may be from another cluster with the same id, whose metadata has different
- * broker addresses.
+ * Returns the files that the restored brokers start with. The brokers get a new metadata log,
+ * because the snapshot may come from a cluster with the same id but different broker addresses.
  */
 export function restoredDisks(snapshot: ClusterSnapshot, floors: MetadataFloors, ports: RestorePorts): MemoryTree[] {
   const now = ports.clock.wallMs();

@@ -1,6 +1,8 @@
 import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
 
-/** The first line of a snapshot file, before compression. The contents of the files follow. */
+/**
+ * The first line of an uncompressed snapshot file. The contents of the brokers' files follow it.
+ */
 export interface Manifest {
   readonly format: "holdfast-snapshot";
   readonly version: 1;
@@ -14,14 +16,16 @@ export interface Manifest {
   /** Member ids of each group, by group id. */
   readonly members: Readonly<Record<string, readonly string[]>>;
   /**
-   * Lengths of the distinct file contents, in bytes. The first entry is for the metadata, in the
+   * Lengths of the distinct file contents, in bytes. The first content is the metadata, in the
    * format of bootstrap.checkpoint.
    */
   readonly contents: readonly number[];
   readonly files: readonly ManifestFile[];
 }
 
-/** A file of a broker. Replicas often have identical files, whose content is stored only once. */
+/**
+ * One of a broker's files. Replicas often have identical files, whose content is stored only once.
+ */
 export interface ManifestFile {
   readonly broker: number;
   /** Path relative to the broker's log directory. */
@@ -39,7 +43,7 @@ export function encodeManifest(manifest: Omit<Manifest, "format" | "version">): 
   return `${JSON.stringify({ format: "holdfast-snapshot", version: 1, ...manifest })}\n`;
 }
 
-/** Returns whether a file with these first bytes is a snapshot. */
+/** Returns whether `bytes` are the start of a snapshot file. */
 export function isSnapshotStart(bytes: Uint8Array): boolean {
   return Buffer.from(bytes.subarray(0, MANIFEST_START.length)).toString("latin1") === MANIFEST_START;
 }

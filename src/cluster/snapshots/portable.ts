@@ -15,7 +15,9 @@ export function isPortableProperty(name: string): boolean {
   return !LOCAL_PROPERTIES.test(name);
 }
 
-/** Returns whether a metadata record is allowed in a snapshot file. User credentials are not. */
+/**
+ * Returns whether a metadata record is allowed in a snapshot file. User credentials are excluded.
+ */
 export function isPortableRecord(record: MetadataRecord): boolean {
   switch (record.kind) {
     case "UserScramCredentialRecord":

@@ -70,7 +70,7 @@ describe("snapshot files", () => {
   });
   after(() => rm(directory, { recursive: true }));
 
-  test("a snapshot file restores the data, and the clocks continue from the time of the snapshot", async () => {
+  test("a snapshot file restores the data and the time on the brokers' clocks", async () => {
     const { clusterId, disks, members, image, skips, takenAt } = await readSnapshotFile(file);
     assert.deepEqual({ clusterId, takenAt }, { clusterId: "RNXDQbBMTIqvCWmXf2L4nA", takenAt: TAKEN_AT });
     for (const [index, disk] of disks.entries()) {
@@ -89,7 +89,7 @@ describe("snapshot files", () => {
     assert.deepEqual((await readSnapshotFile(file)).properties, { "log.retention.hours": "1" });
   });
 
-  test("damaged, incomplete and unrelated files are rejected with the reason", async () => {
+  test("damaged, incomplete and unrelated files are rejected with an explanation", async () => {
     const bytes = await readFile(file);
     const text = gunzipSync(bytes).toString("latin1");
     const changed = (from: string, to: string) => gzipSync(Buffer.from(text.replace(from, to), "latin1"));

@@ -39,7 +39,7 @@ export interface SnapshotSummary {
 
 /**
  * Writes a snapshot to a file, without passwords, private keys or machine-specific settings. Throws
- * a `Failure` with the remedy if the file cannot be written.
+ * a `Failure` that suggests a remedy if the file cannot be written.
  */
 export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string): Promise<SnapshotSummary> {
   const ports = { digest: loadDigest(), compression: new NodeCompression() };
@@ -114,8 +114,8 @@ function distinctContents(
 }
 
 /**
- * Returns whether the snapshot omits a file. Deleted partitions are omitted. So is the metadata
- * log, because the snapshot stores the metadata separately, without secrets.
+ * Returns whether the snapshot omits a file. It omits deleted partitions, and it omits the metadata
+ * log because the metadata is stored separately, without secrets.
  */
 function isOmitted(path: string): boolean {
   const [first] = path.split("/");

@@ -34,7 +34,7 @@ export interface StoredCluster {
 export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
   const { clusterId, properties, directories, skips } = cluster;
   const bytes = directories.reduce((sum, directory) => sum + directorySize(directory), 0);
-  // Most files are identical on all brokers and count only once, so only the average size per
+  // Most files are identical on all brokers and are stored only once, so only the average size per
   // broker can be checked here.
   if (bytes > MAX_CONTENT_BYTES * directories.length) throw tooLargeFailure(bytes / directories.length);
   const ports = createNodePorts({ logLevel: "error", logFormat: "text", logDescriptor: 2 });

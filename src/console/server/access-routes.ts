@@ -101,7 +101,7 @@ function parseQuotaClients(given: unknown): QuotaClient[] {
 }
 
 /**
- * Validates an access control entry from a page. Every part must be given, because pages create and
+ * Validates an access control entry from a page. Every field is required, because pages create and
  * delete one entry at a time.
  */
 function parseAcl(given: Partial<Record<keyof Acl, unknown>>): Acl {

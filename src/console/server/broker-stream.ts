@@ -18,7 +18,7 @@ export interface StreamedBroker {
   readonly pid: () => number | null;
 }
 
-/** Converts times that brokers read from different clocks to one timeline. */
+/** Converts times from the brokers' different clocks to a single timeline. */
 export interface ClockShifts {
   /**
    * Returns the number of ns to add to times read from `clock`, or undefined if it is not known

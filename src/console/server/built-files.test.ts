@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Hono } from "hono";
 import { addPages } from "./built-files.js";
 
-test("if the simulated brokers are not built, their page explains how to build them", async () => {
+test("the page for simulated brokers shows build instructions if they have not been built", async () => {
   const app = new Hono();
   addPages(app, "/nowhere/");
   const response = await app.request("/tab/");

@@ -36,7 +36,7 @@ const NO_SIMULATED_BROKERS = `<!doctype html>
 
 /**
  * Adds the console's pages. `/tab/` serves the same pages with simulated brokers that run in the
- * page and need no server; `tab` is the folder with the code of these brokers.
+ * page and need no server; `tab` is the folder that contains the code for those brokers.
  */
 export function addPages(app: Hono, tab = TAB): void {
   app.get("/tab", (context) => context.redirect("/tab/"));

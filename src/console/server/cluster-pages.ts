@@ -17,7 +17,7 @@ import { addRegistryRoutes } from "./registry-routes.js";
 import { addRoutes } from "./routes.js";
 import type { Target } from "./target.js";
 
-/** Options for one cluster of a console, and for the services that belong to it. */
+/** Options for one of the console's clusters and its associated services. */
 export interface ClusterOptions {
   /** Whether the console rejects all changes. */
   readonly readOnly?: boolean;
@@ -27,7 +27,7 @@ export interface ClusterOptions {
   readonly connect?: URL | undefined;
   /** HTTP addresses at which the brokers publish events, if the cluster is remote. */
   readonly http?: readonly HttpAddress[];
-  /** Runtime that connects to the brokers of a remote cluster, if they require a login. */
+  /** Runtime used to connect to the brokers of a remote cluster if they require a login. */
   readonly runtime?: ClientRuntime | undefined;
 }
 

@@ -8,7 +8,7 @@ import { audit, type ServedCluster } from "./served-cluster.js";
 const ACTIONS = { pause: "paused", resume: "resumed", stop: "stopped", restart: "restarted" } as const;
 const ACTION_NAMES = Object.keys(ACTIONS) as (keyof typeof ACTIONS)[];
 
-/** Adds the routes that list, create, configure, control and delete connectors of Kafka Connect. */
+/** Adds the routes that list, create, configure, control and delete Kafka Connect connectors. */
 export function addConnectRoutes(app: Hono, { connect, feed }: ServedCluster): void {
   const client = (): ConnectClient => {
     if (connect !== null) return connect;

@@ -4,8 +4,8 @@ import type { ClientRuntime, ScheduledCall } from "../../admin/client-runtime.js
 const SETTLE_MS = 40;
 
 /**
- * Sorts events that arrive within a short time into the order in which they happened. Events with
- * the same time keep their order of arrival.
+ * Sorts events that arrive close together into the order in which they happened. Events with the
+ * same timestamp stay in order of arrival.
  */
 export class EventOrder<T extends { readonly tNs: number }> {
   private readonly runtime: ClientRuntime;

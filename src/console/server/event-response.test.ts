@@ -28,7 +28,7 @@ async function startOf(query: Record<string, string>, lastEventId?: string): Pro
   return begin;
 }
 
-test("an event stream resumes after the page's last event, or at the oldest stored event if the console was restarted", async () => {
+test("an event stream resumes after the page's last event unless the console was restarted", async () => {
   assert.equal(await startOf({}), 9);
   assert.equal(await startOf({ since: "0" }), 0);
   assert.equal(await startOf({ since: "0" }, "7.b"), 7);

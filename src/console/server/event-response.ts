@@ -10,9 +10,9 @@ const MAX_QUEUED_CHUNKS = 20_000;
 const PING_MS = 10_000;
 
 /**
- * Returns the event stream for a browser tab. `?topic=` names the topic whose record events the tab
- * needs, `&partition=` the partition to poll if the brokers publish no events, and `?since=` the
- * event after which the stream starts.
+ * Returns the event stream for a browser tab. `topic` in the query names the topic whose record
+ * events the tab needs, `partition` is the partition to poll if the brokers publish no events, and
+ * `since` is the event after which the stream starts.
  */
 export function eventStream(context: Context, feed: ConsoleFeed): Response {
   const topic = context.req.query("topic") ?? null;

@@ -18,13 +18,11 @@ type TimedEvent = Omit<ConsoleEvent, "seq">;
 const MAX_STORED_EVENTS = 8192;
 /** Maximum time between a request and a config change that is attributed to it, in ns. */
 const CAUSE_WINDOW_NS = 10e9;
-/**
- * Maximum number of stored rebalances, and also of stored clients that requested a config change.
- */
+/** Maximum number of entries in each of `rebalances` and `configRequesters`. */
 const MAX_STORED_CAUSES = 2000;
 /**
- * Time for which the console keeps receiving the brokers' events after the last watcher has left,
- * in ms. Disconnecting saves the brokers the work of publishing events.
+ * How long the console keeps receiving the brokers' events after the last watcher has left, in ms.
+ * Disconnecting saves the brokers the work of publishing events.
  */
 const IDLE_CLOSE_MS = 30_000;
 
@@ -36,12 +34,9 @@ export interface Watcher {
   onEvent(event: ConsoleEvent): void;
 }
 
-/**
- * Combines the events of all brokers, of their processes and of the console itself into one
- * sequence.
- */
+/** Merges events from all brokers, their processes and the console itself into one sequence. */
 export class ConsoleFeed {
-  /** Id of the console's process. If it changes, event numbers have restarted at 1. */
+  /** Id of the console's process. A new id means that event numbers have restarted at 1. */
   readonly run: string;
   private readonly target: Target;
   private readonly runtime: ClientRuntime;
@@ -53,7 +48,7 @@ export class ConsoleFeed {
   /** The last client that requested a config change, by resource type and name. */
   private readonly configRequesters = new Map<string, { readonly client: string; readonly at: number }>();
   private readonly rebalances = new Map<string, Rebalance>();
-  /** Number of ns to add to times of another clock to get this process's time, by clock id. */
+  /** Offset that converts another clock's times to this process's clock, in ns, by clock id. */
   private readonly shifts = new Map<string, number>();
   private readonly clockShifts = {
     shiftOf: (clock: string): number | undefined => this.shifts.get(clock),
@@ -132,8 +127,8 @@ export class ConsoleFeed {
   }
 
   /**
-   * Returns the group's last rebalance, and the time since which rebalances have been observed, in
-   * ms since 1970. Keeps receiving events for a while after the call, for pages that poll.
+   * Returns the group's last rebalance and the time at which observation of rebalances began, in ms
+   * since 1970. The feed keeps receiving events for a while after the call, because pages poll.
    */
   rebalanceOf(group: string): { last: Rebalance | null; since: number } {
     this.connect();
@@ -180,8 +175,8 @@ export class ConsoleFeed {
   }
 
   /**
-   * Adds the client that requested a config change to its event. All brokers report the change, but
-   * only the broker that received the request knows the client.
+   * Adds the requesting client to a config change event. All brokers report the change, but only
+   * the broker that received the request knows the client.
    */
   private withRequester(event: TimedEvent): TimedEvent {
     const { type, name, proposed, client, principal, host } = event.detail ?? {};
@@ -211,8 +206,8 @@ export class ConsoleFeed {
   }
 
   /**
-   * If brokers read different clocks, measures the differences between these clocks. Call this
-   * before and after an operation whose times are shown.
+   * Measures the differences between the brokers' clocks if they do not share one. Call this before
+   * and after an operation whose times are shown.
    */
   async compareClocks(): Promise<void> {
     const connected = this.streams.filter((stream) => stream.isConnected && stream.clock !== "");
@@ -285,7 +280,7 @@ export class ConsoleFeed {
     for (const stream of this.streams) stream.close();
     this.streams.length = 0;
     this.topics.clear();
-    // Rebalances are no longer observed, so clear the stored ones before they become outdated.
+    // Rebalances are no longer observed, so clear the stored rebalances before they become stale.
     this.rebalances.clear();
   }
 

@@ -20,9 +20,10 @@ const MAX_STORED_REPORTS = 100;
 const REPORT_AGE_MAX_MS = 30_000;
 
 /**
- * Finds the last rebalance of groups for pages that poll. Prefers the brokers' events, because only
- * events distinguish a member that left from one whose session expired. Otherwise searches the
- * coordinator's log, and repeats that search only if the group has changed or the result is old.
+ * Finds each group's last rebalance for pages that poll. Prefers the brokers' events, because only
+ * events distinguish a member that left from one whose session expired. Without events, searches
+ * the coordinator's log, and repeats the search only if the group has changed or the result is
+ * stale.
  */
 export class GroupRebalances {
   private readonly target: Target;

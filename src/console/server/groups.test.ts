@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { describeReset, parseReset } from "./groups.js";
 import { FieldFailure } from "./request-fields.js";
 
-test("a reset request is validated field by field, with a dry run as the default", () => {
+test("a reset request is validated field by field and defaults to a dry run", () => {
   assert.deepEqual(parseReset({ to: "shift", value: -3, dryRun: false }), { to: "shift", value: -3, dryRun: false });
   assert.deepEqual(parseReset({ to: "latest" }), { to: "latest", value: 0, dryRun: true });
   const only = { topic: "orders", partition: 2 };

@@ -28,8 +28,8 @@ export async function listGroups(admin: Admin): Promise<GroupSummary[]> {
 }
 
 /**
- * Describes a group's members, and its offsets and lag in each partition. `at` in the result is the
- * time of this data, in ms since 1970.
+ * Describes a group's members and its offset and lag in each partition. The result's `at` field is
+ * the time at which the data was read, in ms since 1970.
  */
 export async function describeGroup(admin: Admin, group: string, ports = admin.runtime.recordPorts()) {
   const { state, protocol, epoch, members, committed } = await describeGroupWithoutLags(admin, group);

@@ -31,8 +31,8 @@ export function pagePolicy(html: string): string {
 }
 
 /**
- * Content security policy of worker threads that run users' code or simulated brokers, whose codecs
- * are compiled at runtime. These threads have no access to the page or the network.
+ * Content security policy for worker threads, which run user code or simulated brokers. The
+ * brokers' codecs are compiled at runtime. These threads have no access to the page or the network.
  */
 const THREAD_POLICY = "default-src 'none'; script-src 'unsafe-eval'";
 const THREAD_FILE = /^\/(tab\/releases\/[\w.+-]+\/)?(assets\/(filter|program)-worker-[\w-]+|tab-worker)\.js$/;

@@ -54,7 +54,7 @@ function names(records: readonly Mergeable[]): string {
   return records.map(({ partition, offset }) => `${partition}@${offset}`).join(" ");
 }
 
-test("records of several partitions are merged by timestamp, and by partition if timestamps are equal", async () => {
+test("records from several partitions are merged by timestamp, with ties broken by partition", async () => {
   const logs = [log(0, 10, 40, 50), log(1, 10, 20, 60), log(2, 30)];
   const ranges = endsOf(logs, [3, 3, 1]);
   const order = "0@0 1@0 1@1 2@0 0@1 0@2 1@2";
@@ -73,7 +73,7 @@ test("the newest records are returned, even if all of them are in one partition"
   ]);
 });
 
-test("records of one partition stay in offset order, even if timestamps decrease", async () => {
+test("records within a partition stay in offset order, even if timestamps decrease", async () => {
   const logs = [log(0, 50, 10, 60), log(1, 20, 55)];
   const forward = await mergeForward(endsOf(logs, [3, 2]), limits(100), rounds(logs, [3, 2]).read);
   assert.equal(names(forward.records), "1@0 0@0 0@1 1@1 0@2");
@@ -115,7 +115,7 @@ for (const [direction, merge] of [
   });
 }
 
-test("all partitions are requested together, and only when they have no unmerged records", async () => {
+test("partitions are fetched together, and each only when it has no unmerged records left", async () => {
   const logs = Array.from({ length: 100 }, (_, partition) => log(partition, partition, 1000 + partition));
   const lengths = logs.map(() => 2);
   const { sizes, read } = rounds(logs, lengths, 10);

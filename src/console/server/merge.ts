@@ -1,6 +1,6 @@
 /**
- * A record to merge. Records of one partition stay in the order of their offsets, even if their
- * timestamps decrease.
+ * A record to merge. Records within a partition stay in offset order, even if their timestamps
+ * decrease.
  */
 export interface Mergeable {
   readonly partition: number;
@@ -15,7 +15,7 @@ export interface Range {
   readonly to: number;
 }
 
-/** A request for records of one partition. */
+/** A request for records from one partition. */
 export interface PartitionRequest {
   readonly partition: number;
   readonly offset: number;
@@ -33,8 +33,8 @@ export interface PartitionRead<T> {
 }
 
 /**
- * Reads from several partitions in parallel. Partitions that are missing from the result cannot be
- * read, and are not requested again.
+ * Reads from several partitions in parallel. A partition that is missing from the result counts as
+ * unreadable and is not requested again.
  */
 export type ReadRound<T> = (wanted: readonly PartitionRequest[]) => Promise<ReadonlyMap<number, PartitionRead<T>>>;
 
@@ -59,9 +59,7 @@ export interface MergeResult<T> {
 
 /** Maximum number of consecutive rounds without any progress. */
 const MAX_EMPTY_ROUNDS = 3;
-/**
- * Factor by which the first request for a partition exceeds an equal share of the wanted records.
- */
+/** The first request for a partition asks for this multiple of an equal share of the records. */
 const FIRST_SHARE_FACTOR = 2;
 const MIN_FIRST_RECORDS = 4;
 
@@ -70,7 +68,7 @@ interface PartitionCursor<T> {
   readonly partition: number;
   readonly from: number;
   readonly to: number;
-  /** Records that were read but not merged yet, in offset order. */
+  /** Records that have been read but not yet merged, in offset order. */
   waiting: T[];
   /**
    * Boundary of the offsets read so far. All offsets below it have been read when merging forward,
@@ -88,8 +86,9 @@ interface PartitionCursor<T> {
 }
 
 /**
- * Merges the first records of the ranges by timestamp. If timestamps are equal, the lower partition
- * comes first. Records of one partition stay in offset order, even if their timestamps decrease.
+ * Merges the first records of the ranges by timestamp. If timestamps are equal, the lower-numbered
+ * partition comes first. Records within a partition stay in offset order, even if their timestamps
+ * decrease.
  */
 export async function mergeForward<T extends Mergeable>(
   ranges: readonly Range[],
@@ -129,8 +128,8 @@ export async function mergeForward<T extends Mergeable>(
 }
 
 /**
- * Merges the last records of the ranges like `mergeForward`. If timestamps decrease within a
- * partition, the order of records from different partitions can differ.
+ * Merges the last records of the ranges. The order is the same as in `mergeForward`, except that
+ * partitions may be interleaved differently if timestamps decrease within one of them.
  */
 export async function mergeBackward<T extends Mergeable>(
   ranges: readonly Range[],
@@ -193,8 +192,8 @@ interface CursorAccess<T> {
 }
 
 /**
- * Reads until each partition has a record to compare or has no more records. Each round requests
- * all partitions that need records.
+ * Reads until every partition either has a record to compare or is exhausted. Each round fetches
+ * from all partitions that need records.
  */
 async function fillCursors<T>(
   { cursors, needsRecords, nextRequest, accept }: CursorAccess<T>,

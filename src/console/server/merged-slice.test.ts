@@ -29,8 +29,8 @@ interface FetchRequest {
 }
 
 /**
- * Returns an `Admin` for three simulated brokers and a topic. `timestamps` contains the timestamps
- * of each partition's records, which are in separate batches.
+ * Returns an `Admin` for three simulated brokers and a topic. `timestamps` lists the record
+ * timestamps of each partition. Each record is in its own batch.
  */
 function cluster(timestamps: readonly (readonly number[])[], without: { leader?: number; partition?: number } = {}) {
   const fetched: number[] = [];
@@ -166,7 +166,7 @@ test("a live tail receives the new records of all partitions", async () => {
   );
 });
 
-test("an unreadable partition is reported with the reason, without hiding the readable partitions", async () => {
+test("an unreadable partition is reported with the reason and does not hide the other partitions", async () => {
   const times = [[10], [20], [30], [40]];
   const silent = await mergedSlice(
     cluster(times, { leader: 1 }).admin,

@@ -42,7 +42,7 @@ const FETCH_TIMEOUT_MS = 10_000;
 const MAX_NAMED = 8;
 
 /**
- * A partition that can be read. `start` and `end` are the limits of its log, `from` and `to` those
+ * A readable partition. `start` and `end` are the bounds of its log; `from` and `to` are the bounds
  * of the requested range.
  */
 interface ReadablePartition extends Range {
@@ -158,9 +158,9 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
 }
 
 /**
- * Chooses at most `MAX_MERGED_PARTITIONS` partitions. Prefers the partitions whose records come
- * first in the result or, if the request contains offsets, the partitions with the most offsets
- * left to read.
+ * Chooses at most `MAX_MERGED_PARTITIONS` partitions. If the request contains offsets, prefers the
+ * partitions with the most offsets left to read. Otherwise prefers those whose records come first
+ * in the result.
  */
 async function choosePartitions(
   admin: Admin,

@@ -128,8 +128,8 @@ function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
 }
 
 /**
- * Limits the number of records that a page requests. Requests for whole fields have a higher limit,
- * because they come from searches.
+ * Caps the number of records that a page requests. Requests for untruncated fields (`whole`) have a
+ * higher cap, because they come from searches.
  */
 function recordLimit(requested: unknown, whole: boolean): number {
   return Math.max(1, Math.min(whole ? MAX_SEARCH_RECORDS : MAX_SLICE_RECORDS, Math.floor(Number(requested)) || 50));
@@ -138,7 +138,7 @@ function recordLimit(requested: unknown, whole: boolean): number {
 async function send(
   target: Target,
   topic: string,
-  /** Partition to send to; null to choose one like Kafka's own producer. */
+  /** Partition to send to; null to choose the partition as Kafka's producer does. */
   partition: number | null,
   records: readonly RecordInput[],
   codec: CodecId | 0,

@@ -24,7 +24,7 @@ export function ok(answer: unknown): Reply {
   return { status: 200, answer };
 }
 
-/** Starts a service that responds with JSON, on a free port. */
+/** Starts a mock JSON service on a free port. */
 export async function mockService(respond: (request: MockRequest) => Reply, tls?: ServerOptions): Promise<MockService> {
   const listener: RequestListener = async (request, response) => {
     const { method, url, headers } = request;

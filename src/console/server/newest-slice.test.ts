@@ -31,7 +31,7 @@ test("the newest records are read up to the end of the log, in as many fetches a
   assert.equal(slice.next, 3);
 });
 
-test("if the records exceed the size limit, only the newest records are returned, without a gap", async () => {
+test("if the records exceed the size limit, the oldest are dropped without leaving a gap", async () => {
   const ends = Array.from({ length: 100 }, (_, index) => index + 1);
   const { read, readOffsets } = logOf(100, ends, 20);
   const slice = await newestSlice({ start: 0, end: 100 }, 50, read, 100);
@@ -44,7 +44,7 @@ test("reading ends if a partition returns no more records", async () => {
   assert.deepEqual(await newestSlice({ start: 0, end: 9 }, 5, async () => emptySlice), emptySlice);
 });
 
-test("if most offsets have no record, earlier offsets are read too, without duplicating records", async () => {
+test("reading extends further back without duplicates if most offsets have no record", async () => {
   // Records are at every other offset, because each is followed by a transaction marker. Offsets 4
   // to 99 contain only markers. A fetch ends at the next multiple of ten.
   const held = [3, 100, 102, 104, 106, 108];

@@ -10,8 +10,8 @@ type ReadSlice = (offset: number) => Promise<Slice>;
 
 /**
  * Returns up to `limit` of a partition's newest records, without a gap. Reads further back if some
- * offsets have no record, for example because of transaction markers or compaction. If the records
- * are too large, omits the oldest records.
+ * offsets have no record, for example because of transaction markers or compaction. Omits the
+ * oldest records if the total size is too large.
  */
 export async function newestSlice(
   { start, end }: { readonly start: number; readonly end: number },
@@ -34,7 +34,10 @@ export async function newestSlice(
 }
 
 interface Section {
-  /** First offset of the section. All records from here to its end were read. */
+  /**
+   * First offset of the section. All records from this offset to the end of the section have been
+   * read.
+   */
   readonly from: number;
   readonly records: readonly Message[];
   readonly bytes: number;

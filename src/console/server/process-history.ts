@@ -5,7 +5,7 @@ import type { Target } from "./target.js";
 
 const MAX_CHANGES_PER_BROKER = 50;
 
-/** Records when each broker's process started, was paused or exited, since the console started. */
+/** Records every start, pause and exit of each broker's process while the console is running. */
 export class ProcessHistory {
   private readonly runtime: ClientRuntime;
   private readonly changes = new Map<number, ProcessChange[]>();

@@ -4,7 +4,7 @@ import { encodeProduceRequest } from "./produced-records.js";
 
 const text = (bytes: Uint8Array | null | undefined) => (bytes ? new TextDecoder().decode(bytes) : bytes);
 
-test("a page's record is sent with its key, headers, timestamp and compression, as many times as requested", async () => {
+test("a page's record is sent the requested number of times with its key, headers, timestamp and compression", async () => {
   const request = {
     ...{ topic: "orders", partition: 2, key: "alice", value: "hello", timestamp: 7, times: 3 },
     compression: "lz4" as const,
@@ -17,7 +17,7 @@ test("a page's record is sent with its key, headers, timestamp and compression, 
   assert.deepEqual([text(headers[0].key), text(headers[0].value)], ["source", "a=b"]);
 });
 
-test("a record without headers, a timestamp or compression is valid, as in requests from earlier releases", async () => {
+test("a request from an earlier release is accepted without headers, a timestamp or compression", async () => {
   const request = { topic: "orders", partition: null, key: null, value: "" };
   const { records, partition, codec } = await encodeProduceRequest(request, null);
   assert.deepEqual([records.length, partition, codec, text(records[0].value)], [1, null, 0, ""]);

@@ -11,7 +11,9 @@ import { FieldFailure } from "./request-fields.js";
 /** The records that a page wants to send. */
 export interface RecordsToSend {
   readonly topic: string;
-  /** Partition to send to. Null to choose it by the key, or arbitrarily if there is no key. */
+  /**
+   * Partition to send to; null to choose the partition by key, or arbitrarily if there is no key.
+   */
   readonly partition: number | null;
   readonly records: readonly RecordInput[];
   readonly codec: CodecId | 0;

@@ -75,7 +75,7 @@ test("a returning replica's truncation and catch-up are reported", () => {
   assert.deepEqual(describeChanges(back, whole), ["replica-appended 1 9", "isr 2 2,3,1", "caught-up 1 9"]);
 });
 
-test("changes of brokers, topics and unwatched partitions are reported", () => {
+test("changes to brokers, topics and unwatched partitions are reported", () => {
   const place = (topic: string, leader: number): [string, PartitionSummary] => [
     `${topic}-0`,
     { topic, partition: 0, leader, epoch: leader, isr: [1, 2] },

@@ -1,7 +1,7 @@
 import type { PartitionView } from "../event.js";
 import type { ReportedEvent } from "./feed.js";
 
-/** The state of the whole cluster at one time. */
+/** The state of the whole cluster at one point in time. */
 export interface ClusterView {
   readonly brokers: readonly number[];
   /** State of each partition, by name (such as `orders-0`). */
@@ -40,8 +40,8 @@ export function partitionChanges(before: PartitionView, after: PartitionView, co
       changes.push({ ...place, broker, kind: "truncated", offset: end, detail: { ...FROM_PROTOCOL, from: known } });
       continue;
     }
-    // An `appended` event contains the first new offset, and a `replica-appended` event the new end
-    // offset.
+    // An `appended` event contains the first new offset, but a `replica-appended` event contains
+    // the new end offset.
     if (broker !== leader)
       changes.push({
         ...place,
@@ -74,9 +74,9 @@ export function partitionChanges(before: PartitionView, after: PartitionView, co
 }
 
 /**
- * Estimates the previous end offset of a leader's log if it is unknown. It is at least the high
- * watermark, and a partition in its first leader epoch was just created with an empty log. Returns
- * undefined if nothing is known.
+ * Estimates the previous end offset of a leader's log when that offset is unknown. The estimate is
+ * at least the high watermark. A partition in its first leader epoch is assumed to be new, so its
+ * log was empty. Returns undefined if no estimate is possible.
  */
 function estimatePreviousEnd(before: PartitionView, after: PartitionView): number | undefined {
   if (before.highWatermark >= 0) return before.highWatermark;
@@ -84,8 +84,8 @@ function estimatePreviousEnd(before: PartitionView, after: PartitionView): numbe
 }
 
 /**
- * Keeps the last known end offsets of replicas that do not respond. These offsets show how many
- * records a replica lost or gained when it returns.
+ * Keeps the last known end offsets of replicas that do not respond. When such a replica returns,
+ * its old offset shows how many records it lost or gained.
  */
 export function withKnownEnds(before: PartitionView | undefined, after: PartitionView): PartitionView {
   return before === undefined ? after : { ...after, ends: { ...before.ends, ...after.ends } };

@@ -55,7 +55,7 @@ test("a record that arrives after a partition was read is reported as a change",
   );
 });
 
-test("without broker events, the console reads a partition's state before it sends a record there", async () => {
+test("without broker events, the console reads a partition's state before producing to it", async () => {
   const order: string[] = [];
   let onLooked = (): void => undefined;
   const feed = {

@@ -22,8 +22,9 @@ const POLL_MS = 250;
 const ROUNDS_PER_FULL_READ = 4;
 
 /**
- * Polls brokers that publish no events, and reports the changes as events. The events are marked
- * with `via: "protocol"`, because their time is that of the response, not of the change.
+ * Polls brokers that publish no events, and reports changes as events. These events are marked with
+ * `via: "protocol"`, because they carry the time of the response rather than the time of the
+ * change.
  */
 export class ProtocolWatch {
   private readonly target: Target;
@@ -69,7 +70,7 @@ export class ProtocolWatch {
   }
 
   /**
-   * Runs a request and ignores its failure, because no broker may be running or a watched topic may
+   * Runs a request and ignores any failure, because all brokers may be down or a watched topic may
    * not exist yet.
    */
   private async ignoreFailure(request: () => Promise<void>): Promise<void> {
@@ -103,8 +104,8 @@ export class ProtocolWatch {
 }
 
 /**
- * Returns the current state of the cluster. If `known` is given, reads only the brokers again and
- * keeps the known state of the partitions.
+ * Returns the current state of the cluster. If `known` is given, refreshes only the brokers and
+ * reuses the known partition states.
  */
 async function clusterView(admin: Admin, known: ClusterView | null): Promise<ClusterView> {
   const { brokers, topics } = await admin.metadata(known === null ? null : []);

@@ -5,7 +5,7 @@ import { counted } from "../../core/base/text.js";
 import { FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
-/** Adds the routes that move the replicas of topics to other brokers. */
+/** Adds the routes for partition reassignment. */
 export function addReassignmentRoutes(app: Hono, { target, feed }: ServedCluster): void {
   const path = "/api/topics/:name/reassignments";
   app.get(path, async (context) => {

@@ -40,8 +40,8 @@ export async function findPartition(
 }
 
 /**
- * Returns the records of one fetch at offset `at.offset`. Throws a `Failure` with Kafka's name for
- * the error.
+ * Fetches once from `at.offset` and returns the records. If the fetch fails, throws a `Failure`
+ * that contains the Kafka error name.
  */
 export async function fetchSlice(
   admin: Admin,
@@ -98,8 +98,8 @@ function schemaReference(record: RecordInput, part: SchemaPart): DataWithSchemaI
 }
 
 /**
- * Decodes a record's value with its schema and returns all of it as indented JSON. Throws a
- * `Failure` with the reason if the value cannot be decoded.
+ * Decodes a record's value with its schema and returns the complete value as indented JSON. Throws
+ * a `Failure` with the reason if the value cannot be decoded.
  */
 export async function decodeToText(
   record: RecordInput,

@@ -11,7 +11,7 @@ import { addTopicRoutes } from "./topic-routes.js";
 import { addTransactionRoutes } from "./transaction-routes.js";
 import { addWhyRoute } from "./why-route.js";
 
-/** A function that adds further routes for the same cluster, such as those of the lessons. */
+/** A function that adds more routes for the same cluster, such as the lessons' routes. */
 export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
 
 /**
@@ -22,8 +22,8 @@ const READ_ONLY_ADVICE =
   "To make changes, start the console without --read-only, and without read.only in its clusters file.";
 
 /**
- * Adds the console's API. All responses are JSON. An error has the form `{error, advice, field}`,
- * with `field` only if the error concerns one field of the request.
+ * Adds the console's API. All responses are JSON. Errors have the form `{error, advice, field}`,
+ * where `field` is present only if the error concerns a single request field.
  */
 export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes = () => {}): void {
   const { target, feed } = cluster;

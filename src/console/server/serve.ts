@@ -17,7 +17,7 @@ export interface ConsoleOptions extends ClusterOptions {
   readonly port: number;
 }
 
-/** One of several clusters of a console. */
+/** A cluster in a console that shows several clusters. */
 export interface NamedCluster extends ClusterOptions {
   /**
    * Name of the cluster in the page header and in URLs. It may contain letters, digits, "-" and
@@ -48,7 +48,7 @@ export function serveConsoleOf(bootstrapServers: string, options: ConsoleOptions
   return serveConsoleOfAll([{ ...options, name: "", bootstrapServers }], options.host, options.port);
 }
 
-/** Serves one console for several clusters. The console opens with the first cluster. */
+/** Serves one console for several clusters. The first cluster is shown by default. */
 export function serveConsoleOfAll(
   clusters: readonly NamedCluster[],
   host: string,

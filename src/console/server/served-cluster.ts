@@ -6,7 +6,7 @@ import type { ProcessHistory } from "./process-history.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import type { Target } from "./target.js";
 
-/** Faults that only Holdfast can inject, because its own brokers simulate them. */
+/** Faults that can be injected only into Holdfast, because the brokers themselves simulate them. */
 const HOLDFAST_FAULTS: ReadonlySet<string> = new Set(["partition", "slow-disk"]);
 
 // `process` may be undefined, because these routes also run in the browser.
@@ -19,7 +19,7 @@ export interface ServedCluster {
   readonly history: ProcessHistory;
   /** Schema registry that decodes records; null if none is configured. */
   readonly registry: SchemaRegistry | null;
-  /** Client of Kafka Connect; null if none is configured. */
+  /** Kafka Connect client; null if none is configured. */
   readonly connect: ConnectClient | null;
   /** Names of the console's clusters, if there are several. */
   readonly clusters?: readonly string[];
@@ -64,7 +64,7 @@ function syncsBeforeAck({ local }: Target): boolean {
   return (local.plan.properties["holdfast.ack.after"] ?? (local.plan.ephemeral ? "write" : "fsync")) === "fsync";
 }
 
-/** Returns the broker processes that this program runs, or none if the cluster runs elsewhere. */
+/** Returns the broker processes that this program runs. The list is empty for a remote cluster. */
 export function brokerProcesses(target: Target): Process[] {
   return (target.local?.brokers ?? []).map(({ plan, pid, state }) => ({
     broker: plan.id,

@@ -1,12 +1,14 @@
 /** The address of an HTTP service, separated from its credentials. */
 export interface ServiceAddress {
-  /** Address without credentials, query and trailing slash. */
+  /** Address without credentials, query or trailing slash. */
   readonly shownUrl: string;
   /** Value of the Authorization header; null if the address has no credentials. */
   readonly authorization: string | null;
 }
 
-/** Options that let curl log in with a password. Pages show them, so they contain no secret. */
+/**
+ * Options that let curl log in with a password. They contain no secret, because pages show them.
+ */
 export const CURL_PASSWORD_LOGIN = ["--user", "USER"] as const;
 
 /** Separates an address from the user name and password that it may include. */

@@ -11,9 +11,9 @@ const OWN_CONFIG = "holdfast.ack.after";
 const OWN_NAME = "Holdfast";
 
 /**
- * Returns a broker's software and release, as far as they are known. The Kafka protocol reports
- * neither. Holdfast reports its release over HTTP, if the broker's HTTP port is known. The release
- * of Apache Kafka is known only if this program started the broker.
+ * Returns a broker's software and release, if known. The Kafka protocol reports neither. Holdfast
+ * reports its release over HTTP, which requires knowing the broker's HTTP port. The release of
+ * Apache Kafka is known only if this program started the broker.
  */
 export async function detectSoftware(
   admin: Admin,

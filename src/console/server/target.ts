@@ -79,8 +79,8 @@ export class Target {
   }
 
   /**
-   * Runs `work` with connections of its own and the given client id, which then appears in the
-   * brokers' events. Waits up to `retryLimitMs` for running brokers that do not respond yet.
+   * Runs `work` with dedicated connections that use `clientId`, which then appears in the brokers'
+   * events. Waits up to `retryLimitMs` for brokers that are running but not yet responding.
    */
   async as<R>(clientId: string, work: (admin: Admin) => Promise<R>, retryLimitMs = 0): Promise<R> {
     const admin = await this.connect(clientId, this.runtime.wallMs() + retryLimitMs);

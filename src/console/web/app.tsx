@@ -69,7 +69,7 @@ const pageSearch = (search: Record<string, unknown>): PageSearch => {
 /** Options that all pages have in common. */
 const page = { getParentRoute: () => root, validateSearch: pageSearch };
 
-/** Returns a page that polls its cluster. Its code is loaded when the page is opened. */
+/** Returns a page that polls its cluster. The page's code is loaded on demand. */
 const pollingPage = (load: () => Promise<{ readonly Page: ComponentType }>) =>
   lazyRouteComponent(async () => {
     const [{ withQueryClient }, { Page }] = await Promise.all([import("./operations"), load()]);

@@ -7,7 +7,7 @@ import { QueryClientContext } from "./ui/query-client";
 import { useStatus } from "./ui/status";
 import { currentTheme, saveTheme, type Theme } from "./ui/theme";
 
-// Parts that all pages except the first page share: polling, the end of the header, and the footer.
+// Parts shared by every page except the first: polling, the end of the header, and the footer.
 
 /** Gives a component access to the pages' query client. */
 export function withQueryClient<Props extends object>(Component: ComponentType<Props>): ComponentType<Props> {

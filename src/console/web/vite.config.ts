@@ -3,14 +3,14 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { defineConfig, type Plugin } from "vite";
 
-/** Navigation of the first page, which only has a link to the console. */
+/** Navigation bar of the first page. It contains only a link to the console. */
 const FIRST_NAV = '<nav aria-label="Pages"><a class="nav-link" href="/overview">Console</a></nav>';
 const PAGES = ["overview", "topics", "messages", "groups", "brokers", "events", "glossary"];
 
 /**
  * Writes an HTML file for each page, with the page's title and links that preload its code. The
- * critical styles are inline, so that the first paint needs no other file (the server's policy
- * contains their digest). The other styles load after the content.
+ * critical styles are inlined, so that the first paint needs no other file (the server's content
+ * security policy contains their hash). The other styles load after the content.
  */
 function pageFiles(): Plugin {
   return {
@@ -75,7 +75,7 @@ function withStyle(html: string, css: string): string {
 
 const NO_SCRIPT = "<noscript> They need JavaScript, which is switched off here.</noscript>";
 
-/** A page of the console whose brokers run in the page itself. The server sends it for `/tab/`. */
+/** The console page whose brokers run in the browser. The server serves it at `/tab/`. */
 const TAB_PAGE = "tab.html";
 
 /**
@@ -93,7 +93,7 @@ function withOwnBrokers(html: string): string {
 }
 
 /**
- * Writes the only page of a site without a server. Its content security policy is in the page,
+ * Writes the single page of a static site. The content security policy is embedded in the page,
  * because static hosts send none.
  */
 function sitePage(): Plugin {
@@ -128,8 +128,8 @@ function sitePage(): Plugin {
 }
 
 /**
- * Adds the page with simulated brokers to the console's build. The two share their scripts and
- * styles.
+ * Adds the page with simulated brokers to the console's build. That page shares the console's
+ * scripts and styles.
  */
 function tabPage(): Plugin {
   const source = fileURLToPath(new URL("index.html", import.meta.url));
@@ -175,8 +175,8 @@ function pageHtml(shell: string, path: string, title: string, preloads: string):
 }
 
 /**
- * Builds the console. With `--mode site` and an `--outDir`, builds a folder for any static host and
- * path instead.
+ * Builds the console. With `--mode site` and `--outDir`, builds a static site instead, which can be
+ * served from any host and path.
  */
 export default defineConfig(({ mode }) => ({
   root: fileURLToPath(new URL(".", import.meta.url)),
@@ -198,11 +198,11 @@ export default defineConfig(({ mode }) => ({
       // Put the startup code of both pages into one file instead of fifteen small ones.
       output:
         mode === "site" ? {} : { codeSplitting: { groups: [{ name: "app", tags: ["$initial"], minShareCount: 2 }] } },
-      // The bundler warns about slow steps, which would confuse users who start a fresh clone on a
-      // busy machine.
+      // The bundler's warnings about slow steps would confuse users who run a fresh clone on a busy
+      // machine.
       checks: { bundlerTimings: false },
-      // Ignore warnings about module directives. Libraries use them for server rendering, which the
-      // console does not have.
+      // Ignore warnings about module directives. Libraries use these directives for server-side
+      // rendering, which the console does not do.
       onwarn: (warning, warn) => {
         if (warning.code !== "MODULE_LEVEL_DIRECTIVE") warn(warning);
       },

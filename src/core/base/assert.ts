@@ -1,6 +1,6 @@
 /**
- * Thrown when an invariant of our own code is broken. The caller that catches it must stop the
- * broker, because the broker's state can no longer be trusted.
+ * Thrown when an internal invariant is violated. Code that catches this error must stop the broker,
+ * because the broker's state can no longer be trusted.
  */
 export class AssertionError extends Error {
   constructor(message: string) {
@@ -10,8 +10,8 @@ export class AssertionError extends Error {
 }
 
 /**
- * Throws if `condition` is false. Use it only for programming errors. Errors that input, peers or
- * the machine can cause are returned as values.
+ * Throws if `condition` is false. Use it only for programming errors. Errors caused by input, peers
+ * or the machine are returned as values.
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);

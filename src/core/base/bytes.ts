@@ -32,7 +32,7 @@ export function readInt64(b: Uint8Array, at: number): number {
   return readInt32(b, at) * 4294967296 + (readInt32(b, at + 4) >>> 0);
 }
 
-/** Returns whether the int64 at `at` is exact as a number. */
+/** Returns whether a number can represent the int64 at `at` exactly. */
 export function isSafeInt64(b: Uint8Array, at: number): boolean {
   const high = readInt32(b, at);
   return high >= -2097152 && high <= 2097151;

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { combineSamples, observedAt } from "./clock-bounds.js";
 
-test("a remote time is bounded by the request and response times, more loosely further from the sample", () => {
+test("the bounds on a remote time widen with its distance from the sample", () => {
   const sample = { tNs: 1_000_000, fromNs: 50_000, toNs: 60_000 };
   assert.deepEqual(observedAt([sample], 1_000_000), { low: 50_000, high: 60_000 });
   assert.deepEqual(observedAt([sample], 1_100_000), { low: 149_900, high: 160_100 });
   assert.deepEqual(observedAt([], 5), { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY });
 });
 
-test("several samples narrow the bounds, and a slow sample does not widen them", () => {
+test("additional samples narrow the bounds and never widen them", () => {
   const slow = { tNs: 100, fromNs: 0, toNs: 5_000 };
   const late = { tNs: 100, fromNs: 1_000, toNs: 2_000 };
   const early = { tNs: 100, fromNs: 500, toNs: 1_400 };
@@ -17,7 +17,7 @@ test("several samples narrow the bounds, and a slow sample does not widen them",
   assert.deepEqual(combineSamples([slow, late, early]), { tNs: 100, fromNs: 1_000, toNs: 1_400 });
 });
 
-test("a sample that contradicts newer samples is ignored, because the machine was suspended in between", () => {
+test("a sample that contradicts newer samples is ignored", () => {
   const before = { tNs: 100, fromNs: 9_000, toNs: 9_100 };
   const after = { tNs: 100, fromNs: 1_000, toNs: 1_100 };
   assert.deepEqual(observedAt([before, after], 100), { low: 1_000, high: 1_100 });

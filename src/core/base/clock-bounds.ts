@@ -4,13 +4,13 @@
  * between, however slow the network was.
  */
 export interface ClockSample {
-  /** Time of the remote clock, in ns. */
+  /** Time on the remote clock, in ns. */
   readonly tNs: number;
   readonly fromNs: number;
   readonly toNs: number;
 }
 
-/** An interval of the observer's clock, in ns. Either end may be infinite. */
+/** An interval on the observer's clock, in ns. Either end may be infinite. */
 export interface Bounds {
   readonly low: number;
   readonly high: number;
@@ -25,10 +25,10 @@ export const UNBOUNDED: Bounds = { low: Number.NEGATIVE_INFINITY, high: Number.P
 const MAX_DRIFT = 1e-3;
 
 /**
- * Returns the interval of the observer's clock in which the remote clock showed `tNs`. `samples` is
- * ordered oldest first. Every sample narrows the interval, but older samples narrow it less because
- * clocks drift. Samples that contradict newer ones are ignored, because the machine was suspended
- * in between.
+ * Returns the interval on the observer's clock during which the remote clock showed `tNs`.
+ * `samples` is ordered oldest first. Every sample narrows the interval, but older samples narrow it
+ * less because clocks drift. A sample that contradicts newer ones is ignored, because the machine
+ * must have been suspended in between.
  */
 export function observedAt(samples: readonly ClockSample[], tNs: number): Bounds {
   let { low, high } = UNBOUNDED;

@@ -1,6 +1,6 @@
 /**
  * Returns whether two values are equal. Supports plain data: numbers, strings, arrays, byte arrays,
- * plain objects, and maps regardless of their order.
+ * plain objects and maps. The order of map entries is ignored.
  */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;

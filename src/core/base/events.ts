@@ -1,6 +1,6 @@
 /**
- * An event for the event feed, such as an append or a config change. Test `feed.active` before you
- * build an event object, so that an unused feed costs one property read.
+ * An event for the event feed, such as an append or a config change. Check `feed.active` before
+ * building an event object, so that an unused feed costs only one property read.
  */
 export interface BrokerEvent {
   readonly kind: BrokerEventKind;

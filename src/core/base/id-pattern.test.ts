@@ -27,7 +27,7 @@ const PATTERNS = [
   "b^a",
 ];
 
-test("a pattern matches the same whole ids as JavaScript's RegExp", () => {
+test("a pattern matches whole ids exactly as JavaScript's RegExp does", () => {
   for (const pattern of PATTERNS) {
     const expected = new RegExp(`^(?:${pattern.replace("[]a]", "[\\]a]")})$`, "u");
     const actual = new IdPattern(pattern);
@@ -54,7 +54,7 @@ test("random patterns match the same ids as JavaScript's RegExp", () => {
   }
 });
 
-test("an invalid, too large or too deeply nested pattern is rejected", () => {
+test("invalid, oversized and too deeply nested patterns are rejected", () => {
   for (const bad of [
     "(",
     ")",

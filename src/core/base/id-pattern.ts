@@ -40,9 +40,9 @@ const CLASSES: Readonly<Record<string, Test>> = {
 const CONTROLS: Readonly<Record<string, number>> = { t: 9, n: 10, f: 12, r: 13 };
 
 /**
- * A regular expression that must match a whole id, for patterns that clients send. Matching takes
- * time proportional to the id's length. JavaScript's own engine can take exponential time, which
- * would block the broker's only thread. Supports RE2's syntax except flags, named classes and `\b`.
+ * A client-supplied regular expression that must match a whole id. Matching takes time proportional
+ * to the id's length, whereas JavaScript's own engine can take exponential time and block the
+ * broker's only thread. Supports RE2's syntax except for flags, named classes and `\b`.
  */
 export class IdPattern {
   private readonly steps: Step[];

@@ -23,8 +23,8 @@ export function addressFromBytes(bytes: Uint8Array): string | null {
 }
 
 /**
- * Returns an IP address as Java writes it, which is the form in ACLs and group descriptions:
- * `0:0:0:0:0:0:0:1` instead of `::1`.
+ * Formats an IP address as Java does, for example `0:0:0:0:0:0:0:1` instead of `::1`. ACLs and
+ * group descriptions use this form.
  */
 export function javaAddress(text: string): string {
   const bytes = addressToBytes(text);
@@ -36,7 +36,7 @@ export function plainAddress(text: string): string {
   return text.startsWith("::ffff:") && text.includes(".") ? text.slice(7) : text;
 }
 
-/** Returns whether a host name or an IP address is that of the loopback interface. */
+/** Returns whether a host name or IP address refers to the loopback interface. */
 export function isLoopback(host: string): boolean {
   return /^(127\.\d+\.\d+\.\d+|::1|localhost)$/i.test(host);
 }

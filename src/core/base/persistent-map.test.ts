@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { PersistentMap } from "./persistent-map.js";
 import { SeededRandom } from "./random.js";
 
-test("a persistent map equals a Map after any sequence of changes, and older versions do not change", () => {
+test("every version of a persistent map keeps matching a Map with the same changes", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = new SeededRandom(seed);
     const bound = [5, 40, 3000][seed % 3];
@@ -49,8 +49,8 @@ test("setting an equal value or deleting a missing key returns the same map", ()
   assert.equal(map.delete("a"), PersistentMap.empty());
 });
 
-test("keys with colliding hashes are distinguished", () => {
-  // FNV-1a, the hash that the map uses, gives each of these pairs the same 32 bits.
+test("keys with colliding hashes remain distinct", () => {
+  // The two words in each pair have the same 32-bit hash under FNV-1a, which the map uses.
   const pairs = ["costarring", "liquid", "declinate", "macallums", "altarage", "zinke"];
   const map = PersistentMap.of(pairs.map((key, i) => [key, i] as const));
   assert.equal(map.size, pairs.length);

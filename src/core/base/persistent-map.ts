@@ -1,7 +1,7 @@
 /**
  * An immutable hash map (a hash array mapped trie with 32 branches per level). `set` and `delete`
- * return a new map in O(log n) that shares all unchanged nodes with this one. The order of
- * iteration follows the keys' hashes, so the same changes give the same order on every machine.
+ * take O(log n) time and return a new map that shares all unchanged nodes with this one. Iteration
+ * follows the keys' hashes, so the same changes give the same order on every machine.
  */
 export class PersistentMap<K extends string | number, V> implements ReadonlyMap<K, V> {
   readonly size: number;

@@ -18,7 +18,7 @@ export class SeededRandom implements Random {
     for (let i = 0; i < 15; i++) this.next();
   }
 
-  /** Returns 32 random bits as an unsigned number. */
+  /** Returns 32 random bits as an unsigned integer. */
   next(): number {
     const t = (this.a + this.b + this.counter) | 0;
     this.counter = (this.counter + 1) | 0;

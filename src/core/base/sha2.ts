@@ -1,6 +1,6 @@
 import { concatBytes } from "./bytes.js";
 
-/** The parameters in which SHA-256 and SHA-512 differ (FIPS 180-4). */
+/** The parameters that differ between SHA-256 and SHA-512 (FIPS 180-4). */
 interface Variant {
   readonly wordBits: number;
   readonly rounds: number;
@@ -29,12 +29,16 @@ const SHA512: Variant = {
   ],
 };
 
-/** Returns the SHA-256 of `bytes`. Slow, for browsers and the simulator only. */
+/**
+ * Returns the SHA-256 hash of `bytes`. It is slow and meant only for browsers and the simulator.
+ */
 export function sha256(bytes: Uint8Array): Uint8Array {
   return digest(SHA256, bytes);
 }
 
-/** Returns the SHA-512 of `bytes`. Slow, for browsers and the simulator only. */
+/**
+ * Returns the SHA-512 hash of `bytes`. It is slow and meant only for browsers and the simulator.
+ */
 export function sha512(bytes: Uint8Array): Uint8Array {
   return digest(SHA512, bytes);
 }

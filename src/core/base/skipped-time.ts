@@ -1,4 +1,7 @@
-/** A jump of the brokers' wall clocks, because a test skipped time or restored an old snapshot. */
+/**
+ * A jump in the brokers' wall clocks, caused by a test that skipped time or restored an old
+ * snapshot.
+ */
 export interface TimeSkip {
   /** Real time of the skip, in ms since 1970. */
   readonly atMs: number;

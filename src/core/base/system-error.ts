@@ -1,5 +1,6 @@
 /**
- * An operating system error explained to users. Each field is a sentence, without the error's code.
+ * A user-facing explanation of an operating system error. Each field is a sentence and omits the
+ * error code.
  */
 export interface ExplainedError {
   readonly problem: string;
@@ -48,7 +49,7 @@ const EXPLANATIONS: Readonly<Record<string, Explain>> = {
 };
 
 /**
- * Returns an explanation of an error code for users. Returns null if the code does not indicate a
+ * Returns a user-facing explanation of an error code, or null if the code does not indicate a
  * problem with the machine or its setup.
  */
 export function explainSystemError(code: string | undefined, path: string): ExplainedError | null {

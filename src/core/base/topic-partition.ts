@@ -8,7 +8,7 @@ export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }
 
-/** Returns partition numbers by topic. */
+/** Groups partition numbers by topic. */
 export function groupPartitionsByTopic(partitions: Iterable<TopicPartition>): Map<string, number[]> {
   const topics = new Map<string, number[]>();
   for (const { topic, partition } of partitions) {

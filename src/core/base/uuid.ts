@@ -1,7 +1,8 @@
 import type { Random } from "../ports/random.js";
 
 /**
- * A 128-bit id in Kafka's format, 22 characters of unpadded base64url. Equal ids are equal strings.
+ * A 128-bit id in Kafka's format (22 characters of unpadded base64url). Ids can be compared as
+ * strings.
  */
 export type Uuid = string;
 

@@ -24,8 +24,8 @@ export class AbortedBatches {
   }
 
   /**
-   * Returns whether the records of a batch were aborted. Must be called for each batch in offset
-   * order, including control batches.
+   * Returns whether a batch belongs to an aborted transaction. Must be called for each batch in
+   * offset order, including control batches.
    */
   has(batches: Uint8Array, at: number): boolean {
     const end = lastOffset(batches, at);

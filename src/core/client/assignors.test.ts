@@ -39,7 +39,7 @@ test("cooperative-sticky: if two members claim a partition, the newer generation
   assert.deepEqual(assign("cooperative-sticky", members, { t: 2 }), { a: ["t-0"], b: ["t-1"] });
 });
 
-test("after the last rebalance, every assignor has assigned each partition to exactly one subscribed member", () => {
+test("every assignor eventually assigns each partition to exactly one subscribed member", () => {
   const random = new SeededRandom(7);
   for (let round = 0; round < 200; round++) {
     const counts: Record<string, number> = { t: random.below(7), u: 1 + random.below(5) };

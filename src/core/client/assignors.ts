@@ -122,8 +122,8 @@ function sizeOf(assignment: ReadonlyMap<string, TopicPartition[]>, memberId: str
 }
 
 /**
- * Returns the owner of each partition according to the newest generation. Members that no longer
- * subscribe to the topic are ignored.
+ * Returns the owner of each partition; the claim from the newest generation wins. Members that no
+ * longer subscribe to the topic are ignored.
  */
 export function ownersOf(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, string> {
   const owners = new Map<string, string>();
@@ -140,7 +140,7 @@ export function ownersOf(members: readonly Subscriber[], counts: ReadonlyMap<str
   return owners;
 }
 
-/** Returns all partitions of these topics, ordered by topic. */
+/** Returns all partitions of the topics in `counts`, ordered by topic. */
 export function allPartitions(counts: ReadonlyMap<string, number>): TopicPartition[] {
   const topics = [...counts].sort(([a], [b]) => (a < b ? -1 : 1));
   return topics.flatMap(([topic, count]) => Array.from({ length: count }, (_, partition) => ({ topic, partition })));

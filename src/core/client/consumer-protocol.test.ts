@@ -10,7 +10,7 @@ const OWNED = [
   { topic: "payments", partition: 1 },
 ];
 
-test("subscriptions and assignments survive an encode and decode round trip", () => {
+test("subscriptions and assignments round-trip through encoding and decoding", () => {
   const subscription = { topics: ["orders", "payments"], owned: OWNED, generation: 7 };
   assert.deepEqual(decodeSubscription(encodeSubscription(subscription)), subscription);
   assert.deepEqual(decodeAssignment(encodeAssignment(OWNED, Uint8Array.of(1, 2))), OWNED);
@@ -21,7 +21,7 @@ test("the subscription of an old client has no owned partitions", () => {
   assert.deepEqual(decodeSubscription(old), { topics: ["orders"], owned: [], generation: -1 });
 });
 
-test("a subscription of a newer, unknown version is decoded", () => {
+test("a subscription with a newer, unknown version can be decoded", () => {
   const newer = encodePrefixed(9, ConsumerProtocolSubscription, 3, {
     topics: ["orders"],
     generationId: 4,

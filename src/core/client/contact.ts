@@ -1,9 +1,9 @@
 import type { Clock } from "../ports/index.js";
 
 /**
- * A moment on two clocks, because neither can be trusted alone: the monotonic clock may stop while
- * the machine sleeps, and the wall clock may be changed. `wallMs` excludes time that a test
- * skipped.
+ * A point in time read from two clocks, because neither can be trusted alone: the monotonic clock
+ * may stop while the machine sleeps, and the wall clock may be changed. `wallMs` excludes time that
+ * a test skipped.
  */
 export interface Moment {
   readonly monotonicMs: number;
@@ -23,10 +23,9 @@ export function elapsedMs(clock: Clock, moment: Moment): number {
 }
 
 /**
- * Tracks contact with a peer that sends requests repeatedly, each after the response to the
- * previous request. A request proves that the peer can send, and that it received the previous
- * response. The time at which a request is read proves nothing, because after a pause the socket
- * holds old requests.
+ * Tracks contact with a peer that sends each request after receiving the previous response. A
+ * request therefore proves that the peer can send and that it received that response. The time at
+ * which a request is read proves nothing, because the socket holds old requests after a pause.
  */
 export class Contact {
   /** Time of the last response that the peer is known to have received. */

@@ -21,7 +21,7 @@ const FORWARDED_GRACE_MS = 1000;
 
 /**
  * Sends requests to the active controller, whichever node that is. After a broken connection or
- * NOT_CONTROLLER, a call is resent to the current controller until its timeout. A call may
+ * NOT_CONTROLLER, a call is retried on the current controller until it times out. A call may
  * therefore take effect twice, as in Apache Kafka.
  */
 export class ControllerChannel {
@@ -45,13 +45,13 @@ export class ControllerChannel {
   }
 
   /**
-   * Sends a request to the active controller. `handler.onResponse` receives the response, with any
-   * error code except NOT_CONTROLLER. `handler.onNoResponse` receives "timeout" if no controller
-   * responded in time, "unsupported" if the controller does not support the API, "malformed" if its
-   * response is invalid, and "disconnected" when this node stops. The handler is always called in a
-   * later turn of the event loop.
-   * Envelopes, which carry users' requests, have their own connection, so that they and the
-   * broker's own requests do not delay each other.
+   * Sends a request to the active controller. `handler.onResponse` receives the response, which may
+   * have any error code except NOT_CONTROLLER. `handler.onNoResponse` receives "timeout" if no
+   * controller responded in time, "unsupported" if the controller does not support the API,
+   * "malformed" if the response is invalid, and "disconnected" if this node stops. The handler is
+   * always called in a later turn of the event loop. Envelope requests, which carry users'
+   * requests, use a separate connection, so that they neither delay the broker's own requests nor
+   * wait behind them.
    */
   call<A extends Api>(
     api: A,

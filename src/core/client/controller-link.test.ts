@@ -9,7 +9,10 @@ import { ControllerLink } from "./controller-link.js";
 
 const DEAD: HostPort = { host: "h1", port: 9093 };
 
-/** A link whose connections the test accepts or refuses, on a clock that the test controls. */
+/**
+ * A test fixture with a link and a manual clock. The test accepts or refuses the link's
+ * connections.
+ */
 class Bench {
   readonly ports = new TestPorts();
   readonly attempts: { host: string; atMs: number }[] = [];
@@ -51,7 +54,7 @@ class Bench {
   }
 }
 
-test("a call to a controller that refuses connections backs off until its timeout", () => {
+test("a call backs off until it times out if the controller refuses connections", () => {
   const bench = new Bench();
   const outcome = bench.call(1000);
   bench.ports.advance(500);
@@ -73,7 +76,7 @@ test("a pending call is sent to a newly elected controller immediately, even aft
   assert.deepEqual(bench.attempts.at(-1), { host: "h2", atMs: 1005 });
 });
 
-test("a call that is pending when the same controller is re-elected is resent on a new connection", () => {
+test("a pending call is resent on a new connection if the same controller is re-elected", () => {
   const bench = new Bench();
   bench.refuses = false;
   bench.call(30_000);
@@ -89,7 +92,7 @@ test("a call that is pending when the same controller is re-elected is resent on
   assert.equal(bench.attempts.length, 2);
 });
 
-test("a call that must not take effect twice waits for its response on the old connection before it is resent", () => {
+test("a non-idempotent call waits for its response on the old connection before it is resent", () => {
   const bench = new Bench(1000);
   bench.refuses = false;
   const [answered, lost] = [bench.call(30_000), bench.call(30_000)];

@@ -19,8 +19,8 @@ const RETRY_MIN_MS = 10;
 const RETRY_MAX_MS = 80;
 
 /**
- * A connection to the active controller. It is replaced when another node becomes active. After a
- * broken connection or NOT_CONTROLLER, a call is resent until its timeout.
+ * A connection to the active controller. The connection is replaced when another node becomes
+ * active. After a broken connection or NOT_CONTROLLER, a call is retried until it times out.
  */
 export class ControllerLink implements TimerTask {
   private readonly ports: Ports;
@@ -28,7 +28,7 @@ export class ControllerLink implements TimerTask {
   private readonly clientId: string;
   private readonly graceMs: number;
   private peer: PeerLink | null;
-  /** The previous connection, while its calls may still get responses. */
+  /** The previous connection, kept while its calls may still get responses. */
   private previous: PeerLink | null;
   /** Calls that have not been sent yet, oldest first. */
   private waiting: ControllerCall[];
@@ -40,8 +40,8 @@ export class ControllerLink implements TimerTask {
 
   /**
    * Creates a link. After a reconnection to the same controller, calls in flight are resent unless
-   * their responses arrive on the old connection within `graceMs`. Pass more than 0 if calls
-   * must not take effect twice.
+   * their responses arrive on the old connection within `graceMs`. Use a positive `graceMs` if
+   * calls must not take effect twice.
    */
   constructor(ports: Ports, location: ControllerLocation, clientId: string, graceMs = 0) {
     this.ports = ports;
@@ -58,8 +58,9 @@ export class ControllerLink implements TimerTask {
   }
 
   /**
-   * Sends a request. `handler` is called in a later turn of the event loop, with the response
-   * (never NOT_CONTROLLER), `timeout`, `unsupported`, `malformed`, or `disconnected` after `close`.
+   * Sends a request. In a later turn of the event loop, `handler` receives either the response
+   * (never NOT_CONTROLLER) or a failure: `timeout`, `unsupported`, `malformed` or, after `close`,
+   * `disconnected`.
    */
   call<A extends Api>(
     api: A,

@@ -8,10 +8,10 @@ const REPEAT_MS = 200;
 const REQUEST_TIMEOUT_MS = 60_000;
 
 /**
- * Probes whether a broker is alive by sending ApiVersions on a persistent connection, because that
- * request needs neither the broker's disk nor other nodes. A response proves that the broker can
- * receive and send. All times exclude stalls of this event loop. The caller decides when a silent
- * broker counts as dead.
+ * Probes whether a broker is alive by sending ApiVersions on a persistent connection. That request
+ * is used because it needs neither the broker's disk nor other nodes. A response proves that the
+ * broker can receive and send. All times exclude stalls of this event loop. The caller decides when
+ * a silent broker counts as dead.
  */
 export class LivenessProbe implements PeerLinkListener {
   readonly host: string;
@@ -72,7 +72,7 @@ export class LivenessProbe implements PeerLinkListener {
     this.respondedMs = nowMs;
   }
 
-  /** Stops probing. The next probe makes a new connection. */
+  /** Stops probing. The next probe opens a new connection. */
   close(): void {
     this.sentMs = null;
     const { links } = this;
@@ -110,8 +110,8 @@ export class LivenessProbe implements PeerLinkListener {
 }
 
 /**
- * Shortest stall of this event loop that restarts the timeouts of all peers, in ms. Peers may have
- * stalled at the same time and resume a little later.
+ * Minimum duration of an event loop stall that restarts all peers' timeouts, in ms. Peers may have
+ * stalled at the same time and may resume a little later.
  */
 const STALL_MS = 100;
 

@@ -35,18 +35,18 @@ export interface PeerLinkOptions {
   /** Maximum size of a response, in bytes. */
   readonly maxResponseBytes?: number;
   /**
-   * Whether to send ApiVersions first on each connection, so that `callNewest` can choose versions.
+   * Whether to start each connection with ApiVersions, so that `callNewest` can choose versions.
    */
   readonly negotiates?: boolean;
   /**
-   * Whether to give up on a connection that is not established within 1 s and let the next call try
-   * again, because after a network partition the operating system retries only rarely. A call does
-   * not time out while its response is arriving.
+   * Whether to abandon a connection attempt after 1 s and let the next call try again, because the
+   * operating system retries only rarely after a network partition. On such a link, a call does not
+   * time out while its response is arriving.
    */
   readonly isUrgent?: boolean;
 }
 
-/** Receives events of a link's connection, separately from the outcome of calls. */
+/** Receives events about a link's connection, as opposed to the outcomes of calls. */
 export interface PeerLinkListener {
   onLinkOpen(link: PeerLink): void;
   /**
@@ -54,7 +54,7 @@ export interface PeerLinkListener {
    * pending calls have failed.
    */
   onLinkClosed(link: PeerLink, wasOpen: boolean, error: NetworkError | null): void;
-  /** Called when some bytes of a response have arrived. */
+  /** Called when part of a response has arrived. */
   onLinkData?(link: PeerLink): void;
 }
 
@@ -75,7 +75,7 @@ interface QueuedCall {
 
 const MAX_RESPONSE_BYTES = 104857600;
 /**
- * Timeout for connecting and for a pause within a response, in ms. Applies only to links with
+ * Timeout for connecting, and maximum pause within a response, in ms. Applies only to links with
  * `isUrgent`.
  */
 const URGENT_TIMEOUT_MS = 1000;
@@ -83,8 +83,8 @@ const URGENT_TIMEOUT_MS = 1000;
 const STALL_GRACE_MS = 50;
 
 /**
- * Sends requests to one peer over one connection. The first call connects, and so does the first
- * call after the connection broke. Retries and backoff are left to the caller. Requests are
+ * Sends requests to one peer over one connection, which is opened on the first call and reopened on
+ * the first call after it breaks. Retries and backoff are left to the caller. Requests are
  * pipelined, and responses arrive in order.
  */
 export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
@@ -98,7 +98,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   /** Time at which connecting began or data last arrived. Only used on links with `isUrgent`. */
   private receivedMs: number;
   private timer: Timer | null;
-  /** Time at which the timer is due, and the value of `loop.stalledMs()` when it was set. */
+  /** Time at which the timer is due, and the value of `loop.stalledMs()` when the timer was set. */
   private timerDueMs: number;
   private timerStalledMs: number;
 
@@ -120,7 +120,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     return this.session?.isOpen ?? false;
   }
 
-  /** Number of calls without a response. */
+  /** Number of calls that are awaiting a response. */
   get pendingCount(): number {
     return (this.session?.pending.size ?? 0) + this.queued.length;
   }
@@ -141,7 +141,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     }
   }
 
-  /** Sends a request in exactly the given version. */
+  /** Sends a request using exactly the given version. */
   call<A extends Api>(
     api: A,
     version: number,
@@ -154,7 +154,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   }
 
   /**
-   * Sends a request in the newest common version from `minVersion` to `maxVersion`. Requires
+   * Sends a request using the newest common version between `minVersion` and `maxVersion`. Requires
    * `negotiates`.
    */
   callNewest<A extends Api>(
@@ -234,7 +234,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
     else this.drop("timeout", null);
   }
 
-  /** Starts the timeout for connecting, which is shorter than that of any call. */
+  /** Starts the connection timeout, which is shorter than any call's timeout. */
   private startConnectTimeout(): void {
     const now = this.ports.clock.monotonicMs();
     this.receivedMs = now;
@@ -253,7 +253,8 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
   }
 
   /**
-   * This method and those below implement `SessionOwner`. They ignore events of a dropped session.
+   * This method and those below implement `SessionOwner`. They ignore events from a dropped
+   * session.
    */
   onSessionOpen(session: Session<PendingCall>): void {
     if (session === this.session) this.listener?.onLinkOpen(this);

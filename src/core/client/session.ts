@@ -25,13 +25,13 @@ export interface SessionOwner<R extends SentRequest> {
   onSessionData?(session: Session<R>): void;
   onResponse(session: Session<R>, request: R, body: unknown): void;
   /**
-   * Called when the data received is not a response to any request. The session continues until its
-   * owner closes it.
+   * Called when the received data is not a response to any request. The session stays open until
+   * its owner closes it.
    */
   onMalformed(session: Session<R>, reason: string): void;
   /**
-   * Called when the connection has closed, even after `close`. It is always the last callback.
-   * `error` is null if the connection was closed cleanly.
+   * Called when the connection has closed, even if the owner called `close`. This is always the
+   * last callback. `error` is null if the connection was closed cleanly.
    */
   onSessionClosed(session: Session<R>, error: NetworkError | null): void;
 }
@@ -51,8 +51,8 @@ export interface Peer {
  */
 export class Session<R extends SentRequest> implements ConnectionHandler {
   /**
-   * Whether the connection was ever established. Stays true after the connection breaks, which
-   * `onSessionClosed` reports.
+   * Whether the connection was ever established. Stays true after the connection breaks;
+   * `onSessionClosed` reports the break.
    */
   isOpen: boolean;
   /** Requests in flight by correlation id, in the order in which they were sent. */
@@ -97,8 +97,8 @@ export class Session<R extends SentRequest> implements ConnectionHandler {
   }
 
   /**
-   * Stores the versions in an ApiVersions response. Returns false if the peer does not support
-   * `version` of ApiVersions itself. The request must then be resent in version 0.
+   * Stores the versions from an ApiVersions response. Returns false if the peer does not support
+   * that `version` of ApiVersions, in which case the request must be resent with version 0.
    */
   learnVersions(response: ResponseOf<typeof Apis.ApiVersions>, version: number): boolean {
     if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION && version > 0) return false;

@@ -1,4 +1,4 @@
-/** Time for which a slow response is remembered, in ms. */
+/** How long a slow response is remembered, in ms. */
 const REMEMBERED_MS = 600_000;
 const TIMEOUT_FACTOR = 4;
 
@@ -21,7 +21,7 @@ export class SlowestResponse {
     this.expiresMs = nowMs + REMEMBERED_MS;
   }
 
-  /** Returns the timeout for the peer's next response: at least `minMs`, in ms. */
+  /** Returns the timeout for the peer's next response, in ms. The result is at least `minMs`. */
   timeoutMs(minMs: number, nowMs: number): number {
     return nowMs < this.expiresMs ? Math.max(minMs, TIMEOUT_FACTOR * this.longestMs) : minMs;
   }

@@ -17,14 +17,14 @@ import { topicConfigs } from "./definitions/topic.js";
 
 export type Definitions = ReadonlyMap<string, ConfigDefinition>;
 
-/** A section of the generated documentation, with the configs for one subject. */
+/** A section of the generated documentation, containing related configs. */
 export interface ConfigSection {
   readonly scope: ConfigScope;
   readonly title: string;
   readonly definitions: readonly ConfigDefinition[];
 }
 
-/** Every config, by section of the documentation. */
+/** All configs, grouped by documentation section. */
 export const configSections: readonly ConfigSection[] = [
   { scope: "broker", title: "Nodes", definitions: brokerNode },
   { scope: "broker", title: "Listeners and connections", definitions: brokerNetwork },
@@ -50,7 +50,7 @@ export const brokerDefinitions: Definitions = byName(
     .filter((section) => section.scope === "broker" && section.definitions !== brokerDynamicOnly)
     .flatMap((section) => section.definitions),
 );
-/** Configs that can only be altered while a broker runs. */
+/** Configs that can be set only dynamically, while a broker is running. */
 export const dynamicOnlyDefinitions: Definitions = byName(brokerDynamicOnly);
 export const topicDefinitions: Definitions = byName(topicConfigs);
 export const groupDefinitions: Definitions = byName(groupConfigs);

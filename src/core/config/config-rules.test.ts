@@ -110,7 +110,7 @@ test("configs that have no effect in Holdfast can be altered, as in Apache Kafka
   assert.match(rejectionReason(broker, "1", { "config.providers": "vault" })!, /cannot change this config/);
 });
 
-test("the key and trust stores of a listener can be altered for one broker", () => {
+test("a listener's keystore and truststore can be altered per broker", () => {
   assert.equal(rejectionReason(broker, "1", { "listener.name.external.ssl.keystore.location": "/x" }), null);
   assert.equal(rejectionReason(broker, "1", { "listener.name.external.ssl.key.password": "x" }), null);
   assert.match(
@@ -119,7 +119,7 @@ test("the key and trust stores of a listener can be altered for one broker", () 
   );
 });
 
-test("values that would keep a running broker from working are rejected", () => {
+test("values that would break a running broker are rejected", () => {
   assert.match(rejectionReason(broker, "", { "log.cleaner.dedupe.buffer.size": "100" })!, /more than 1 MiB per thread/);
   assert.match(rejectionReason(broker, "", { "max.connections": "0" })!, /at least 1/);
   assert.match(rejectionReason(broker, "", { "max.connection.creation.rate": "0" })!, /at least 1/);
@@ -162,7 +162,7 @@ test("client metrics configs are validated", () => {
   assert.match(rejectionReason(clientMetrics, "m", { match: "client_id=(" })!, /Illegal client matching pattern/);
 });
 
-test("the rules report whether a config is an appendable list and what its default is", () => {
+test("the rules report a config's default and whether it is an appendable list", () => {
   assert.equal(createRules().isList(topic, "cleanup.policy"), true);
   assert.equal(createRules().isList(topic, "retention.ms"), false);
   assert.equal(createRules().isList(topic, "unknown"), false);

@@ -29,10 +29,7 @@ const BROKER = 4;
 const CLIENT_METRICS = 16;
 const GROUP = 32;
 
-/**
- * Configs that Apache Kafka can change while a broker runs. A Holdfast broker keeps their initial
- * values.
- */
+/** Configs that Apache Kafka can change at runtime but Holdfast fixes at startup. */
 const FIXED_WHILE_RUNNING = new Set([
   "listeners",
   "listener.security.protocol.map",
@@ -45,15 +42,15 @@ const FIXED_WHILE_RUNNING = new Set([
   "ssl.endpoint.identification.algorithm",
 ]);
 /**
- * Configs that name Java classes, which Holdfast does not run. Only the class that matches the
- * built-in behaviour is accepted.
+ * Configs that name Java classes. Holdfast cannot run such classes, so it accepts only the class
+ * that matches its built-in behaviour.
  */
 const ACCEPTED_CLASSES: ReadonlyMap<string, RegExp> = new Map([
   ["principal.builder.class", /(^|\.)DefaultKafkaPrincipalBuilder$/],
   ["config.providers", /^\s*$/],
 ]);
 const MIB = 1048576;
-/** Configs that must be equal on all brokers. */
+/** Configs that must have the same value on all brokers. */
 const WHOLE_CLUSTER_ONLY = new Set(["holdfast.ack.after"]);
 const MATCH_NAMES = [
   "client_instance_id",
@@ -83,7 +80,7 @@ export interface EffectiveEntry {
 }
 
 /**
- * Validates the configs of all types of resources, based on this node's configuration. Implements
+ * Validates configs for all resource types, based on this node's configuration. Implements
  * `ControllerConfigs` for the metadata code.
  */
 export class ConfigRules {
@@ -94,8 +91,8 @@ export class ConfigRules {
   }
 
   /**
-   * Returns the reason to reject the resource's overrides, or null if they are valid. `overrides`
-   * must include the existing overrides that remain. The error codes are Apache Kafka's.
+   * Returns why the resource's overrides are invalid, or null if they are valid. `overrides` must
+   * also contain the existing overrides that are being kept. Error codes match Apache Kafka's.
    */
   validate(type: number, name: string, overrides: Overrides): ConfigError | null {
     switch (type) {
@@ -142,7 +139,8 @@ export class ConfigRules {
   }
 
   /**
-   * Validates a broker's values in combination, and the values that topics would inherit from them.
+   * Validates the combination of a broker's values, as well as the values that topics would
+   * inherit.
    */
   private validateBrokerCombination(resource: string, overrides: Overrides): string | null {
     const layers =
@@ -241,9 +239,8 @@ function validateValues(definitions: Definitions, scope: string, overrides: Over
 }
 
 /**
- * Returns the reason to reject a broker's overrides, checking each config separately, or null if
- * all are valid. As in Apache Kafka, unknown names are allowed, because they may belong to a
- * plug-in.
+ * Checks each of a broker's overrides separately. Returns why one is invalid, or null if all are
+ * valid. As in Apache Kafka, unknown names are allowed, because they may belong to a plug-in.
  */
 function validateBroker(resource: string, overrides: Overrides): string | null {
   for (const [name, text] of overrides) {
@@ -277,8 +274,8 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
 }
 
 /**
- * Checks bounds that also apply to properties files, and limits that would lock out all clients.
- * Returns the reason for the first invalid value, or null if all are valid.
+ * Checks the bounds that also apply to properties files, and rejects limits that would lock out all
+ * clients. Returns why the first invalid value is rejected, or null if all are valid.
  */
 function validateBounds(broker: EffectiveBroker): string | null {
   const invalidValue = (name: string, reason: string): string =>

@@ -19,8 +19,8 @@ function majorityOf(replicas: number): number {
 }
 
 /**
- * Returns the default of `min.insync.replicas`: a majority of the default replication factor, or
- * two if that factor depends on the number of brokers. The value is capped at a topic's replica
+ * Returns the default value of `min.insync.replicas`: a majority of the default replication factor,
+ * or two if that factor depends on the number of brokers. The value is capped at a topic's replica
  * count, so two gives a majority for topics with up to three replicas.
  */
 function defaultMinInsyncReplicas(replicationFactor: number | null): number {
@@ -28,7 +28,7 @@ function defaultMinInsyncReplicas(replicationFactor: number | null): number {
 }
 
 /**
- * Returns the default of a broker config as a string, or null if there is none. The default of
+ * Returns a broker config's default as a string, or null if there is none. The default for
  * `min.insync.replicas` depends on another config.
  */
 export function defaultText(definition: ConfigDefinition, config: ConfigValues): string | null {

@@ -2,27 +2,27 @@
 export type ConfigType = "boolean" | "string" | "int" | "short" | "long" | "double" | "list" | "class" | "password";
 export type Importance = "high" | "medium" | "low";
 /**
- * How a broker config can change while the broker runs: not at all, for one broker only, or for one
- * or all brokers.
+ * How a broker config can be changed at runtime: not at all, per broker only, or both per broker
+ * and cluster-wide.
  */
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
 export type ConfigScope = "broker" | "topic" | "group" | "client-metrics";
 
 /** Restrictions on a value beyond its type. */
 export interface ConfigLimits {
-  /** Inclusive minimum of a number. */
+  /** Inclusive minimum of a numeric value. */
   readonly min?: number;
   readonly max?: number;
-  /** A number that is allowed although it is outside `min` and `max`. */
+  /** A value that is allowed even though it is outside the range from `min` to `max`. */
   readonly alsoAllowed?: number;
-  /** Allowed values of a string, or of each item of a list. */
+  /** Allowed values for a string or for each list item. */
   readonly oneOf?: readonly string[];
   readonly ignoreCase?: true;
   /** Whether an empty string or list is rejected. */
   readonly nonEmpty?: true;
   /** Pattern of valid values, described by `patternDescription`. */
   readonly pattern?: RegExp;
-  /** An item of a list that cannot be combined with other items. */
+  /** A list item that cannot be combined with other items. */
   readonly exclusiveItem?: string;
   readonly patternDescription?: string;
 }
@@ -30,29 +30,30 @@ export interface ConfigLimits {
 export interface ConfigDefinition extends ConfigLimits {
   readonly name: string;
   readonly type: ConfigType;
-  /** Default in the format of a properties file; null if the config has no value unless set. */
+  /** Default value as written in a properties file; null if the config has no default. */
   readonly defaultValue: string | null;
-  /** Whether a node whose role uses this config must set it. */
+  /** Whether the config must be set on nodes whose role uses it. */
   readonly required: boolean;
   readonly importance: Importance;
   /**
-   * How a broker config can change while the broker runs. Configs of other scopes can always
-   * change.
+   * How a broker config can be changed at runtime. Configs in other scopes can always be changed.
    */
   readonly updateMode: UpdateMode;
   /** Whether the value is secret, like a password. */
   readonly isSensitive: boolean;
-  /** Whether the config is undocumented, and described to clients only if it is set. */
+  /**
+   * Whether the config is undocumented. Such a config is described to clients only if it is set.
+   */
   readonly isInternal: boolean;
   /**
-   * Whether the config exists for compatibility only: it is validated and described, but has no
-   * effect.
+   * Whether the config exists only for compatibility. Such a config is validated and described, but
+   * has no effect.
    */
   readonly isIgnored: boolean;
   /** Description shown to users. */
   readonly documentation: string;
   /**
-   * Broker configs that provide the default of a topic's or group's config, in order of precedence.
+   * Broker configs that provide the default for a topic or group config, in order of precedence.
    */
   readonly synonyms: readonly string[];
 }
@@ -79,10 +80,10 @@ export const boolean = definer<boolean>("boolean");
 export const text = definer<string>("string");
 export const int = definer<number>("int");
 export const short = definer<number>("short");
-/** A 64-bit integer. Write Kafka's Long.MAX_VALUE as `LONG_MAX`. */
+/** Defines a 64-bit integer config. Write Kafka's Long.MAX_VALUE as `LONG_MAX`. */
 export const long = definer<number | string>("long");
 export const double = definer<number | string>("double");
-/** A comma-separated list of strings. */
+/** Defines a config whose value is a comma-separated list of strings. */
 export const list = definer<string>("list");
 export const className = definer<string>("class");
 export const password = definer<string>("password");
@@ -91,8 +92,8 @@ export const INT_MAX = 2147483647;
 export const LONG_MAX = "9223372036854775807";
 
 /**
- * Marks a config as accepted for compatibility only. A test of the source code checks that every
- * other config has an effect.
+ * Marks a config as accepted only for compatibility. A test scans the source code to check that
+ * every other config has an effect.
  */
 export function ignored(definition: ConfigDefinition): ConfigDefinition {
   return { ...definition, isIgnored: true };

@@ -63,7 +63,7 @@ test("internal configs are described only if they are set", () => {
   assert.ok(names(new Map([["internal.segment.bytes", "100"]])).includes("internal.segment.bytes"));
 });
 
-test("values of secrets and of unknown configs are not shown", () => {
+test("the values of sensitive and unknown configs are hidden", () => {
   const entries = describeBroker(NO_BROKER_OVERRIDES, node, optionsFor("ssl.key.password", "my.own"));
   assert.deepEqual(
     entries.map(({ name, value, isSensitive, configType }) => [name, value, isSensitive, configType]),
@@ -75,7 +75,7 @@ test("values of secrets and of unknown configs are not shown", () => {
   assert.ok(!JSON.stringify(describeBroker(NO_BROKER_OVERRIDES, node, ALL)).includes("s3cret"));
 });
 
-test("default.replication.factor is described with the value for the current number of brokers", () => {
+test("the described default.replication.factor depends on the current number of brokers", () => {
   const [entry] = describeBroker(NO_BROKER_OVERRIDES, node, {
     ...optionsFor("default.replication.factor"),
     brokers: 3,
@@ -83,7 +83,7 @@ test("default.replication.factor is described with the value for the current num
   assert.deepEqual([entry.value, entry.configSource], ["3", 5]);
 });
 
-test("the dynamic configs of the whole cluster are described", () => {
+test("cluster-wide dynamic configs are described", () => {
   const cluster = new Map([
     ["log.retention.ms", "5"],
     ["leader.replication.throttled.rate", "7"],
@@ -102,7 +102,7 @@ test("the dynamic configs of the whole cluster are described", () => {
   );
 });
 
-test("configs of groups and client metrics are described", () => {
+test("group configs and client metrics configs are described", () => {
   const [group] = describeGroup(
     new Map([["consumer.session.timeout.ms", "50000"]]),
     NO_BROKER_OVERRIDES,

@@ -104,7 +104,7 @@ export function describeBroker(broker: BrokerOverrides, node: NodeConfig, option
   return described;
 }
 
-/** Describes the dynamic configs of the whole cluster (the broker resource ""). */
+/** Describes the cluster-wide dynamic configs (the broker resource ""). */
 export function describeCluster(cluster: Overrides, options: DescribeOptions): DescribedConfig[] {
   const entries: DescribedConfig[] = [];
   for (const [name, text] of cluster) {
@@ -212,8 +212,8 @@ function describeBrokerConfig(
 }
 
 /**
- * Describes a config that is not a regular broker config: a listener's override, a config that only
- * a running broker can have, or an unknown config, whose value is hidden.
+ * Describes a config that is not a regular broker config: a listener override, a dynamic-only
+ * config or an unknown config. The value of an unknown config is hidden.
  */
 function describeUnlistedConfig(
   name: string,

@@ -69,8 +69,8 @@ function describeValues(definition: ConfigDefinition): string {
   const parts: string[] = [type];
   if (required) parts.push("required");
   else if (defaultValue !== null) parts.push(defaultValue === "" ? "empty" : `\`${defaultValue}\``);
-  // A group config defaults to the broker config with the same name and the prefix "group.", so
-  // that default is not listed.
+  // A group config defaults to the broker config of the same name prefixed with "group.", so that
+  // default is not listed.
   if (synonyms.length > 0 && !synonyms[0].startsWith("group.")) parts.push(`default: \`${synonyms[0]}\``);
   const allowed = allowedValues(definition);
   if (allowed !== null) parts.push(allowed.replaceAll("*", "\\*"));

@@ -6,7 +6,7 @@ function read(environment: Record<string, string>): Record<string, string> {
   return Object.fromEntries([...environmentProperties(environment)].map(([name, { value }]) => [name, value]));
 }
 
-test("KAFKA_ variables set properties, except those for the JVM and Kafka's tools", () => {
+test("KAFKA_ variables set properties unless they are meant for the JVM or Kafka's tools", () => {
   const environment = {
     KAFKA_NODE_ID: "3",
     KAFKA_LISTENER_NAME_A___B_X__Y: "1",

@@ -1,4 +1,7 @@
-/** Environment variables of the JVM, of Kafka's tools and of Holdfast that do not set configs. */
+/**
+ * Environment variables that configure the JVM, Kafka's tools or Holdfast itself instead of setting
+ * a broker config.
+ */
 const NOT_PROPERTIES = new Set([
   "KAFKA_BOOTSTRAP_SERVERS",
   "KAFKA_BROKERS",

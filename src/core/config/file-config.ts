@@ -11,12 +11,12 @@ import type {
 } from "./node-config.js";
 import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 
-/** The settings of a node that are derived from several properties. */
+/** Node settings that are derived from several properties. */
 export type NodeParts = Omit<NodeConfig, keyof ConfigValues | "properties" | "rack" | "ackAfter">;
 
 /**
- * Config values from a node's properties, which must be valid, with defaults for omitted
- * properties.
+ * Config values read from a node's properties, with defaults for omitted ones. The properties must
+ * be valid.
  */
 export class PropertyValues extends DefinedValues {
   readonly properties: ReadonlyMap<string, string>;

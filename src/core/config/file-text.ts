@@ -1,9 +1,9 @@
 import { readText, textBytes } from "../protocol/text.js";
 
 /**
- * Decodes a text file in any common encoding. UTF-16 is recognized by its byte order mark, or by
- * the zero byte next to the first character, because the files read here start with ASCII. Other
- * files are read as UTF-8 if they are valid UTF-8, otherwise as Latin-1, which Java uses.
+ * Decodes a text file in any common encoding. UTF-16 is recognized by its byte order mark or,
+ * because these files start with ASCII, by a zero byte next to the first character. Other files are
+ * read as UTF-8 if possible, and otherwise as Latin-1, which Java uses.
  */
 export function decodeTextFile(bytes: Uint8Array): string {
   const [first, second] = bytes;

@@ -6,7 +6,7 @@ export interface JaasEntry {
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** The built-in login modules, by the Java class names that represent them. No class is loaded. */
+/** The built-in login modules, by Java class name. No class is actually loaded. */
 const MODULES: readonly (readonly [string, JaasModule])[] = [
   ["org.apache.kafka.common.security.plain.PlainLoginModule", "plain"],
   ["org.apache.kafka.common.security.scram.ScramLoginModule", "scram"],
@@ -15,7 +15,7 @@ const MODULES: readonly (readonly [string, JaasModule])[] = [
 const FLAGS = ["required", "requisite", "sufficient", "optional"];
 const FORM = 'CLASS required NAME="VALUE" …;';
 
-/** Skips white space and comments, then matches a quoted string, a word, or one of `=` and `;`. */
+/** Skips whitespace and comments, then matches a quoted string, a word, `=` or `;`. */
 const TOKEN =
   /(?:\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'|([\p{L}\p{N}._$-]+)|([=;])|$)/uy;
 
@@ -25,8 +25,8 @@ interface Token {
 }
 
 /**
- * Parses a `sasl.jaas.config` line with one login module. If it is malformed, returns the reason,
- * which never quotes the line's values, because they may be passwords.
+ * Parses a `sasl.jaas.config` line with one login module. If the line is malformed, returns the
+ * reason. The reason never quotes the line's values, because they may be passwords.
  */
 export function parseJaas(line: string): JaasEntry | string {
   const tokens = tokenize(line);
@@ -62,7 +62,7 @@ export function quoteJaasValue(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n").replaceAll("\r", "\\r")}"`;
 }
 
-/** Splits the line into tokens. Returns null if it contains characters that no token can have. */
+/** Splits the line into tokens. Returns null if it contains an invalid character. */
 function tokenize(line: string): Token[] | null {
   const tokens: Token[] = [];
   for (TOKEN.lastIndex = 0; ; ) {

@@ -11,7 +11,8 @@ import { parseValue } from "./values.js";
 const OVERRIDE = /^listener\.name\.([^.]*)\./;
 
 /**
- * Checks the configs for client logins to each listener, and for this node's logins to other nodes.
+ * Validates the login configs, both for clients of each listener and for this node's connections to
+ * other nodes.
  */
 export function checkListenerSettings(config: NodeConfig, problems: Problems): void {
   checkOverrides(config, problems);

@@ -3,7 +3,7 @@ import type { ConfigDefinition } from "./definition.js";
 import type { ConfigValues, NodeConfig } from "./node-config.js";
 import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 
-/** Config values that know which property they come from, so that errors can name it. */
+/** Config values that record their source property, so that errors can name it. */
 export interface NamedValues extends ConfigValues {
   /**
    * Returns the name of the property that sets this config. If the config is not set, returns the
@@ -13,9 +13,8 @@ export interface NamedValues extends ConfigValues {
 }
 
 /**
- * The configs of one listener, and of one SASL mechanism if given. For each config, the first of
- * these properties that is set applies: `listener.name.LISTENER.MECHANISM.NAME`,
- * `listener.name.LISTENER.NAME`, `NAME`.
+ * The configs of one listener and, optionally, one SASL mechanism. Each config is looked up in this
+ * order: `listener.name.LISTENER.MECHANISM.NAME`, `listener.name.LISTENER.NAME`, `NAME`.
  */
 export class ListenerValues extends DefinedValues implements NamedValues {
   private readonly properties: ReadonlyMap<string, string>;

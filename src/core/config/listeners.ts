@@ -9,8 +9,8 @@ const MAX_PORT = 65535;
 export type ProtocolMap = ReadonlyMap<string, SecurityProtocol>;
 
 /**
- * Parses HOST:PORT, optionally with a scheme and with an IPv6 address in brackets. Returns null if
- * it is invalid.
+ * Parses HOST:PORT. A scheme is optional, and an IPv6 address goes in brackets. Returns null if the
+ * text is invalid.
  */
 export function parseHostPort(text: string): HostPort | null {
   const match = HOST_PORT.exec(text);
@@ -85,7 +85,7 @@ export function parseListeners(
 }
 
 /**
- * Reports listeners with the same port. Port 0 may be repeated, because the system then chooses a
+ * Reports listeners that share a port. Port 0 may be repeated, because the system then chooses the
  * port. An IPv4 and an IPv6 address may also share a port.
  */
 function checkPorts(name: string, listeners: readonly ListenerConfig[], problems: Problems): void {

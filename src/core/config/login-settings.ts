@@ -84,8 +84,8 @@ export function listenerMechanisms(
 }
 
 /**
- * Returns the credentials with which this node logs in to a listener of other nodes, or null if the
- * JAAS line has none.
+ * Returns the credentials with which this node logs in to the given listener on other nodes, or
+ * null if the JAAS line has none.
  */
 export function peerLogin(
   config: Pick<NodeConfig, "properties">,
@@ -111,8 +111,8 @@ function readJaasEntry(
   mechanism: string,
   onProblem: (problem: SettingProblem) => void,
 ): JaasEntry | null {
-  // Like Apache Kafka's brokers, use only a line whose property names the listener and the
-  // mechanism.
+  // As in Apache Kafka, use a JAAS line only if its property name contains both the listener and
+  // the mechanism.
   const name = `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.${JAAS}`;
   const line = config.properties.get(name);
   if (line === undefined) return null;

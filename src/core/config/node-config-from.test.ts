@@ -87,7 +87,7 @@ test("a controller in a static quorum advertises its address from controller.quo
   assert.deepEqual(config.advertisedListeners, [plaintext("CONTROLLER", "localhost", 9093)]);
 });
 
-test("--set takes precedence over the environment, and the environment over the file", () => {
+test("--set overrides the environment, which overrides the file", () => {
   const config = readValid(COMBINED, {
     environment: { KAFKA_NUM_PARTITIONS: "7", KAFKA_BROKER_RACK: "r1", KAFKA_LOG_RETENTION_HOURS: "1" },
     overrides: new Map([["num.partitions", "9"]]),
@@ -152,7 +152,7 @@ test("a warning about an unknown config hides its value if the name looks secret
   );
 });
 
-test("an invalid escape, as in a path with single backslashes, is an error", () => {
+test("an invalid escape, such as an unescaped backslash in a path, is an error", () => {
   assert.deepEqual(problemMessages(`${COMBINED}metadata.log.dir=C:\\users\\me\n`), [
     "metadata.log.dir=C:usersme (line 15): invalid escape \\users: write \\u and four hexadecimal digits, or \\\\ for a backslash.",
   ]);
@@ -209,7 +209,7 @@ test("an IPv4 and an IPv6 listener may share a port", () => {
   assert.deepEqual(readValid(text).listeners[1], plaintext("B", "::1", 9092));
 });
 
-test("a config that requires an unsupported feature is rejected with the reason", () => {
+test("a config that requires an unsupported feature is rejected with an explanation", () => {
   assert.match(
     problemMessages(`${COMBINED}authorizer.class.name=com.example.Mine`)[0],
     /com\.example\.Mine cannot be loaded; only Kafka's default is built in, .*\.StandardAuthorizer/,
@@ -223,7 +223,7 @@ test("a config that requires an unsupported feature is rejected with the reason"
 const SASL = COMBINED.replace(/^listeners.*/m, "listeners=PLAINTEXT://:9092,SASL_SSL://:9094,CONTROLLER://:9093");
 const PLAIN_JAAS = "listener.name.sasl_ssl.plain.sasl.jaas.config";
 
-test("a listener with SASL needs supported mechanisms and valid JAAS lines", () => {
+test("a SASL listener requires supported mechanisms and valid JAAS lines", () => {
   const problemsOf = (...lines: string[]): string[] => problemMessages(`${SASL}${lines.join("\n")}\n`);
   assert.match(problemsOf()[0], /sasl\.enabled\.mechanisms \(not set\): GSSAPI is not supported.*PLAIN, SCRAM-SHA-256/);
   const plain = "sasl.enabled.mechanisms=PLAIN";
@@ -282,7 +282,7 @@ test("http.listeners sets the address of the HTTP server", () => {
   assert.match(problemMessages(`${COMBINED}http.listeners=8080`)[0], /HOST:PORT/);
 });
 
-test("the replication factor defaults to three or the number of brokers, and min.insync.replicas to a majority", () => {
+test("replication defaults to at most three replicas, with a majority required to be in sync", () => {
   const config = readValid(COMBINED);
   assert.deepEqual(
     [0, 1, 2, 3, 9].map((brokers) => defaultReplicationFactor(config, brokers)),

@@ -12,7 +12,7 @@ import { parseValue } from "./values.js";
 export type { ConfigProblem } from "./problems.js";
 
 export interface ConfigSources {
-  /** Properties of the file, as returned by `parseProperties`. */
+  /** Properties from the file, as returned by `parseProperties`. */
   readonly properties: ReadonlyMap<string, Property>;
   /** Values given by `--set NAME=VALUE`, which take precedence over the other sources. */
   readonly overrides?: ReadonlyMap<string, string>;
@@ -34,7 +34,10 @@ export type NodeConfigResult =
 const REQUIRED = ["process.roles", "node.id", "controller.listener.names"];
 const ANY_ADDRESS = "0.0.0.0";
 
-/** Builds the configuration of one node. If it is invalid, returns all errors instead. */
+/**
+ * Builds the configuration of one node. If the configuration is invalid, returns all errors
+ * instead.
+ */
 export function nodeConfigFrom(sources: ConfigSources): NodeConfigResult {
   const given = mergeSources(sources);
   const problems = new Problems(given);

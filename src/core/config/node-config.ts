@@ -17,8 +17,8 @@ export interface VoterConfig extends HostPort {
 }
 
 /**
- * Typed and validated config values by their Kafka names. Reading an unknown name, or reading a
- * value as the wrong type, fails an assertion.
+ * Typed, validated config values, by Kafka config name. Reading an unknown name, or reading a value
+ * as the wrong type, fails an assertion.
  */
 export interface ConfigValues {
   /**
@@ -26,7 +26,7 @@ export interface ConfigValues {
    * Long.MAX_VALUE.
    */
   number(name: string): number;
-  /** Returns the same as `number`, or null if the config has no value. */
+  /** Like `number`, but returns null if the config has no value. */
   optionalNumber(name: string): number | null;
   boolean(name: string): boolean;
   text(name: string): string;
@@ -46,7 +46,7 @@ export interface NodeConfig extends ConfigValues {
   readonly listeners: readonly ListenerConfig[];
   /**
    * Listeners with the addresses that other nodes and clients connect to. Each address has a host.
-   * The controller's listeners are last.
+   * The controller's listeners come last.
    */
   readonly advertisedListeners: readonly ListenerConfig[];
   /** Upper-case names of the controllers' listeners. Nodes connect to the first one. */
@@ -69,7 +69,8 @@ export interface NodeConfig extends ConfigValues {
   /** Address of the HTTP server (`http.listeners`); null if there is none. */
   readonly http: HostPort | null;
   /**
-   * Value of `holdfast.ack.after`: whether acknowledged data was written, or also synced to disk.
+   * Value of `holdfast.ack.after`: whether data is acknowledged once it is written or only once it
+   * is synced to disk.
    */
   readonly ackAfter: "write" | "fsync";
   /** Values of the configured properties, by name. */

@@ -1,7 +1,7 @@
 /** A rule that converts the subject of a certificate to a user name (KIP-371). */
 interface MappingRule {
   /**
-   * Pattern that a subject must match; null for the rule DEFAULT, which matches every subject and
+   * Pattern that a subject must match; null for the DEFAULT rule, which matches every subject and
    * returns it unchanged.
    */
   readonly pattern: RegExp | null;
@@ -57,8 +57,8 @@ export class PrincipalMapping {
 }
 
 /**
- * Converts a Java pattern to a JavaScript pattern that matches the whole subject. `(?i)` at the
- * beginning becomes the flag that ignores case.
+ * Converts a Java pattern to a JavaScript pattern that matches the whole subject. A leading `(?i)`
+ * becomes the case-insensitive flag.
  */
 function toFullMatchRegExp(source: string): RegExp {
   const ignoresCase = source.startsWith("(?i)");

@@ -5,7 +5,7 @@ import { listenerOverrideOf } from "./synonyms.js";
 /** An error or a warning about one property. */
 export interface ConfigProblem {
   readonly name: string;
-  /** Line of the property in the file; 0 if it comes from another source. */
+  /** Line number of the property in the file; 0 if the property comes from another source. */
   readonly line: number;
   /** End of a sentence that starts with the property, such as "it must be …". */
   readonly reason: string;
@@ -54,7 +54,8 @@ export class Problems {
 
 /**
  * Returns whether the property's value must stay hidden. An unknown property counts as secret if
- * its name suggests it, because an environment may contain secrets of other programs.
+ * its name looks like that of a secret, because the environment may contain other programs'
+ * secrets.
  */
 function isSecret(name: string): boolean {
   return (

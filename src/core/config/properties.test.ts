@@ -8,7 +8,7 @@ function read(text: string): Record<string, string> {
   return Object.fromEntries([...parseProperties(text)].map(([name, { value }]) => [name, value]));
 }
 
-test("property names end at =, : or white space, and white space around them is ignored", () => {
+test("a property name ends at =, : or whitespace and is trimmed", () => {
   assert.deepEqual(read("a=1\nb:2\nc 3\nd = 4\n  e\t:\t5  \nf=\ng\nh==7\ni = : 8"), {
     a: "1",
     b: "2",
@@ -26,7 +26,7 @@ test("comments and empty lines are ignored, even if they end in a backslash", ()
   assert.deepEqual(read("# a=1\n! b=2\n\n   # c=3\\\nd=4 # not a comment\n"), { d: "4 # not a comment" });
 });
 
-test("a backslash at the end continues a line, and the next line's indentation is ignored", () => {
+test("a trailing backslash joins the next line without its indentation", () => {
   assert.deepEqual(read("listeners=PLAINTEXT://:9092,\\\n    CONTROLLER://:9093\nb=x\\\\\nc=y\\"), {
     listeners: "PLAINTEXT://:9092,CONTROLLER://:9093",
     b: "x\\",
@@ -34,11 +34,11 @@ test("a backslash at the end continues a line, and the next line's indentation i
   });
 });
 
-test("escapes produce plain characters, control characters and code units", () => {
+test("escapes are decoded to plain characters, control characters and code units", () => {
   assert.deepEqual(read("a\\ b\\=c=d\\te\\n\\u00e9\\q"), { "a b=c": "d\te\né" + "q" });
 });
 
-test("if a name is repeated, its last value and line apply", () => {
+test("the last occurrence of a repeated name determines its value and line number", () => {
   const properties = parseProperties("a=1\r\nb=2\\\r\n3\r\na=4\rc=5");
   assert.deepEqual(
     [...properties],
@@ -50,7 +50,7 @@ test("if a name is repeated, its last value and line apply", () => {
   );
 });
 
-test("written properties are ASCII and are read back unchanged", () => {
+test("properties are written as ASCII and read back unchanged", () => {
   const properties = { "broker.rack": " München ", "log.dirs": "C:\\kafka\\logs", "a b=c": "x\ny\t#", "#d": "😀=\0" };
   const text = formatProperties(properties);
   assert.match(text, /^[\n -~]*$/);
@@ -63,7 +63,7 @@ test("`\\u` without four digits is an error", () => {
   assert.deepEqual(badEscapes, ["\\users", undefined, "\\u12"]);
 });
 
-test("any file content can be parsed, in time proportional to its size", () => {
+test("any file content is parsed in linear time", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const random = new SeededRandom(seed);
     const bytes = Uint8Array.from({ length: random.below(60) }, () => random.below(256));
@@ -75,7 +75,7 @@ test("any file content can be parsed, in time proportional to its size", () => {
   assert.equal(read(`a=${long}`).a.length, 200_000);
 });
 
-test("files in the encodings of common editors and of Java are decoded", () => {
+test("files are decoded in the encodings that Java and common editors use", () => {
   const text = "# Zähler\r\nbroker.rack=München\r\n";
   const utf16 = (isBig: boolean) => {
     const bytes = Buffer.from(text, "utf16le");

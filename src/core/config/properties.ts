@@ -1,5 +1,5 @@
 /**
- * One property. `line` is the line of its name in the file, starting at 1, or 0 if it did not come
+ * One property. `line` is the 1-based line number of its name, or 0 if the property did not come
  * from a file.
  */
 export interface Property {
@@ -14,8 +14,8 @@ export interface Property {
 
 /**
  * Parses the text of a `.properties` file according to the rules of java.util.Properties. Comments
- * start with # or !, a backslash at the end continues a line, and a name ends at =, : or white
- * space. Escapes are replaced. If a name is repeated, its last value applies.
+ * start with # or !, a trailing backslash continues a line, and a name ends at =, : or whitespace.
+ * Escapes are decoded. If a name is repeated, its last value applies.
  */
 export function parseProperties(text: string): Map<string, Property> {
   const properties = new Map<string, Property>();

@@ -51,7 +51,7 @@ test("a topic's configs take precedence over the broker's", () => {
   assert.deepEqual([log.compressionType, log.compressionLevel], ["zstd", 7]);
 });
 
-test("dynamic configs of the broker take precedence over the cluster's, and the cluster's over the file", () => {
+test("per-broker dynamic configs override cluster-wide ones, which override the file", () => {
   const config = node({ "log.retention.hours": "5", "log.segment.bytes": "2000000" });
   const cluster = new Map([
     ["log.retention.ms", "100"],
@@ -71,7 +71,7 @@ test("an invalid value in the metadata image is ignored", () => {
   assert.equal(topic({}, { "segment.bytes": "1" }).log.segmentBytes, 1073741824);
 });
 
-test("cached settings are not reused for other overrides or another node", () => {
+test("cached settings are not reused for different overrides or a different node", () => {
   const [one, other] = [node(), node({ "log.segment.bytes": "2000000" })];
   const overrides = { cluster: new Map([["log.segment.bytes", "3000000"]]), broker: NO_OVERRIDES };
   const size = (of: typeof one, by = NO_BROKER_OVERRIDES) => topicSettings(NO_OVERRIDES, by, of).log.segmentBytes;

@@ -10,8 +10,8 @@ import { type ConfigValue, DefinedValues, parseValue } from "./values.js";
 export type Overrides = ReadonlyMap<string, string>;
 
 /**
- * The dynamic configs that apply to one broker: those of the whole cluster (the broker resource "")
- * and its own.
+ * The dynamic configs that apply to one broker: the cluster-wide configs (the broker resource "")
+ * and the broker's own.
  */
 export interface BrokerOverrides {
   readonly cluster: Overrides;
@@ -48,8 +48,8 @@ export interface LogSettings {
 }
 
 /**
- * Effective configs of one topic on one node. For each config, this is the topic's own value if it
- * is set, otherwise the value of the broker config that is its synonym, otherwise the default.
+ * Effective configs of one topic on one node. Each value comes from the topic itself if it is set
+ * there, then from the synonymous broker config, then from the default.
  */
 export interface TopicSettings extends ConfigValues {
   readonly log: LogSettings;
@@ -95,7 +95,7 @@ interface CachedSettings {
 
 /**
  * Cache of the latest settings by node. An entry is valid as long as the override maps are the same
- * objects, because such maps are replaced, never modified.
+ * objects, because these maps are replaced rather than modified.
  */
 const latestByNode: WeakMap<NodeConfig, CachedSettings> = new WeakMap();
 
@@ -163,8 +163,8 @@ export class EffectiveBroker extends DefinedValues {
 }
 
 /**
- * Effective configs of a topic or a group. For each config, this is its own value if it is set,
- * otherwise the value of the broker config that is its synonym, otherwise the default.
+ * Effective configs of a topic or group. Each value comes from the resource itself if it is set
+ * there, then from the synonymous broker config, then from the default.
  */
 export class EffectiveResource extends DefinedValues {
   private readonly overrides: Overrides;
@@ -201,8 +201,8 @@ function inheritedText(definition: ConfigDefinition, broker: EffectiveBroker): s
 }
 
 /**
- * Returns the first broker config whose value is invalid for the topics that would inherit it, with
- * the reason. Returns null if there is none.
+ * Returns the first broker config whose value would be invalid for topics that inherit it, together
+ * with the reason. Returns null if there is none.
  */
 export function findInvalidTopicDefault(
   overrides: BrokerOverrides,
@@ -213,7 +213,7 @@ export function findInvalidTopicDefault(
     const text = inheritedText(definition, broker);
     if (text === null) continue;
     const { reason } = parseValue(definition, text);
-    // A single topic may have a retention of 0, but the default for all topics may not be 0.
+    // A single topic may have a retention of 0, but the default for all topics must not be 0.
     const isNothingKept = definition.name === "retention.ms" && Number(text) === 0;
     // In a broker config, any negative number means "never flush by time".
     const isNeverFlushed = definition.name === "flush.ms" && Number(text) < 0;

@@ -15,7 +15,9 @@ export function similarName(name: string, known: Iterable<string>): string | nul
   return best;
 }
 
-/** Returns the Levenshtein distance: the number of characters to insert, delete or replace. */
+/**
+ * Returns the Levenshtein distance: the minimum number of characters to insert, delete or replace.
+ */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i++) {

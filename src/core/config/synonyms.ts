@@ -40,11 +40,11 @@ export function listenerOverrideOf(name: string): string | null {
   return MECHANISM_CONFIGS.find((one) => base.endsWith(one)) ?? base;
 }
 
-/** TLS configs that can change for one listener while the broker runs. */
+/** Matches the TLS configs that can be changed per listener at runtime. */
 const TLS_STORE = /^ssl\.(keystore|truststore|key)\./;
 
 /**
- * Returns whether a config belongs to a key or trust store. `name` must not have a listener's
+ * Returns whether `name` is a keystore or truststore config. The name must not have a listener
  * prefix.
  */
 export function isTlsStore(name: string): boolean {
@@ -52,7 +52,7 @@ export function isTlsStore(name: string): boolean {
 }
 
 /**
- * Returns whether the name is that of a listener's key or trust store config, such as
+ * Returns whether `name` is a listener's keystore or truststore config, such as
  * `listener.name.NAME.ssl.keystore.location`.
  */
 export function isListenerTlsStore(name: string): boolean {
@@ -60,8 +60,8 @@ export function isListenerTlsStore(name: string): boolean {
 }
 
 /**
- * Returns the factor that converts the value of a broker config to the topic config's unit. Hours
- * and minutes are converted to milliseconds, and the factor is 1 for all other values.
+ * Returns the factor that converts a broker config's value to the topic config's unit. Hours and
+ * minutes are converted to milliseconds; for all other units, the factor is 1.
  */
 export function unitFactor(synonym: string): number {
   if (synonym.endsWith(".hours")) return 3600000;

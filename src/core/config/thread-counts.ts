@@ -3,8 +3,7 @@ import { type BrokerOverrides, EffectiveBroker } from "./settings.js";
 
 const NETWORK_THREADS = "num.network.threads";
 /**
- * Configs of the thread pools that Apache Kafka resizes while a broker runs (Kafka:
- * DynamicThreadPool).
+ * Configs for the thread pools that Apache Kafka can resize at runtime (Kafka: DynamicThreadPool).
  */
 const THREAD_COUNTS = [
   NETWORK_THREADS,
@@ -20,8 +19,8 @@ const THREAD_COUNTS = [
 ];
 
 /**
- * Returns the reason why a running broker rejects a change of overrides, or null if the change is
- * allowed. A change may at most double a thread count or halve it.
+ * Returns why a running broker rejects a change to its overrides, or null if the change is allowed.
+ * A single change may at most double or halve a thread count.
  */
 export function validateThreadCounts(before: BrokerOverrides, after: BrokerOverrides, node: NodeConfig): string | null {
   const current = new EffectiveBroker(before, node);

@@ -13,8 +13,8 @@ const REPLICA_SELECTORS = [
 const STANDARD_AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
 /**
- * Configs that name Java classes that enforce policies. Setting one is an error, because a node
- * without the class would allow what the policy forbids.
+ * Configs that name Java policy classes. Setting one is an error, because a node without the class
+ * would allow what the policy forbids.
  */
 const POLICY_CLASSES = [
   "alter.config.policy.class.name",
@@ -88,7 +88,8 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
 }
 
 /**
- * Maximum number of unknown names that get a warning of their own. Further names share one warning.
+ * Maximum number of unknown names that get their own warning. The remaining names share one
+ * warning.
  */
 const MAX_UNKNOWN_WARNINGS = 20;
 

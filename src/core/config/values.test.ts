@@ -27,7 +27,7 @@ test("the largest 64-bit number means no limit", () => {
   assert.match(String(broker("log.flush.interval.messages", "9223372036854775808")), /whole number/);
 });
 
-test("booleans and choices accept only their allowed values", () => {
+test("boolean and enum configs accept only their allowed values", () => {
   assert.equal(broker("delete.topic.enable", "TRUE"), true);
   assert.equal(broker("delete.topic.enable", "yes"), "it must be true or false");
   assert.equal(broker("holdfast.ack.after", "fsync"), "fsync");
@@ -35,7 +35,7 @@ test("booleans and choices accept only their allowed values", () => {
   assert.equal(broker("group.consumer.migration.policy", "Upgrade"), "Upgrade");
 });
 
-test("lists drop duplicates and reject empty and unknown items", () => {
+test("list configs drop duplicates and reject empty or unknown items", () => {
   assert.deepEqual(broker("log.cleanup.policy", "compact , delete"), ["compact", "delete"]);
   assert.deepEqual(broker("log.cleanup.policy", ""), []);
   assert.deepEqual(broker("log.cleanup.policy", "delete, compact,delete"), ["delete", "compact"]);
@@ -45,7 +45,7 @@ test("lists drop duplicates and reject empty and unknown items", () => {
   assert.equal(broker("controller.quorum.voters", "1@a:1,b:2"), "each part must be of the form ID@HOST:PORT");
 });
 
-test("values have the same format as in Kafka's tools", () => {
+test("values are formatted as in Kafka's tools", () => {
   const shown = (name: string, text: string) => canonicalText(topicDefinitions.get(name)!, text);
   assert.equal(shown("retention.ms", "+5"), "5");
   assert.equal(shown("flush.ms", "9223372036854775807"), "9223372036854775807");

@@ -3,7 +3,9 @@ import type { Definitions } from "./catalogue.js";
 import type { ConfigDefinition, ConfigType } from "./definition.js";
 import type { ConfigValues } from "./node-config.js";
 
-/** Typed value of a config; null if it has none. Classes and passwords are strings. */
+/**
+ * Typed value of a config; null if the config has no value. Class names and passwords are strings.
+ */
 export type ConfigValue = boolean | number | string | readonly string[] | null;
 
 export type ParsedValue =
@@ -15,7 +17,7 @@ const RANGES: Partial<Record<ConfigType, readonly [bigint, bigint]>> = {
   int: [-2147483648n, 2147483647n],
   long: [-9223372036854775808n, 9223372036854775807n],
 };
-/** Units by the last word of a config's name. */
+/** Units, keyed by the last word of a config's name. */
 const UNITS: Readonly<Record<string, string | undefined>> = {
   ms: "milliseconds",
   seconds: "seconds",
@@ -26,8 +28,8 @@ const UNITS: Readonly<Record<string, string | undefined>> = {
 const DOUBLE = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?[df]?$/i;
 
 /**
- * Parses a value according to the type and limits of its definition. If it is invalid, `reason`
- * continues a sentence that starts with the value, such as "it must be …".
+ * Parses a value according to the type and limits of its definition. If the value is invalid,
+ * `reason` explains why in a clause such as "it must be …".
  */
 export function parseValue(definition: ConfigDefinition, given: string): ParsedValue {
   const text = given.trim();
@@ -65,8 +67,8 @@ export function parseValue(definition: ConfigDefinition, given: string): ParsedV
 }
 
 /**
- * Returns a description of the allowed values that continues "it must be", or null if every value
- * of the type is allowed.
+ * Returns a phrase that describes the allowed values and completes "it must be …", or null if every
+ * value of the type is allowed.
  */
 export function allowedValues(definition: ConfigDefinition): string | null {
   const { min, max, alsoAllowed, oneOf, patternDescription, nonEmpty } = definition;
@@ -84,7 +86,7 @@ function invalid(reason: string): ParsedValue {
 }
 
 /**
- * Limits a 64-bit number to the range of safe integers. Larger numbers all mean "forever" or "no
+ * Clamps a 64-bit number to the range of safe integers. Larger numbers all mean "forever" or "no
  * limit".
  */
 function clamp(value: bigint): number {
@@ -163,7 +165,7 @@ export abstract class DefinedValues implements ConfigValues {
     this.definitions = definitions;
   }
 
-  /** Returns the effective value, with the type of the definition. */
+  /** Returns the effective value, parsed as the definition's type. */
   protected abstract value(definition: ConfigDefinition): ConfigValue;
 
   number(name: string): number {

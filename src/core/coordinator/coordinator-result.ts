@@ -22,8 +22,8 @@ export function tombstone<K extends Schema>(type: CoordinatorRecordType<K>, key:
 }
 
 /**
- * Receives the outcome of writing a handler's records: either they and all earlier records were
- * committed, or the write failed.
+ * Receives the outcome of writing a handler's records: either those records and all earlier ones
+ * were committed, or the write failed.
  */
 export interface Completion {
   /** Time to wait for the commit, in ms; the coordinator's commit timeout by default. */

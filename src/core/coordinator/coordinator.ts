@@ -6,7 +6,9 @@ import type { MetadataPublisher } from "../metadata/loader.js";
  * metadata change between `start` and `stop`.
  */
 export interface Coordinator extends MetadataPublisher {
-  /** Called when the broker has opened its replicas. Earlier requests fail with NOT_COORDINATOR. */
+  /**
+   * Called when the broker has opened its replicas. Until then, requests fail with NOT_COORDINATOR.
+   */
   start(image: MetadataImage): void;
   /** Stops the coordinator and fails pending requests with NOT_COORDINATOR. Always called last. */
   stop(): void;

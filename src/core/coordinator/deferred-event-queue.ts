@@ -8,11 +8,11 @@ interface DeferredEvent {
 }
 
 /**
- * Operations that wait until the log is committed up to their offset. They are in log order, and
- * each has its own deadline (Kafka: DeferredEventQueue).
+ * Operations that wait for the log to be committed up to their offset (Kafka: DeferredEventQueue).
+ * They are kept in log order, and each has its own deadline.
  */
 export class DeferredEventQueue {
-  /** Lower bound of the earliest deadline, in ms on the monotonic clock. */
+  /** Lower bound on the earliest deadline, in ms on the monotonic clock. */
   nextDeadlineMs: number;
   private waiting: DeferredEvent[];
   private head: number;

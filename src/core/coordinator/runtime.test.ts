@@ -113,7 +113,7 @@ class Lab {
   }
 }
 
-test("writes in the same turn of the event loop share a batch, and each sees the previous write's effect", () => {
+test("writes in one event loop turn share a batch and see the effects of earlier writes", () => {
   const lab = new Lab();
   const outcomes = [1, 2, 3].map((value) => lab.write(resultOf([entry(value)])));
   assert.deepEqual(lab.shard.entries, [1, 2, 3]);
@@ -123,7 +123,7 @@ test("writes in the same turn of the event loop share a batch, and each sees the
   assert.equal(lab.logs.batches.length, 1);
 });
 
-test("writes are split at the topic's batch size limit, and an oversized atomic write is rejected", () => {
+test("a write above the topic's batch size limit is split, or rejected if it is atomic", () => {
   const lab = new Lab();
   lab.logs.maxMessageBytes = 1_000;
   const outcomes = [1, 2, 3, 4].map((value) => lab.write(resultOf([entry(value, 300)])));
@@ -151,7 +151,7 @@ test("a read waits until earlier writes are committed", () => {
   assert.deepEqual(read, ["committed"]);
 });
 
-test("a shard that is loaded from the log in several slices has the same state as before", () => {
+test("loading a shard from the log in several slices restores its state", () => {
   const lab = new Lab();
   for (let turn = 0; turn < 40; turn++) {
     for (let i = 0; i < 50; i++) lab.write(resultOf([entry(turn * 50 + i, 400)]));
@@ -169,7 +169,7 @@ test("a shard that is loaded from the log in several slices has the same state a
   assert.deepEqual({ entries: lab.shard.entries, offsets: lab.shard.offsets }, before);
 });
 
-test("shards that load at the same time share one time budget per turn of the event loop", () => {
+test("concurrently loading shards share one time budget per event loop turn", () => {
   const lab = new Lab();
   const { ports } = lab.logs;
   const partitions = [0, 1, 2, 3];
@@ -241,7 +241,7 @@ test("new and pending requests fail if the broker does not lead the partition", 
   assert.deepEqual(waiting, [ErrorCode.NOT_COORDINATOR]);
 });
 
-test("a leader of an old epoch appends nothing", () => {
+test("a leader with a stale epoch appends nothing", () => {
   const lab = new Lab();
   const { logs } = lab;
   const end = logs.logOf(0).appendEndOffset;
@@ -253,7 +253,7 @@ test("a leader of an old epoch appends nothing", () => {
   assert.equal(logs.logOf(0).appendEndOffset, end);
 });
 
-test("a shard is reloaded if another broker may have led the partition in between", () => {
+test("a shard is reloaded if another broker may have led the partition in the meantime", () => {
   const lab = new Lab();
   lab.write(resultOf([entry(1)]));
   lab.logs.settle();
@@ -303,7 +303,7 @@ test("a loaded shard is notified of metadata changes and sees the latest metadat
   assert.deepEqual([...lab.shard.context.image.topics.byName.keys()].sort(), ["a", "bb", "ccc"]);
 });
 
-test("a shard that is kept when the leader epoch increases gets the new epoch", () => {
+test("a shard that survives a leader epoch bump gets the new epoch", () => {
   const lab = new Lab();
   const { shard } = lab;
   assert.equal(shard.context.leaderEpoch, 1);

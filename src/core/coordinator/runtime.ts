@@ -25,7 +25,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
   private readonly ports: Ports;
   private readonly logs: CoordinatorPort;
   private readonly options: HostOptions<S>;
-  /** Hosts of the shards by partition. */
+  /** Shard hosts by partition. */
   private readonly hosts: Map<number, ShardHost<S>>;
   private isStopped: boolean;
 
@@ -84,7 +84,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
     else host.endTransaction(end, completion);
   }
 
-  /** Returns the shards on this broker. A shard that is still loading is null. */
+  /** Returns the shards on this broker, with null for each shard that is still loading. */
   shards(): (S | null)[] {
     return Array.from(this.hosts.values(), (host) => (host.state === "active" ? host.shard : null));
   }
@@ -99,7 +99,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard> implements Coordinat
     return host.state === "active" ? ErrorCode.NONE : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
   }
 
-  /** Returns the shard of a partition, or null if it is not loaded on this broker. */
+  /** Returns a partition's shard, or null if the shard is not loaded on this broker. */
   shard(partition: number): S | null {
     const host = this.hosts.get(partition);
     return host !== undefined && host.state === "active" ? host.shard : null;

@@ -41,7 +41,7 @@ export interface HostOptions<S extends CoordinatorShard> {
   readonly newShard: (context: ShardContext) => S;
   /** Default timeout for committing records, in ms (see `Completion.timeoutMs`). */
   readonly commitTimeoutMs: number;
-  /** Codec of the batches; 0 means uncompressed. */
+  /** Compression codec for the batches; 0 means uncompressed. */
   readonly codec: 0 | 1 | 2 | 3 | 4;
 }
 
@@ -53,7 +53,7 @@ export interface SharedState {
 }
 
 /**
- * Hosts the shard of one partition of a coordinator's log that this broker leads.
+ * Hosts the shard for one partition that this broker leads in a coordinator's internal topic.
  *
  * loading ──loaded──▶ active ──the turn's batch was rejected──▶ loading
  * loading, active ──close──▶ closed
@@ -159,10 +159,10 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Runs the operation like `write`, but within the producer's transaction, so the records take
-   * effect when the transaction ends (see `endTransaction`). They are appended immediately in a
-   * batch of their own. If the log rejects the batch, the operation fails and the state does not
-   * change.
+   * Runs the operation like `write`, but within the producer's transaction, so its records take
+   * effect only when the transaction ends (see `endTransaction`). The records are appended
+   * immediately, in a batch of their own. If the log rejects the batch, the operation fails and the
+   * state does not change.
    */
   writeTransactional({ producerId, producerEpoch, guard }: TransactionalWriter, operation: ShardOperation<S>): void {
     this.flush();
@@ -190,7 +190,7 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Runs a periodic check immediately, such as the deletion of expired offsets. Returns whether the
+   * Immediately runs a periodic check, such as the deletion of expired offsets. Returns whether the
    * check is finished and all its records are committed.
    */
   runCheck(check: (shard: S) => boolean): boolean {
@@ -227,7 +227,7 @@ export class ShardHost<S extends CoordinatorShard>
     const appended = this.logs.append(this.options.topic, this.partition, this.leaderEpoch, batch, terms);
     if (appended.error !== 0) return coordinatorError(appended.error);
     if (appended.firstOffset !== this.nextOffset) {
-      // Another writer has appended records that the shard's state lacks.
+      // Another writer has appended records that the shard has not replayed.
       this.reload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       return ErrorCode.NOT_COORDINATOR;
     }
@@ -244,8 +244,8 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   /**
-   * Keeps the shard for a later leader epoch of this broker. Returns false if the shard must be
-   * reloaded, because another broker may have led in between.
+   * Keeps the shard when this broker leads again in a later epoch. Returns false if the shard must
+   * be reloaded because another broker may have led in the meantime.
    */
   continueIn(epoch: number, log: Log): boolean {
     const continues =
@@ -255,7 +255,7 @@ export class ShardHost<S extends CoordinatorShard>
       log.appendEndOffset === this.nextOffset - this.batch.length;
     if (continues) {
       this.leaderEpoch = epoch;
-      // Some commits of the previous epoch may not have been reported yet.
+      // Some commits from the previous epoch may not have been reported yet.
       this.onHighWatermark(this.logs.highWatermark(this.options.topic, this.partition));
     }
     return continues;

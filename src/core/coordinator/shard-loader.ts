@@ -21,16 +21,15 @@ const SLICE_BYTES = 256 * 1024;
 const RETRY_MS = 500;
 
 export interface LoaderListener {
-  /** Called when all records up to the end of the log are replayed. */
+  /** Called when all records up to the end of the log have been replayed. */
   onShardLoaded(): void;
   /** Called when the rest of the log cannot be read. The incomplete state must be discarded. */
   onLoadFailed(error: number): void;
 }
 
 /**
- * Replays a partition's log into its shard, over several turns of the event loop. Includes
- * uncommitted records, because the leader's records will be committed unless it loses the
- * leadership.
+ * Replays a partition's log into its shard over several turns of the event loop. Includes
+ * uncommitted records, because they will be committed unless this broker loses leadership.
  */
 export class ShardLoader extends LogRead implements TimerTask {
   /** Number of records replayed so far. */

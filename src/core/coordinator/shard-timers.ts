@@ -5,9 +5,10 @@ import type { CoordinatorResult } from "./coordinator-result.js";
 export type TimedOperation = () => CoordinatorResult;
 
 /**
- * The timers of one shard, by key. The timers decide whether members are alive, so stalls of this
- * broker extend their deadlines. A deadline is checked at the end of a turn of the event loop,
- * after pending requests are handled, because a heartbeat among them may extend the deadline.
+ * The timers of one shard, by key. They determine whether members are alive, so their deadlines are
+ * extended when this broker stalls. Deadlines are checked at the end of an event loop turn, after
+ * pending requests have been handled, because one of those requests may be a heartbeat that extends
+ * a deadline.
  */
 export class ShardTimers {
   private readonly ports: Ports;
@@ -59,8 +60,8 @@ class ShardTimer implements TimerTask, TurnTask {
   private deadlineMs: number;
   private longStallsMs: number;
   /**
-   * Underlying timer, which fires at or before the deadline and is rescheduled if time is left.
-   * Extending the deadline therefore does not need a new timer.
+   * Underlying timer. It fires at or before the deadline and is rescheduled if time remains, so
+   * extending the deadline does not require a new timer.
    */
   private timer: Timer | null;
   private timerDueMs: number;

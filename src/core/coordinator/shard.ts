@@ -5,8 +5,8 @@ import type { CoordinatorRecord, CoordinatorResult } from "./coordinator-result.
 import type { ShardTimers } from "./shard-timers.js";
 
 /**
- * A record that is being replayed. The same object is reused for all records, so copy what you
- * keep, including the key and value.
+ * A record that is being replayed. The same object is reused for all records, so copy anything you
+ * need to keep, including the key and value.
  */
 export interface ReplayedRecord {
   key: Uint8Array;
@@ -18,10 +18,10 @@ export interface ReplayedRecord {
 }
 
 /**
- * The state of a coordinator that is stored in one partition of its log (Kafka: CoordinatorShard).
- * Only `replay` changes durable state, both while loading and for new records, so that every broker
- * that reads the log has the same state. Handlers may change state outside the log, such as waiting
- * members and timers.
+ * The part of a coordinator's state that is stored in one partition of its log (Kafka:
+ * CoordinatorShard). Only `replay` changes durable state, both during loading and for new records,
+ * so that every broker that reads the log has the same state. Handlers may change state that is not
+ * in the log, such as waiting members and timers.
  */
 export interface CoordinatorShard {
   /**
@@ -29,13 +29,13 @@ export interface CoordinatorShard {
    * the record is skipped.
    */
   replay(record: ReplayedRecord): void;
-  /** Applies the end of the producer's transaction in this partition to the state. */
+  /** Updates the state when the producer's transaction ends in this partition. */
   replayEndTransaction(producerId: number, producerEpoch: number, committed: boolean): void;
-  /** Called when the whole log is replayed, before the first request. */
+  /** Called after the whole log has been replayed and before the first request. */
   onLoaded(): void;
   /**
-   * Called when the metadata has changed since the last call or `onLoaded`. `ShardContext.image`
-   * contains the new metadata.
+   * Called when the metadata has changed since the previous call or since `onLoaded`.
+   * `ShardContext.image` contains the new metadata.
    */
   onMetadata(delta: MetadataDelta): void;
   /**
@@ -67,7 +67,7 @@ export interface ShardContext {
   commitInSlices(slices: Iterator<CoordinatorResult, void>): void;
 }
 
-/** A request, or another operation, that a shard handles. */
+/** A request or other operation that a shard handles. */
 export interface ShardOperation<S> {
   /**
    * Commit timeout, in ms (see `Completion.timeoutMs`). The runtime reads it after calling
@@ -75,8 +75,8 @@ export interface ShardOperation<S> {
    */
   readonly timeoutMs?: number;
   /**
-   * Handles the request. Must not throw except for failed assertions, and must not change durable
-   * state, which only `CoordinatorShard.replay` may do.
+   * Handles the request. Must not throw unless an assertion fails, and must not change durable
+   * state; only `CoordinatorShard.replay` may do that.
    */
   decide(shard: S): CoordinatorResult;
   /**

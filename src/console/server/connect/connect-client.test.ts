@@ -59,7 +59,7 @@ before(async () => {
 });
 after(() => server.close());
 
-test("a running connector with a failed task shows both states and the trace", async () => {
+test("a running connector with a failed task is reported with both states and the stack trace", async () => {
   const [{ name, state, tasks }] = await connect.list();
   assert.deepEqual(
     [name, state, tasks[0].state, tasks[0].trace],
@@ -75,7 +75,7 @@ test("saving a config with hidden secrets keeps the secrets unchanged", async ()
   assert.deepEqual(JSON.parse(body), { ...CONFIG, file: "/tmp/b" });
 });
 
-test("an edited value that still has a hidden part is rejected, because it would overwrite the secret", async () => {
+test("an edited value that is still partly masked is rejected, because it would overwrite the secret", async () => {
   assert.deepEqual(await connect.configure("files", { "connection.uri": "mongodb://app:••••@other/shop" }), [
     { name: "connection.uri", message: "To change this value, replace •••• with the secret." },
   ]);
@@ -86,7 +86,7 @@ test("the password in the address may contain a percent sign", async () => {
   assert.equal(received.at(-1)?.authorization, `Basic ${btoa("a:50%zz")}`);
 });
 
-test("an invalid config is reported by name without changing the connector", async () => {
+test("an invalid config is reported by name and leaves the connector unchanged", async () => {
   const before = received.length;
   assert.deepEqual(await connect.configure("files", { file: "" }), [
     { name: "file", message: "File must not be empty." },

@@ -24,7 +24,7 @@ interface Validation {
   readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } }[];
 }
 
-/** A client of Kafka Connect's REST interface. */
+/** A client for the Kafka Connect REST API. */
 export class ConnectClient {
   /** Address of Kafka Connect, without credentials. */
   readonly shownUrl: string;
@@ -82,7 +82,7 @@ export class ConnectClient {
   }
 
   /**
-   * Changes configs of a connector; null removes a config. If the result is invalid, changes
+   * Changes a connector's configs; a null value removes a config. If the result is invalid, changes
    * nothing and returns the worker's errors for each config.
    */
   async configure(name: string, changes: Readonly<Record<string, string | null>>): Promise<ConfigProblem[]> {

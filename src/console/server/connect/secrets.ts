@@ -1,4 +1,4 @@
-// Kafka Connect returns configs in clear text, so the console hides their secrets itself.
+// Kafka Connect returns configs in plain text, so the console must hide the secrets in them.
 
 export const HIDDEN = "••••";
 

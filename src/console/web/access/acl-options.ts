@@ -1,9 +1,9 @@
 import type { Acl } from "../../shapes";
 
-/** Types of resources for which `holdfast acl` has an option. */
+/** Resource types for which `holdfast acl` has an option. */
 export const RESOURCE_TYPES = ["topic", "group", "transactional-id", "cluster"];
 
-/** Returns the options of `holdfast acl` that describe an entry, except for its host. */
+/** Returns the `holdfast acl` options that describe an entry, except for its host. */
 export function aclOptions(acl: Omit<Acl, "host">): string[] {
   return [
     ...(acl.resourceType === "cluster" ? ["--on-cluster"] : [`--${acl.resourceType}`, acl.resourceName || "NAME"]),

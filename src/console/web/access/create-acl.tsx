@@ -24,7 +24,7 @@ interface CreateAclProps {
   onClose(): void;
 }
 
-/** A dialog that adds an entry to the access control lists. */
+/** Renders a dialog for creating an ACL. */
 export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
   const client = useQueryClient();
   const [principal, setPrincipal] = useState("User:");

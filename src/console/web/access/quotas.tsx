@@ -7,14 +7,14 @@ import { bytesText, count, DialogForm, ErrorNote, errorOf, FieldError } from "..
 import { type Column, Table } from "../ui/table";
 import { refetchInterval } from "./refetch-interval";
 
-/** One quota limit of a client. */
+/** A single quota limit for a client. */
 interface Limit {
   readonly clients: QuotaReport["clients"];
   readonly name: string;
   readonly value: number;
 }
 
-/** Shows and changes the quotas of users, client ids and IP addresses. */
+/** Lets the user view and change the quotas of users, client ids and IP addresses. */
 export function Quotas({ readOnly }: { readOnly: boolean }) {
   const [open, setOpen] = useState<"set" | Limit | null>(null);
   const quotas = useQuery({
@@ -73,7 +73,10 @@ const LIMITS: Readonly<Record<string, { readonly title: string; readonly unit: s
   connection_creation_rate: { title: "New connections", unit: "connections per second per broker" },
 };
 
-/** Name of the only quota for IP addresses. It does not apply to users or client ids. */
+/**
+ * Name of the only quota available for IP addresses. This quota does not apply to users or client
+ * ids.
+ */
 const IP_LIMIT = "connection_creation_rate";
 
 const CLIENTS = { user: "User", "client-id": "Client id", ip: "IP address" } as const;

@@ -7,7 +7,8 @@ import { CreateAcl } from "./create-acl";
 import { refetchInterval } from "./refetch-interval";
 
 /**
- * Operations that the access section of a resource offers to grant. Most programs need one of them.
+ * Operations that the user can grant in a resource's access section. Most programs need one of
+ * them.
  */
 const OPERATIONS = {
   topic: [

@@ -5,7 +5,7 @@ import { backend } from "../ui/backend";
 /** Maximum number of events kept in the page. */
 export const MAX_EVENTS = 1000;
 /**
- * Delay before the page opens a new stream after a final error, in ms. After such an error, the
+ * Delay before the page opens a new stream after a fatal error, in ms. After such an error, the
  * stream does not reconnect by itself.
  */
 const REOPEN_MS = 1000;

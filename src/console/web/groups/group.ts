@@ -15,7 +15,7 @@ export interface Member {
 
 export interface Group {
   readonly group: string;
-  /** Time of the data on the server's clock, in ms since 1970. */
+  /** Time at which the data was read, on the server's clock, in ms since 1970. */
   readonly at: number;
   readonly state: string;
   readonly protocol: string;

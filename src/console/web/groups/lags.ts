@@ -22,9 +22,9 @@ const IDLE_MS = 250;
 const BETWEEN_ROUNDS_MS = 100;
 
 /**
- * Returns the lags of the visible groups and keeps them up to date, with one request in flight at a
- * time. If a request has room for more groups, groups from `others` are added, least recently
- * refreshed first.
+ * Returns the lag of each visible group and keeps it up to date, with one request in flight at a
+ * time. Spare room in a request is filled with groups from `others`, least recently refreshed
+ * first.
  */
 export function useLags(others: readonly GroupRef[]): Lags {
   const [known, setKnown] = useState<ReadonlyMap<string, GroupLag>>(new Map());
@@ -53,7 +53,7 @@ export function useLags(others: readonly GroupRef[]): Lags {
         setKnown((old) => withNewLags(old, lags));
         setProblem(null);
       } catch (error) {
-        // Keep the old lags, and request them again only when they are due.
+        // Keep the old lag values, and wait until the next refresh is due.
         for (const { group } of groups) requestedAt.set(group, Date.now());
         if (!isOver) setProblem(error);
       }
@@ -68,7 +68,8 @@ export function useLags(others: readonly GroupRef[]): Lags {
 }
 
 /**
- * Adds new lags. Returns the same map if no lag has changed, so that the page does not re-render.
+ * Merges `lags` into `old`. Returns `old` itself if no lag has changed, so that the page does not
+ * re-render.
  */
 function withNewLags(old: ReadonlyMap<string, GroupLag>, lags: readonly GroupLag[]): ReadonlyMap<string, GroupLag> {
   const changed = lags.filter((each) => JSON.stringify(each) !== JSON.stringify(old.get(each.group)));

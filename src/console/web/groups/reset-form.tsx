@@ -14,7 +14,10 @@ interface Plan {
   readonly done: boolean;
 }
 
-/** Resets the group's committed offsets in one partition or in all of them, after a preview. */
+/**
+ * Renders a form that previews and then resets the group's committed offsets in one or all
+ * partitions.
+ */
 export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean }) {
   const [chosen, setChosen] = useState(ALL);
   const [to, setTo] = useState("earliest");
@@ -126,7 +129,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
   );
 }
 
-/** Returns the options of `holdfast group reset` for the form's target. */
+/** Returns the `holdfast group reset` options for the form's target. */
 function targetOptions(to: string, value: string): string[] {
   if (to === "time") return ["--to-datetime", new Date(value).toISOString()];
   if (to === "offset" || to === "shift") return [to === "shift" ? "--shift-by" : "--to-offset", String(Number(value))];

@@ -19,7 +19,9 @@ interface Line extends Reading {
   readonly owner: string;
   readonly rates: Rates | null;
   readonly history: PartitionHistory | undefined;
-  /** Age of the next unread record, in ms; null if there is none or it is unknown. */
+  /**
+   * Age of the next unread record, in ms; null if there is no such record or its age is unknown.
+   */
   readonly behindMs: number | null;
 }
 

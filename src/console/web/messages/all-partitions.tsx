@@ -5,8 +5,7 @@ import { formatMergedFrom } from "./merged";
 import { toSpreadsheetText } from "./record-list";
 
 /**
- * Buttons that load the records before and after those shown. They continue from a separate offset
- * in each partition.
+ * Renders buttons that load older and newer records. Each partition continues from its own offset.
  */
 export function MergedPaging({ slice, onRead }: { slice: MergedSlice; onRead(from: string): void }) {
   return (
@@ -32,7 +31,7 @@ interface MergedNotesProps {
   readonly isReversed: boolean;
 }
 
-/** Notes about records that are missing and about the order of the records. */
+/** Renders notes about missing records and record order. */
 export function MergedNotes({ slice, isPaged, isReversed }: MergedNotesProps) {
   const { partitions, holding, merged, gone, problems, low, unread } = slice;
   const isPart = isPaged && low.length + unread.length < partitions;

@@ -1,8 +1,8 @@
 import type { Message } from "../../shapes";
 
-// Applies a user's JavaScript filter to records. It runs in a worker, which the page terminates
-// if the filter takes too long. The content security policy allows eval only in this file, and
-// gives it no network access.
+// Applies a user's JavaScript filter to records. This file runs in a worker, which the page
+// terminates if the filter takes too long. The content security policy allows eval only in this
+// file, and denies it network access.
 
 export interface FilterTask {
   readonly id: number;
@@ -65,7 +65,7 @@ function parseJson(text: string | null): unknown {
   try {
     return JSON.parse(text ?? "") as unknown;
   } catch {
-    // This is normal for topics whose records are not JSON. The filter then sees `json ===
+    // A parse error is normal for topics whose records are not JSON. The filter then sees `json ===
     // undefined`.
     return undefined;
   }

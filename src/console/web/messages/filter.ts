@@ -71,7 +71,7 @@ const NOTHING: readonly Message[] = [];
 
 /**
  * Returns the records that match the last valid filter, or all records if no filter has been valid
- * yet. `error` is the problem with the current filter.
+ * yet. `error` describes any problem with the current filter.
  */
 export function useFilter(
   filter: Filter,

@@ -16,8 +16,8 @@ interface FormatProps {
 const SCHEMA = "schema:";
 
 /**
- * Returns the default formats of a topic's keys and values. These are the topic's own schemas if
- * the registry has them, because consumers expect those schemas, and text otherwise.
+ * Returns the default formats for a topic's keys and values. Prefers the topic's own schemas in the
+ * registry, because consumers expect them, and falls back to text.
  */
 export function useDefaultFormats(topic: string, hasRegistry: boolean) {
   const subjects = useSubjectNames(hasRegistry);
@@ -29,8 +29,8 @@ export function useDefaultFormats(topic: string, hasRegistry: boolean) {
 }
 
 /**
- * Form fields for choosing how an entered key or value is encoded: as text, as JSON, or with a
- * schema from the registry.
+ * Renders the fields for choosing how a key or value is encoded: as text, as JSON, or with a schema
+ * from the registry.
  */
 export function Format({ part, topic, format, hasRegistry, onChange }: FormatProps) {
   const subjects = useSubjectNames(hasRegistry);
@@ -124,7 +124,7 @@ function SchemaFields({ title, choice, onChange }: SchemaFieldsProps) {
   );
 }
 
-/** Shows the chosen schema, so that the user knows which data to enter. */
+/** Shows the chosen schema, so that the user knows what data to enter. */
 export function SchemaText({ title, format }: { title: string; format: InputFormat }) {
   return typeof format === "string" ? null : <VersionText title={title} choice={format} />;
 }

@@ -14,16 +14,16 @@ import { EMPTY_TAIL, MAX_TAIL_RECORDS, type Tail } from "./tail";
 /** Value of `partition` in the page's URL that means all partitions. */
 export const ALL = "all";
 
-/** Number of records per request of the live tail. */
+/** Number of records per live tail request. */
 const REQUEST_RECORDS = 500;
 const BUSY_MS = 100;
 const IDLE_MS = 250;
-/** Pause between two requests if the topic has many partitions, in ms. */
+/** Delay between requests if the topic has many partitions, in ms. */
 const IDLE_MANY_MS = 1000;
 const RETRY_MS = 1000;
 /**
- * Maximum number of unread offsets in all partitions. If there are more, the live tail skips to the
- * newest records.
+ * Maximum number of unread offsets across all partitions. If there are more, the live tail skips to
+ * the newest records.
  */
 const MAX_BEHIND = 2000;
 
@@ -41,7 +41,7 @@ export function parseMergedFrom(text: string): From {
   return { from: "newest" };
 }
 
-/** Returns the `from` value with which the page's URL shows the same records again. */
+/** Returns the `from` value for a URL that shows the same records again. */
 export function formatMergedFrom(name: "before" | "after", positions: readonly PartitionOffset[]): string {
   return `${name}:${positions.map(([partition, offset]) => `${partition}.${offset}`).join("_")}`;
 }
@@ -55,8 +55,8 @@ export function fetchMerged(request: MergedRequest): Promise<MergedSlice> {
 }
 
 /**
- * Follows the end of all partitions of a topic, each from its own offset. Also counts the offsets
- * that were skipped or deleted.
+ * Tails all partitions of a topic, each from its own offset. Also counts the offsets that were
+ * skipped or deleted.
  */
 export function useMergedTail(on: boolean, topic: string): Tail {
   const [state, setState] = useState<Tail>(EMPTY_TAIL);
@@ -109,8 +109,7 @@ export function useMergedTail(on: boolean, topic: string): Tail {
         try {
           pauseMs = await round();
         } catch (error) {
-          // Keep the known offsets, so that records that arrive in the meantime are read when the
-          // server responds again.
+          // Keep the known offsets, so that no records are missed once the server responds again.
           setState((old) => ({ ...old, error }));
           pauseMs = RETRY_MS;
         }
@@ -130,8 +129,7 @@ function messageIn(error: unknown): string {
 }
 
 /**
- * Returns the number of offsets that are skipped between the next offset to read in each partition
- * and the newest records.
+ * Returns the total number of offsets skipped by jumping from `positions` to the newest records.
  */
 function countSkipped(slice: MergedSlice, positions: ReadonlyMap<number, number>): number {
   const low = new Map(slice.low);

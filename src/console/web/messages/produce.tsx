@@ -26,8 +26,8 @@ interface ProduceProps {
 const BY_KEY = "";
 
 /**
- * A form that sends a record. Only the value is required; key, headers, timestamp, partition and
- * compression are optional.
+ * Renders a form for sending a record. Only the value is required; key, headers, timestamp,
+ * partition and compression are optional.
  */
 export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps) {
   const id = useId();
@@ -48,7 +48,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
   const selectedPartition = to ?? (partition === null ? BY_KEY : String(partition));
   const holdfast = useHoldfastCommand();
   const file = isTombstone ? null : binaryFile;
-  // JSON must not begin with a byte order mark, which a file may have.
+  // A file may begin with a byte order mark, which JSON does not allow.
   const text = valueFormat === "text" ? value : value.replace(/^\uFEFF/, "");
   const request: ProduceRequest = {
     topic,

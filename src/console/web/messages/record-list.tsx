@@ -17,8 +17,8 @@ import { TopicField } from "./topic-field";
 const FORMATS = ["text", "json", "hex", "number"] as const;
 type ValueFormat = (typeof FORMATS)[number] | "decoded";
 /**
- * Maximum length of a value that is rendered in full. Longer values are rendered line by line while
- * scrolling.
+ * Maximum length of a value that is rendered in full. Longer values are rendered line by line as
+ * the user scrolls.
  */
 const SHORT_CHARS = 20_000;
 
@@ -35,7 +35,7 @@ interface RecordListProps {
   readonly isMerged: boolean;
 }
 
-/** A list of records. It renders only the visible records, regardless of the length of the list. */
+/** Renders a list of records. Only the visible records are in the DOM, however long the list is. */
 export function RecordList({ records, topic, topics, readOnly, registry, isMerged }: RecordListProps) {
   const scroller = useRef<HTMLDivElement>(null);
   const [opened, setOpened] = useState<ReadonlySet<string>>(new Set());
@@ -253,7 +253,7 @@ function Text({ text, label }: { text: string; label: string }) {
   return lines === null ? <pre>{text}</pre> : <LongText lines={lines} label={label} />;
 }
 
-/** Names the schema that decoded a key or value, or the reason why it could not be decoded. */
+/** Shows which schema decoded a key or value, or why decoding failed. */
 function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: Decoded | null }) {
   if (decoded === null) return null;
   const { id, inHeader, type, name, problem } = decoded;
@@ -276,7 +276,7 @@ function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: Decoded
 
 const SCHEMA_TYPES: Readonly<Record<string, string>> = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
 
-/** A dialog that sends the record again, with its key, value and headers, to any topic. */
+/** Renders a dialog that resends the record's key, value and headers to any topic. */
 function ResendDialog(props: { record: Message; topic: string; topics: readonly Topic[]; onClose(): void }) {
   const { record, topic, topics, onClose } = props;
   const [to, setTo] = useState(topic);
@@ -347,7 +347,7 @@ function hasByteOrderMark(value: Shown | null): boolean {
   return value?.text?.startsWith("\uFEFF") ?? false;
 }
 
-/** Returns whether a value is not valid UTF-8 or contains invisible characters. */
+/** Returns whether a value contains invalid UTF-8 or invisible characters. */
 function isBinary({ text }: Shown): boolean {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: finds control characters
   return text === null || /[\0-\x08\x0e-\x1f]/.test(text);
@@ -390,7 +390,8 @@ function toHex(bytes: Uint8Array): string {
 }
 
 /**
- * Formats bytes as the big-endian numbers of 1, 2, 4 or 8 bytes that a serializer may have written.
+ * Formats bytes as big-endian numbers of 1, 2, 4 or 8 bytes, in case a numeric serializer wrote
+ * them.
  */
 function formatAsNumbers(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

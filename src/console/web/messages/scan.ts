@@ -7,8 +7,8 @@ import { messagesPath } from "./tail";
 
 const MAX_MATCHES = 1000;
 /**
- * Maximum number of records that a filter gets at a time. It is limited because filters have a
- * timeout.
+ * Maximum number of records passed to a filter at a time. The limit is needed because filters have
+ * a timeout.
  */
 const MAX_FILTER_BATCH = 500;
 const SHOWN_CHARS = 16 * 1024;
@@ -35,8 +35,8 @@ export interface ScanStep {
   readonly where: string;
   readonly problems: readonly string[];
   /**
-   * Whether the records of all steps arrive in the order in which they are shown. Otherwise the
-   * page sorts them by timestamp.
+   * Whether records arrive in display order across all steps. If not, the page sorts them by
+   * timestamp.
    */
   readonly isSorted: boolean;
 }

@@ -28,10 +28,7 @@ export interface Tail {
 
 export const EMPTY_TAIL: Tail = { records: [], seen: 0, dropped: 0, hasSkipped: false, error: null };
 
-/**
- * Follows the end of a partition. Counts the records that the page does not keep because they
- * arrive too fast.
- */
+/** Tails a partition. Counts the records that the page drops because they arrive too fast. */
 export function useTail(on: boolean, topic: string, partition: string): Tail {
   const [state, setState] = useState<Tail>(EMPTY_TAIL);
   const next = useRef<number | "oldest" | null>(null);
@@ -93,8 +90,8 @@ export function useTail(on: boolean, topic: string, partition: string): Tail {
 }
 
 /**
- * Returns the path of a request for records. If `whole`, fields may be up to a megabyte long, which
- * filters need; otherwise only their first part is returned.
+ * Returns the path of a request for records. With `whole`, the response contains up to a megabyte
+ * of each field, as filters require; otherwise it contains only the start of each field.
  */
 export function messagesPath(topic: string, partition: string, from: string, limit: number, whole = false): string {
   const place = `topic=${encodeURIComponent(topic)}&partition=${partition}&from=${from}`;

@@ -5,7 +5,10 @@ export interface BinaryFile {
   readonly base64: string;
 }
 
-/** Reads a file without changing any byte. Returns its text if it is valid UTF-8. */
+/**
+ * Reads a file without altering its bytes. Returns its text if it is valid UTF-8, or a `BinaryFile`
+ * otherwise.
+ */
 export async function readValueFile(file: File): Promise<string | BinaryFile> {
   const bytes = new Uint8Array(await file.arrayBuffer());
   try {

@@ -13,7 +13,7 @@ interface TopicEnds {
   readonly isInternal: boolean;
   /** Sum of the end offsets of the topic's partitions. */
   readonly ends: number;
-  /** Number of partitions in `ends`. */
+  /** Number of partitions included in `ends`. */
   readonly counted: number;
 }
 
@@ -128,7 +128,7 @@ export function RateChart({ rates }: { rates: readonly Sample[] }) {
   );
 }
 
-/** Lists the topics in which the most records currently arrive. */
+/** Lists the topics that are currently receiving the most records. */
 export function Busiest({ rates }: { rates: readonly Sample[] }) {
   const busiest = [...(rates.at(-1)?.topics ?? [])]
     .filter(({ rate }) => rate > 0)

@@ -12,7 +12,7 @@ import { count, DialogForm, Empty, ErrorNote, Loading, SearchField } from "../ui
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
-/** Shows and changes users, access control lists and quotas. */
+/** Renders the page for managing users, ACLs and quotas. */
 export function Page() {
   const { q = "" } = useSearch({ from: "/access" });
   const navigate = useNavigate({ from: "/access" });

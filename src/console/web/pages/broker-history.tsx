@@ -3,7 +3,7 @@ import { clockTime } from "../ui/parts";
 
 const SHOWN = 8;
 
-/** Lists when a broker's process started, was paused or exited, newest first. */
+/** Lists the starts, pauses and exits of a broker's process, newest first. */
 export function BrokerHistory({ id, history }: { id: number; history: readonly ProcessChange[] }) {
   const isResumed = (index: number): boolean =>
     history[index].state === "running" && history[index + 1]?.state === "paused";

@@ -123,7 +123,7 @@ function softwareText(software: Software | null): string | null {
   return `${software.name} ${software.release}`;
 }
 
-/** Shows the software that a broker runs, and the reason if its release or vendor is unknown. */
+/** Shows the software that a broker runs. If the release or vendor is unknown, explains why. */
 function SoftwareVersion({ report: { software, features } }: { report: BrokerReport }) {
   if (software === null) return null;
   const version = features?.find(({ name }) => name === "metadata.version");
@@ -212,7 +212,7 @@ function Configs({ id }: { id: string }) {
   const shown = (configs.data ?? []).filter((entry) => entry.name.includes(q.toLowerCase()));
   const section = useRef<HTMLElement>(null);
   const isLoaded = configs.data !== undefined;
-  // The section is below the cards of all brokers, so on a phone nothing would seem to happen.
+  // Scroll to the section, because on a phone the broker cards push it out of view.
   // biome-ignore lint/correctness/useExhaustiveDependencies: each broker's configs get the focus once
   useEffect(() => {
     if (!isLoaded) return;

@@ -205,7 +205,7 @@ function parseDraft(text: string): Config | null {
   }
 }
 
-/** Returns the path of a connector in Kafka Connect's REST interface. */
+/** Returns the path of a connector in the Kafka Connect REST API. */
 function restPath(name: string): string {
   return `/connectors/${encodeURIComponent(name)}`;
 }
@@ -268,8 +268,8 @@ function ConfigField({ value, onChange }: { value: string; onChange(value: strin
 
 function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onClose(): void }) {
   const client = useQueryClient();
-  // Keep the config from when the dialog opened, because the page refreshes the connector and only
-  // the user's own edits should be saved.
+  // Remember the config as it was when the dialog opened, because the page refreshes the connector
+  // and only the user's own edits should be saved.
   const [before] = useState(connector.config);
   const [text, setText] = useState(configText(before));
   const draft = parseDraft(text);

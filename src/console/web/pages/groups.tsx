@@ -231,7 +231,7 @@ function Detail({ name }: { name: string }) {
   );
 }
 
-/** Formats a time, with the date unless it is today. */
+/** Formats a time, and includes the date unless it is today. */
 function dayAndTime(ms: number): string {
   const day = (date: Date): string => date.toLocaleDateString("en", { dateStyle: "medium" });
   const isToday = day(new Date(ms)) === day(new Date(backend.now()));

@@ -70,7 +70,7 @@ export function Page() {
     scanning.clear();
     void navigate({ search: (old) => ({ ...old, ...change }) });
   };
-  // An offset in one partition has no meaning for all partitions, and vice versa.
+  // A single partition's offset has no meaning in the view of all partitions, and vice versa.
   const choose = (next: string): void => {
     const isOther = isAll !== (next === ALL) && isPositioned(from);
     set({ partition: next, ...(isOther ? { from: "newest" } : {}) });
@@ -260,8 +260,8 @@ function mergedRange(slice: MergedSlice | undefined, from: string): SearchOption
 }
 
 /**
- * Returns the start of a search. A search from a given time starts there, and a search after
- * "Newer" starts at the first record on the page. All other searches cover everything.
+ * Returns where a search starts: at the chosen time if there is one, or at the first record on the
+ * page if the user clicked "Newer". All other searches cover the whole log.
  */
 function searchStart(from: string, slice: MergedSlice | undefined) {
   if (from.startsWith("after:")) return { from: "after", positions: slice?.low ?? [] } as const;
@@ -303,7 +303,7 @@ function PartitionField({ value, partitions, onChange }: PartitionFieldProps) {
   );
 }
 
-/** Buttons that load the records before and after those shown. */
+/** Renders buttons that load older and newer records. */
 function Paging({ slice, onRead }: { slice: Slice; onRead(offset: number): void }) {
   const first = slice.records[0]?.offset ?? slice.start;
   const before = Math.max(slice.start, first - RECORDS_PER_PAGE);
@@ -324,8 +324,8 @@ function Paging({ slice, onRead }: { slice: Slice; onRead(offset: number): void 
 }
 
 /**
- * Warns that the filter may have missed text in long records, because only their first part was
- * loaded.
+ * Warns that the filter may have missed text in long records, because they were loaded only in
+ * part.
  */
 function TruncationWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; isTail: boolean; cut: number }) {
   if (!isFiltered || cut === 0) return null;

@@ -107,7 +107,7 @@ export function Page() {
 }
 
 /**
- * Lists the partitions that lost acknowledged records, have no leader or are under-replicated,
+ * Lists the partitions that have lost acknowledged records, have no leader or are under-replicated,
  * grouped by topic.
  */
 function PartitionProblems({ found }: { found: ClusterStatus }) {

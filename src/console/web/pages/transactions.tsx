@@ -11,7 +11,7 @@ import { type Column, Table } from "../ui/table";
 
 type TransactionLocation = TransactionReport["partitions"][number];
 
-/** Lists open transactions, and the partitions in which consumers wait for them to end. */
+/** Lists open transactions and the partitions in which they block consumers. */
 export function Page() {
   const [aborting, setAborting] = useState<TransactionLocation | null>(null);
   const report = useQuery({
@@ -160,7 +160,9 @@ const COLUMNS: readonly Column<TransactionLocation>[] = [
   },
 ];
 
-/** A dialog that aborts a hanging transaction. The user must type the topic's name first. */
+/**
+ * Renders a dialog that aborts a hanging transaction. The user must type the topic's name first.
+ */
 function AbortDialog({ place, onClose }: { place: TransactionLocation; onClose(): void }) {
   const { topic, partition, startOffset } = place;
   const client = useQueryClient();

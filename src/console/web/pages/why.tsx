@@ -103,8 +103,8 @@ interface FieldProps {
 }
 
 /**
- * A field that suggests `names`, but accepts any name, because a wrong name may be why the record
- * was not received.
+ * Renders a field that suggests `names`. The field accepts any name, because a wrong name may be
+ * the reason why the record was not received.
  */
 function NameField({ label, value, names, onChange }: FieldProps & { readonly names: readonly string[] }) {
   const id = useId();

@@ -1,8 +1,8 @@
 import { useState } from "react";
 
 /**
- * An action that the user can start, together with whether it is in progress and its error, if any.
- * `act` starts the action and never throws.
+ * An action that the user can start, with its in-progress flag and any error. `act` starts the
+ * action and never throws.
  */
 export interface Act {
   readonly busy: boolean;

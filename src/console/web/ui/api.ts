@@ -4,13 +4,13 @@ export interface ErrorBody {
   readonly error: string;
   readonly advice: string;
   /**
-   * Name of the invalid field. The page shows the error next to it. Omitted if the error does not
-   * concern one particular field.
+   * Name of the invalid field, next to which the page shows the error; omitted if the error does
+   * not concern a particular field.
    */
   readonly field?: string;
 }
 
-/** An error that the server returned, with its advice. */
+/** An error returned by the server, with the server's advice. */
 export class ApiError extends Error {
   readonly advice: string;
   readonly field: string | null;

@@ -2,7 +2,7 @@ import type { Backend } from "../../backend";
 import type { ConsoleEvent, Hello } from "../../event";
 import { CLUSTER_PATH } from "./chosen-cluster";
 
-/** Gets the data from the console's server, which also served this page. */
+/** The backend that fetches data from the console's server, which also served this page. */
 const server: Backend = {
   isInPage: false,
   moments: null,
@@ -35,7 +35,10 @@ const server: Backend = {
 
 export let backend: Backend = server;
 
-/** Replaces the console's server as the source of data. Call this before the pages are drawn. */
+/**
+ * Makes `other` the data source instead of the console's server. Call this before the pages are
+ * rendered.
+ */
 export function replaceBackend(other: Backend): void {
   backend = other;
 }

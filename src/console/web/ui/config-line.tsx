@@ -12,7 +12,7 @@ interface ConfigLineProps {
   readonly readOnly: boolean;
   /** Name of the resource on the command line, such as "topic/orders". */
   readonly resource: string;
-  /** Route that changes a config of the resource. */
+  /** Route for changing the resource's configs. */
   readonly path: string;
   /** Text that says where the value comes from; omitted if that is obvious. */
   readonly source?: string;

@@ -15,8 +15,8 @@ interface DeleteDialogProps {
 }
 
 /**
- * A dialog that deletes an item after the user has typed its name. It then opens the list of the
- * remaining items.
+ * Renders a dialog that deletes an item once the user has typed its name, and then opens the list
+ * of remaining items.
  */
 export function DeleteDialog({ kind, name, children, onClose }: DeleteDialogProps) {
   const navigate = useNavigate();

@@ -4,7 +4,7 @@ import { backend } from "./backend";
 import { Copy } from "./parts";
 import { useStatus } from "./status";
 
-/** Maximum number of characters of a command that are shown. The whole command is still copied. */
+/** Maximum displayed length of a command, in characters. The whole command is still copied. */
 const SHOWN_CHARS = 400;
 
 /**

@@ -12,8 +12,8 @@ const VIEW_PX = VIEW_LINES * LINE_PX;
 const HEIGHT_MAX_PX = 15_000_000;
 
 /**
- * The lines of a long text. Only the visible lines are created, so a text of twenty megabytes opens
- * as fast as a short text.
+ * The lines of a long text. Only the visible lines are created, so twenty megabytes of text open as
+ * fast as a few lines.
  */
 export interface Lines {
   readonly count: number;
@@ -39,7 +39,8 @@ export function textLines(text: string): Lines {
 }
 
 /**
- * Returns the lines of a hex dump. Each line has a position, and sixteen bytes as hex and as text.
+ * Returns the lines of a hex dump. Each line shows a position and sixteen bytes, both in hex and as
+ * text.
  */
 export function dumpLines(bytes: Uint8Array): Lines {
   return {
@@ -60,7 +61,7 @@ export function LongText({ lines, label }: { lines: Lines; label: string }) {
   const view = Math.min(VIEW_PX, (lines.count + 1) * LINE_PX);
   const height = Math.min(HEIGHT_MAX_PX, lines.count * LINE_PX);
   const last = Math.max(0, lines.count - VIEW_LINES);
-  // Scale the scroll position, because a very long text is taller than the element may be.
+  // Scale the scroll position, because a very long text exceeds the element's maximum height.
   const first = Math.min(last, Math.round((top / Math.max(1, height - VIEW_PX)) * last));
   const shown: string[] = [];
   for (let index = first; index < Math.min(lines.count, first + VIEW_LINES + 1); index++) shown.push(lines.at(index));

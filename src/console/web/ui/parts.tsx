@@ -86,8 +86,8 @@ export function Copy({ text, label }: { text: string; label?: string }) {
 }
 
 /**
- * A native modal dialog. It traps the keyboard focus, starting at its first field, and closes with
- * Escape. The focus then returns to the previously focused element.
+ * Renders a native modal dialog. The dialog focuses its first field, traps the keyboard focus and
+ * closes on Escape. On closing, the focus returns to the previously focused element.
  */
 export function Dialog({ title, onClose, children }: { title: string; onClose(): void; children: ReactNode }) {
   const dialog = useRef<HTMLDialogElement>(null);
@@ -131,8 +131,8 @@ interface DialogFormProps {
 }
 
 /**
- * A dialog with a form and a button for its action. If the action fails, the dialog shows the error
- * and keeps the input.
+ * Renders a dialog with a form and an action button. If the action fails, the dialog shows the
+ * error and keeps the input.
  */
 export function DialogForm(props: DialogFormProps) {
   const { title, action, isDanger, isIncomplete, fields = [], work, onClose, children } = props;
@@ -159,7 +159,7 @@ export function DialogForm(props: DialogFormProps) {
   );
 }
 
-/** A search field for the header of a list. */
+/** Renders a search field for the header of a list. */
 export function SearchField({ value, onChange }: { value: string; onChange(value: string): void }) {
   return (
     <label className="field">
@@ -196,7 +196,7 @@ export function counted(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
-/** An area that can be scrolled with the keyboard. */
+/** Renders an area that can be scrolled with the keyboard. */
 export function Scroller({ label, className, children }: { label: string; className: string; children: ReactNode }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users scroll it with the arrow keys

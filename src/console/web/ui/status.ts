@@ -3,8 +3,8 @@ import type { Status } from "../../shapes";
 import { ask } from "./api";
 
 /**
- * Returns the status of the console and its cluster. The status is refreshed every `everyMs` ms. If
- * `everyMs` is omitted, only other components refresh it.
+ * Returns the status of the console and its cluster, refreshed every `everyMs` ms. If `everyMs` is
+ * omitted, the status is refreshed only when another component polls it.
  */
 export function useStatus(everyMs?: number): UseQueryResult<Status> {
   return useQuery({ queryKey: ["status"], queryFn: () => ask<Status>("/api/status"), refetchInterval: everyMs });

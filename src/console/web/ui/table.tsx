@@ -10,7 +10,7 @@ export interface Column<T> {
   readonly isNumber?: boolean;
   /** Whether the column is hidden on a phone. */
   readonly isWideOnly?: boolean;
-  /** Returns the value by which a row is sorted. Null comes last in both directions. */
+  /** Returns the value by which a row is sorted. Null sorts last in both directions. */
   sortKey?(row: T): string | number | null;
 }
 
@@ -24,7 +24,7 @@ interface TableProps<T> {
    */
   readonly isStacked?: boolean;
   rowKey(row: T): string | number;
-  /** Returns additional attributes of a row's element. */
+  /** Returns additional attributes for a row's element. */
   rowProps?(row: T): Record<`data-${string}`, string | number>;
   /**
    * Title of the sorted column, with a leading `-` for descending order; undefined for the original
@@ -43,7 +43,7 @@ interface TableProps<T> {
 const MAX_FULL_TABLE_ROWS = 120;
 const ROW_PX = 40;
 
-/** A native table. The rows of a long table scroll below its header. */
+/** Renders a native table. In a long table, the rows scroll while the header stays in place. */
 export function Table<T>(props: TableProps<T>) {
   const { label, columns, rows: given, isStacked, rowKey, rowProps, sort, onSort, onVisible } = props;
   const rows = useMemo(() => {

@@ -21,8 +21,8 @@ export function saveTheme(theme: Theme): void {
 }
 
 /**
- * Applies the user's saved theme. Needed only on pages into which the server does not write the
- * theme.
+ * Applies the user's saved theme. Needed only if the server has not written the theme into the
+ * page.
  */
 export function restoreTheme(): void {
   const [, chosen] = /(?:^|;\s*)holdfast_theme=(dark|light)(?:;|$)/.exec(document.cookie) ?? [];

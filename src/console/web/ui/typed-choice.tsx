@@ -1,8 +1,8 @@
 import { useId, useMemo, useState } from "react";
 
 /**
- * Maximum number of entries in a native list. A list of thousands would freeze the page when it is
- * drawn, and nobody would scroll through it.
+ * Maximum number of entries in a native list. Rendering thousands of entries would freeze the page,
+ * and nobody would scroll through them.
  */
 export const LISTED_MAX = 300;
 const MAX_SUGGESTED = 50;
@@ -14,7 +14,7 @@ interface TypedChoiceProps {
   onChange(name: string): void;
 }
 
-/** A field in which the user chooses one of many names by typing part of it. */
+/** Renders a field in which the user chooses one of many names by typing part of it. */
 export function TypedChoice({ label, value, names, onChange }: TypedChoiceProps) {
   const id = useId();
   /** Text that the user is typing; null if the field shows the chosen name. */
@@ -36,8 +36,9 @@ export function TypedChoice({ label, value, names, onChange }: TypedChoiceProps)
         spellCheck={false}
         onChange={({ target, nativeEvent }) => {
           setTyped(target.value);
-          // A chosen suggestion replaces the whole text. A typed name may be the beginning of a
-          // longer one, so it takes effect only on Enter or when the field loses focus.
+          // Choosing a suggestion replaces the whole text and takes effect immediately. A typed
+          // name may be a prefix of a longer one, so it takes effect only on Enter or when the
+          // field loses focus.
           if ((nativeEvent as InputEvent).inputType === "insertReplacementText") choose(target.value);
         }}
         onKeyDown={(event) => {

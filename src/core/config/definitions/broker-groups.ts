@@ -1,6 +1,6 @@
 import { type ConfigDefinition, INT_MAX, ignored, int, list, long, short, text } from "../definition.js";
 
-/** Configs of classic groups, consumer groups, streams groups and the offsets topic. */
+/** Configs for classic groups, consumer groups, streams groups and the offsets topic. */
 export const brokerGroups: readonly ConfigDefinition[] = [
   list(
     "group.coordinator.rebalance.protocols",

@@ -1,8 +1,6 @@
 import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
-/**
- * Configs of log directories, segments, retention and compaction, including the defaults of topics.
- */
+/** Configs for log directories, segments, retention and compaction, including topic defaults. */
 export const brokerLog: readonly ConfigDefinition[] = [
   list("log.dirs", null, "high", "Log directories, comma-separated. Default: log.dir.", {
     nonEmpty: true,

@@ -1,6 +1,6 @@
 import { type ConfigDefinition, INT_MAX, ignored, int, list, long, required, text } from "../definition.js";
 
-/** Configs of listeners, sockets and connections, and limits on requests. */
+/** Configs for listeners, sockets, connections and request limits. */
 export const brokerNetwork: readonly ConfigDefinition[] = [
   list(
     "listeners",

@@ -11,7 +11,7 @@ import {
   text,
 } from "../definition.js";
 
-/** Configs of the node itself and of topics in general, and Holdfast's own configs. */
+/** General node and topic configs, and Holdfast's own configs. */
 export const brokerNode: readonly ConfigDefinition[] = [
   list("process.roles", required, "high", "Roles of this node: broker, controller or both.", {
     oneOf: ["broker", "controller"],

@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, ignored, int, list, long, text } from "../definition.js";
 
-/** Configs of the controller quorum and the metadata log. */
+/** Configs for the controller quorum and the metadata log. */
 export const brokerQuorum: readonly ConfigDefinition[] = [
   list("controller.quorum.voters", "", "high", "The voters of a static quorum: ID@HOST:PORT, comma-separated.", {
     pattern: /^\d+@([0-9a-zA-Z\-%._]*:\/\/)?\[?[0-9a-zA-Z\-%._:]*\]?:\d+$/,

@@ -1,6 +1,6 @@
 import { type ConfigDefinition, className, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
-/** Configs of quotas and metrics. */
+/** Configs for quotas and metrics. */
 export const brokerQuotas: readonly ConfigDefinition[] = [
   int("quota.window.num", 11, "low", "Number of time windows over which a client's rate is measured.", { min: 1 }),
   int("quota.window.size.seconds", 1, "low", "Length of each time window (see quota.window.num).", { min: 1 }),
@@ -85,7 +85,7 @@ export const brokerQuotas: readonly ConfigDefinition[] = [
   ),
 ];
 
-/** Configs that can only be altered while a broker runs. A properties file cannot set them. */
+/** Configs that can be set only dynamically, not in a properties file. */
 export const brokerDynamicOnly: readonly ConfigDefinition[] = [
   ignored(
     long(

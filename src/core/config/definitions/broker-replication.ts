@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, ignored, int, long, text } from "../definition.js";
 
-/** Configs of replication, such as how followers fetch from leaders. */
+/** Configs for replication, such as how followers fetch from leaders. */
 export const brokerReplication: readonly ConfigDefinition[] = [
   ignored(
     int(

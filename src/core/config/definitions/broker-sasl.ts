@@ -12,7 +12,7 @@ import {
   text,
 } from "../definition.js";
 
-/** Configs of SASL. */
+/** SASL configs. */
 export const brokerSasl: readonly ConfigDefinition[] = [
   list("sasl.enabled.mechanisms", "GSSAPI", "medium", "SASL mechanisms that clients may use.", {
     updateMode: "per-broker",

@@ -1,6 +1,6 @@
 import { type ConfigDefinition, ignored, int, list, short, text } from "../definition.js";
 
-/** Configs of share groups and their state. */
+/** Configs for share groups and their state. */
 export const brokerShareGroups: readonly ConfigDefinition[] = [
   ignored(
     int(

@@ -1,8 +1,8 @@
 import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, long, text } from "../definition.js";
 
 /**
- * Configs of tiered storage, which Holdfast does not support. They are defined so that properties
- * files of Apache Kafka are accepted.
+ * Configs for tiered storage, which Holdfast does not support. They are defined so that Apache
+ * Kafka's properties files are accepted.
  */
 export const brokerTieredStorage: readonly ConfigDefinition[] = [
   boolean("remote.log.storage.system.enable", false, "medium", "Enables tiered storage. Not supported."),

@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, className, ignored, list, long, password, text } from "../definition.js";
 
-/** Configs of TLS, principals and delegation tokens. */
+/** Configs for TLS, principals and delegation tokens. */
 export const brokerTls: readonly ConfigDefinition[] = [
   ignored(text("ssl.protocol", "TLSv1.3", "medium", "Preferred version of TLS.", { updateMode: "per-broker" })),
   ignored(text("ssl.provider", null, "medium", "Java security provider for TLS.", { updateMode: "per-broker" })),

@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, ignored, int, short } from "../definition.js";
 
-/** Configs of transactions and producer ids. */
+/** Configs for transactions and producer ids. */
 export const brokerTransactions: readonly ConfigDefinition[] = [
   int("transaction.max.timeout.ms", 900000, "high", "Maximum transaction timeout of a producer.", {
     min: 1,

@@ -1,6 +1,6 @@
 import { type ConfigDefinition, ignored, int, list } from "../definition.js";
 
-/** Configs of client metrics subscriptions (KIP-714). */
+/** Configs for client metrics subscriptions (KIP-714). */
 export const clientMetricsConfigs: readonly ConfigDefinition[] = [
   ignored(list("metrics", "", "medium", "Prefixes of the metrics that clients push; * means all, empty means none.")),
   ignored(int("interval.ms", 300000, "medium", "How often clients push metrics, in milliseconds.")),

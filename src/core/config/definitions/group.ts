@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, ignored, int, text } from "../definition.js";
 
-/** Configs of individual groups. Their defaults come from the broker configs in `synonyms`. */
+/** Group-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const groupConfigs: readonly ConfigDefinition[] = [
   int(
     "consumer.session.timeout.ms",

@@ -1,6 +1,6 @@
 import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, list, long, text } from "../definition.js";
 
-/** Configs of individual topics. Their defaults come from the broker configs in `synonyms`. */
+/** Topic-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const topicConfigs: readonly ConfigDefinition[] = [
   int("segment.bytes", 1073741824, "medium", "Size at which a new segment starts.", {
     min: 1048576,

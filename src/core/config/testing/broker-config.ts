@@ -2,8 +2,8 @@ import type { NodeConfig } from "../node-config.js";
 import { nodeConfigOf } from "../node-config-from.js";
 
 /**
- * Returns the configuration of a broker with id 1 that is not a controller. `properties` are added
- * to the required ones.
+ * Returns the configuration of a broker-only node with id 1. `properties` are added to the required
+ * properties.
  */
 export function brokerConfigOf(properties: Readonly<Record<string, string>> = {}): NodeConfig {
   return nodeConfigOf({

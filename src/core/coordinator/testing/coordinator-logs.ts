@@ -85,7 +85,7 @@ export class TestCoordinatorLogs implements CoordinatorPort {
     }
   }
 
-  /** Advances the clock in small steps, like an event loop. */
+  /** Advances the clock in small steps to simulate a running event loop. */
   advance(ms: number): void {
     for (let left = ms; left > 0; left -= 100) {
       this.ports.advance(Math.min(left, 100));

@@ -1,7 +1,7 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { Partitions } from "../consumer/partitions.js";
 
-/** The data about a member that assignors use. */
+/** The information that assignors need about a member. */
 export interface AssignorMember {
   readonly memberId: string;
   readonly instanceId: string | null;
@@ -10,11 +10,11 @@ export interface AssignorMember {
    * one array.
    */
   readonly topics: readonly Uuid[];
-  /** Partitions of the member in the previous target assignment. */
+  /** The member's partitions in the previous target assignment. */
   readonly target: Partitions;
 }
 
-/** Partitions of a member while the assignor is still changing them. */
+/** A member's partitions while the assignor is still changing them. */
 export type Assigned = Map<Uuid, Set<number>>;
 
 /**

@@ -59,7 +59,7 @@ function reassignRepeatedly(
 }
 
 for (const [name, assign] of Object.entries(ASSIGNORS)) {
-  test(`${name}: each partition goes to one subscriber while members and partitions change`, () => {
+  test(`${name}: each partition is assigned to exactly one subscriber as members and partitions change`, () => {
     for (let seed = 1; seed <= 100; seed++) reassignRepeatedly(assign, seed, () => {});
   });
 }

@@ -1,6 +1,6 @@
 /**
- * Orders members by their number of partitions, which is their load. Finding the least or most
- * loaded member takes constant time if loads change only by 1.
+ * Orders members by load, which is their number of partitions. Finding the least or most loaded
+ * member takes constant time as long as loads change by 1 at a time.
  */
 export class LoadOrder<T> {
   private readonly loads: Map<T, number>;

@@ -1,9 +1,10 @@
 import { type Assigned, type Assignor, type AssignorMember, subscribersByTopic } from "./assignor.js";
 
 /**
- * Assigns each subscriber of a topic a contiguous range of its partitions. The first ranges may be
- * one partition longer (Kafka: RangeAssignor). In topics with the same number of partitions, each
- * member gets the same partition numbers, so that it can join the topics by key.
+ * Assigns each subscriber of a topic a contiguous range of the topic's partitions (Kafka:
+ * RangeAssignor). The first ranges may be one partition longer. If topics have the same number of
+ * partitions, a member gets the same partition numbers in each, so that it can join the topics by
+ * key.
  */
 export const assignRanges: Assignor = (members, partitionCounts) => {
   const assignment = new Map<string, Assigned>();

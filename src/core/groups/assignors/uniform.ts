@@ -28,7 +28,7 @@ function assignSameTopics(
   let total = 0;
   for (const topicId of topics) total += partitionCounts.get(topicId) ?? 0;
   const quota = Math.floor(total / members.length);
-  // Some members get one partition more than the quota, preferably those that already have more.
+  // Some members get one partition more than the quota. Prefer members that are already above it.
   let spare = total % members.length;
   const membersWithRoom: { readonly assigned: Assigned; readonly room: number }[] = [];
   const kept: Assigned = new Map();
@@ -99,8 +99,8 @@ interface AssignedMember {
 }
 
 /**
- * Maximum number of balancing rounds over all topics. By then, the assignment is balanced well
- * enough.
+ * Maximum number of balancing rounds over all topics. After that many rounds, the assignment is
+ * balanced well enough.
  */
 const MAX_ROUNDS = 16;
 

@@ -52,7 +52,7 @@ test("a new group waits for more members before its leader assigns partitions", 
   assert.deepEqual([a.heartbeat(), b.heartbeat()], ["NONE", "NONE"]);
 });
 
-test("a member that uses JoinGroup before version 4 joins with a single request", () => {
+test("a member joins with a single request if its JoinGroup version is below 4", () => {
   const lab = new GroupLab();
   const old = lab.member("old", { version: 3 });
   const join = old.join();
@@ -60,7 +60,7 @@ test("a member that uses JoinGroup before version 4 joins with a single request"
   assert.equal(errorOf(join), "NONE");
 });
 
-test("a member whose session expires is removed, and the other members rebalance", () => {
+test("an expired session removes the member and triggers a rebalance", () => {
   const lab = new GroupLab();
   const [a, b] = [lab.member("a"), lab.member("b")];
   stabilize(lab, a, b);
@@ -94,8 +94,7 @@ test("a busy broker with a slow event loop still expires a silent static member"
   stabilize(lab, a);
   const { ports } = lab.logs;
   const start = ports.clock.monotonic;
-  // The event loop is stalled for a third of the time, because it waits for the CPU for 100 ms at a
-  // time.
+  // The event loop is stalled a third of the time, in 100 ms waits for the CPU.
   ports.loop.stalledMs = () => (ports.clock.monotonic - start) / 3;
   lab.advance(5_900);
   assert.equal(lab.stateOf("g"), "Stable");
@@ -128,7 +127,7 @@ test("a heartbeat that arrived in time counts, even if it is read after the dead
   assert.equal(lab.stateOf("g"), "Stable");
 });
 
-test("a new member makes a stable group rebalance, and members that do not rejoin are removed", () => {
+test("a rebalance triggered by a new member removes members that do not rejoin", () => {
   const lab = new GroupLab();
   const [a, b, c] = [lab.member("a"), lab.member("b", { sessionMs: 60_000 }), lab.member("c")];
   stabilize(lab, a, b);
@@ -176,7 +175,7 @@ test("another member becomes group leader if the leader leaves during the assign
   assert.deepEqual(sync([b]), ["part 0"]);
 });
 
-test("a group that lost its last member keeps its offsets", () => {
+test("a group keeps its offsets after losing its last member", () => {
   const lab = new GroupLab();
   const a = lab.member("a");
   stabilize(lab, a);
@@ -187,7 +186,7 @@ test("a group that lost its last member keeps its offsets", () => {
   assert.deepEqual(lab.committedOffsets("g"), { "orders-0": 42 });
 });
 
-test("a restarted static member keeps its assignment without a rebalance and fences its old id", () => {
+test("a restarted static member takes over from its fenced old id without a rebalance", () => {
   const lab = new GroupLab();
   const a = lab.member("a", { instanceId: "one" });
   const b = lab.member("b", { instanceId: "two" });
@@ -216,8 +215,8 @@ test("a restarted static leader skips the assignment", () => {
   assert.equal(join.value?.leader, again.memberId);
   assert.equal(join.value?.members?.length, 2);
   assert.equal(assignmentOf(again.sync()), "part 0");
-  // JoinGroup before version 9 has no skipAssignment. The response must name another member as
-  // leader, so that the client does not assign partitions.
+  // JoinGroup responses before version 9 have no skipAssignment. The response must name another
+  // member as leader, so that the client does not assign partitions.
   const old = lab.member("a", { instanceId: "one", version: 8 });
   const oldJoin = old.join();
   assert.equal(oldJoin.value?.skipAssignment, false);
@@ -225,7 +224,7 @@ test("a restarted static leader skips the assignment", () => {
   assert.notEqual(oldJoin.value?.leader, old.memberId);
 });
 
-test("an absent static member causes no rebalance within its session timeout unless an administrator removes it", () => {
+test("an absent static member causes a rebalance before its session expires only if an administrator removes it", () => {
   const lab = new GroupLab();
   const a = lab.member("a", { instanceId: "one", sessionMs: 40_000 });
   const b = lab.member("b", { instanceId: "two", sessionMs: 40_000 });
@@ -265,7 +264,7 @@ test("a cooperative rebalance takes two rounds and never assigns a partition to 
   assert.deepEqual([assignmentOf(lastA), assignmentOf(lastB)], ["0", "1"]);
 });
 
-test("the group uses the protocol that all members support and most prefer", () => {
+test("the group picks the commonly supported protocol with the most votes", () => {
   const lab = new GroupLab();
   const a = lab.member("a", { protocols: ["range", "roundrobin", "sticky"] });
   const b = lab.member("b", { protocols: ["sticky", "roundrobin"] });

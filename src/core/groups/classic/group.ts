@@ -163,8 +163,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Removes a member, or an id that was assigned but not used yet. The member's pending requests
-   * fail with UNKNOWN_MEMBER_ID. If it was the leader, another member becomes the leader.
+   * Removes a member, or an id that has been assigned but not yet used. The member's pending
+   * requests fail with UNKNOWN_MEMBER_ID. If it was the leader, another member takes over.
    */
   remove(memberId: string): void {
     const member = this.members.get(memberId);
@@ -209,8 +209,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Sets the member's pending JoinGroup request. Fails an earlier request, which would otherwise
-   * wait forever, for example after its connection was lost.
+   * Sets the member's pending JoinGroup request. Fails any earlier request, such as one from a lost
+   * connection, because it would otherwise wait forever.
    */
   setAwaitingJoin(member: ClassicMember, reply: Reply<JoinResponse> | null): void {
     if (reply !== null && member.awaitingJoin !== null) {
@@ -290,8 +290,8 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns an error unless the commit is from a member of the current generation, or the group is
-   * empty. While members wait for their assignments, they cannot commit. Commits without a
+   * Returns an error unless the group is empty or the commit is from a member of the current
+   * generation. Members cannot commit while they wait for their assignments. Commits without a
    * generation come from administrators and from consumers with manual assignment.
    */
   commitError(request: CommitRequest, _version: number, isTransactional: boolean): number {
@@ -320,10 +320,10 @@ export class ClassicGroup implements Group {
   }
 
   /**
-   * Returns the time from which an offset's retention period counts, or null if the offset must be
-   * kept. For a group that never had members, this is the commit time. For an empty group, it is
-   * the time at which the group became empty. For a group with members, it is the commit time, but
-   * only if the members are known not to subscribe to the topic.
+   * Returns when an offset's retention period starts, or null if the offset must be kept. For a
+   * group that never had members, this is the commit time. For an empty group, it is the time at
+   * which the group became empty. For a group with members, it is the commit time, but only if the
+   * members are known not to subscribe to the topic.
    */
   retentionStartMs({ commitTimestampMs }: CommittedOffset): number | null {
     if (this.protocolType === null) return commitTimestampMs;

@@ -105,8 +105,8 @@ export class ClassicJoin {
       case "PreparingRebalance":
         return this.updateMember(group, request, member, reply);
       case "CompletingRebalance":
-        // If its protocols have not changed, the member may just have missed the response, so send
-        // it again.
+        // If the member's protocols have not changed, it may simply have missed the response, so
+        // resend the response.
         if (!member.matches(request.protocols)) return this.updateMember(group, request, member, reply);
         break;
       case "Stable":
@@ -171,7 +171,9 @@ export class ClassicJoin {
     group.setAwaitingJoin(member, reply);
   }
 
-  /** Handles a static member that has restarted. It gets a new id, and its old id is fenced. */
+  /**
+   * Handles a static member that has restarted. The member gets a new id, and its old id is fenced.
+   */
   private replaceStatic(
     group: ClassicGroup,
     client: GroupClient,
@@ -238,7 +240,7 @@ export class ClassicJoin {
   }
 }
 
-/** Returns the client's reason for joining, for the log (KIP-800). */
+/** Returns the client's reason for joining (KIP-800), for logging. */
 function joinReason(request: JoinRequest): string {
   return `client reason: ${request.reason === null || request.reason === "" ? "not provided" : request.reason}`;
 }

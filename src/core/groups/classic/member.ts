@@ -1,7 +1,10 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.js";
 import type { JoinResponse, Reply, SyncResponse } from "../group-request.js";
 
-/** An assignment strategy that a member supports, with its metadata for the group's leader. */
+/**
+ * An assignment strategy that a member supports, with the metadata that the member sends to the
+ * group leader.
+ */
 export interface MemberProtocol {
   readonly name: string;
   readonly metadata: Uint8Array;
@@ -66,7 +69,7 @@ export class ClassicMember {
 
   /**
    * Whether the member is exempt from heartbeats because it has a pending request. A new member is
-   * an exception, because its client may be gone.
+   * never exempt, because its client may be gone.
    */
   get hasSatisfiedHeartbeat(): boolean {
     return !this.isNew && (this.awaitingJoin !== null || this.awaitingSync !== null);

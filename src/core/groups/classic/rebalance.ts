@@ -36,7 +36,7 @@ export class ClassicRebalance {
     this.events = events;
   }
 
-  /** Publishes the group's state, and why it changed, to the event feed. */
+  /** Publishes the group's state and the cause of the change to the event feed. */
   publishState(group: ClassicGroup, cause: string): void {
     if (!this.events.active) return;
     const { groupId, state, generationId: generation, members } = group;
@@ -253,8 +253,8 @@ export class ClassicRebalance {
 }
 
 /**
- * Returns the JoinGroup response for a member. The response for the leader contains all members
- * with their metadata.
+ * Returns the JoinGroup response for a member. The leader's response lists all members and their
+ * metadata.
  */
 export function joinResponseFor(group: ClassicGroup, memberId: string, skipAssignment = false): JoinResponse {
   return {

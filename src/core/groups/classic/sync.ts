@@ -27,7 +27,8 @@ export class ClassicSync {
       case "PreparingRebalance":
         return reject(reply, ErrorCode.REBALANCE_IN_PROGRESS);
       case "CompletingRebalance":
-        // Fail an earlier SyncGroup of the same member, because it would otherwise wait forever.
+        // Fail any earlier SyncGroup from the same member, because that request would otherwise
+        // wait forever.
         member.respondToSync({ errorCode: ErrorCode.REBALANCE_IN_PROGRESS });
         member.awaitingSync = reply;
         this.rebalance.recordSync(group, memberId);
@@ -39,9 +40,9 @@ export class ClassicSync {
   }
 
   /**
-   * Responds with the member's assignment once the assignment is committed. After a failover, the
-   * new coordinator may have read the assignment from the log before it was committed, so it could
-   * still be lost. Another assignment would then get the same generation number.
+   * Responds with the member's assignment once it is committed. After a failover, the new
+   * coordinator may have read an uncommitted assignment from the log. If that assignment were lost,
+   * a different one would get the same generation number.
    */
   private respondWhenCommitted(
     group: ClassicGroup,
@@ -63,7 +64,7 @@ export class ClassicSync {
   }
 
   /**
-   * Writes the generation with the leader's assignment to the log. Every member gets its own
+   * Writes the generation and the leader's assignment to the log. Every member gets its own
    * assignment once the record is committed.
    */
   private assign(group: ClassicGroup, request: SyncRequest): CoordinatorResult {

@@ -29,14 +29,13 @@ import type { ConsumerTimeouts } from "./timeouts.js";
  */
 const MEMBER_ID_REQUIRED_VERSION = 4;
 
-/** A member of a consumer group that uses the classic protocol. */
+/** A consumer group member that uses the classic protocol. */
 type ClassicProtocolMember = ConsumerMember & { readonly classic: ClassicMemberMetadata };
 
 /**
- * Handles requests of the classic protocol for consumer groups, so that the members of a group can
- * switch to the consumer protocol one by one. The coordinator also assigns partitions to members
- * that use the classic protocol. It makes them rejoin whenever they must revoke partitions or can
- * get new ones.
+ * Handles classic-protocol requests for consumer groups, so that a group's members can switch to
+ * the consumer protocol one by one. The coordinator assigns partitions to classic members too, and
+ * makes them rejoin whenever they must revoke partitions or can get new ones.
  */
 export class ClassicMembers {
   private readonly context: ShardContext;
@@ -162,8 +161,8 @@ export class ClassicMembers {
   }
 
   /**
-   * Returns the classic-protocol member that sent the request, or an ErrorCode if it is unknown,
-   * fenced or in another generation.
+   * Returns the classic-protocol member that sent the request, or an ErrorCode if the member is
+   * unknown, fenced or in another generation.
    */
   private findSender(group: ConsumerGroup, request: SyncRequest | HeartbeatBody): ClassicProtocolMember | number {
     const { memberId, groupInstanceId, generationId } = request;

@@ -40,7 +40,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   private readonly heartbeats: ConsumerHeartbeats;
   private readonly timeouts: ConsumerTimeouts;
   private readonly regexes: RegexResolver;
-  /** Handler for requests of members that use the classic protocol. */
+  /** Handler for requests from members that use the classic protocol. */
   readonly classic: ClassicMembers;
   private readonly settings: GroupSettings;
   private readonly rebalance: ClassicRebalance;
@@ -70,8 +70,8 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   }
 
   /**
-   * Handles ConsumerGroupHeartbeat. Passes the response to `setResponse`. The response must be sent
-   * only when the returned result is committed.
+   * Handles ConsumerGroupHeartbeat and passes the response to `setResponse`. The response must not
+   * be sent until the returned result is committed.
    */
   heartbeat(
     client: GroupClient,
@@ -138,8 +138,8 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   }
 
   /**
-   * Marks the groups whose topics have changed. Their next heartbeat checks whether they need a new
-   * assignment.
+   * Marks the groups whose topics have changed, so that each group's next heartbeat checks whether
+   * a new assignment is needed.
    */
   onMetadata({ topics }: MetadataDelta): void {
     const changed = new Set(topics.deleted.values());
@@ -212,10 +212,10 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
   }
 
   /**
-   * Converts a plan to a `CoordinatorResult`. If the plan leaves only members that use the classic
-   * protocol, converts the group to a classic group, unless its size or the migration policy
-   * prevents that. `joined` is the member that joins with the classic protocol, or null if members
-   * leave.
+   * Converts a plan to a `CoordinatorResult`. If the plan leaves only classic-protocol members,
+   * downgrades the group to a classic group, unless the group's size or the migration policy
+   * prevents that. `joined` is the member that is joining with the classic protocol, or null if
+   * members are leaving.
    */
   private finish(plan: GroupPlan, joined: ConsumerMember | null): CoordinatorResult {
     const { migrationPolicy, maxSize } = this.settings;
@@ -272,8 +272,8 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
 
   /**
    * Publishes the group's state to the event feed if the state has changed or a rebalance begins.
-   * The state alone does not show the start of a rebalance, so that event has the detail
-   * `rebalance`.
+   * The state alone does not show that a rebalance is starting, so such an event includes a
+   * `rebalance` detail.
    */
   private publishState(group: ConsumerGroup, reason: string | null): void {
     if (!this.events.active) return;

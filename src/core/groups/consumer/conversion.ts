@@ -20,9 +20,9 @@ export interface ConvertedGroup {
 }
 
 /**
- * Converts a classic group that has members to a consumer group when a member joins with the
- * consumer protocol. The members keep their partitions. The generation's assignment becomes the
- * target assignment, which all members have already reached.
+ * Converts a non-empty classic group to a consumer group when a member joins with the consumer
+ * protocol. The members keep their partitions. The generation's assignment becomes the target
+ * assignment, which all members have already reached.
  */
 export function toConsumerGroup(
   classic: ClassicGroup,
@@ -30,8 +30,8 @@ export function toConsumerGroup(
   topics: TopicsImage,
 ): ConvertedGroup | Rejection {
   const { groupId } = classic;
-  // A group in its first rebalance has generation 0, which cannot become the epoch, because epoch 0
-  // means that a client wants to join.
+  // A group in its first rebalance has generation 0. That cannot be used as the epoch, because
+  // epoch 0 means that a client wants to join.
   const epoch = Math.max(classic.generationId, FIRST_EPOCH);
   const members = convertMembers(classic, epoch, settings, topics);
   if (members instanceof Rejection) return members;
@@ -123,8 +123,8 @@ function claimPartitions(
 }
 
 /**
- * Returns a stable classic group with the members of a plan and their target assignments, which
- * some members may not have received yet.
+ * Returns a stable classic group built from the plan's members and their target assignments. Some
+ * members may not have received their assignments yet.
  */
 export function toClassicGroup(
   plan: GroupPlan,

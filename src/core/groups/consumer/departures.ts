@@ -11,7 +11,7 @@ import { assignmentWhileAway } from "./reconciliation.js";
 import { Rejection } from "./rejection.js";
 
 /**
- * Handles the last heartbeat of a member that leaves. A static member can also leave temporarily.
+ * Handles the final heartbeat of a departing member. A static member can also leave temporarily.
  */
 export function leaveGroup(
   group: Group | undefined,
