@@ -10,7 +10,7 @@ export interface ConsumerGroupConfig {
   readonly assignmentIntervalMs: number;
 }
 
-/** Provides the effective configs of groups. They can change while the broker runs. */
+/** Provides each group's effective configs, which can change while the broker is running. */
 export class GroupConfigs {
   private readonly node: NodeConfig;
   private readonly configs: ImageConfigs;

@@ -127,7 +127,7 @@ export class GroupCoordinator implements Coordinator {
       return;
     }
     // The group itself responds, either immediately or when the rebalance is complete. `reply` is
-    // only called here if the request did not reach the group.
+    // called here only if the request did not reach the group.
     this.write(
       groupId,
       (shard) => shard.join(client, request, reply),
@@ -257,7 +257,7 @@ export class GroupCoordinator implements Coordinator {
     );
   }
 
-  /** Handles OffsetDelete. The request's handler has already checked that the partitions exist. */
+  /** Handles OffsetDelete. The request handler has already checked that the partitions exist. */
   deleteOffsets(groupId: string, topics: readonly OffsetDeleteTopic[], reply: Reply<OffsetDeleteResult>): void {
     if (groupId === "") {
       reply({ errorCode: ErrorCode.INVALID_GROUP_ID, topics: [] });

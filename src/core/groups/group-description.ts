@@ -33,8 +33,8 @@ export interface DescribedMember {
 const GROUP_NOT_FOUND_VERSION = 6;
 
 /**
- * Returns whether a group has one of these states and one of these types. An empty list matches
- * every group. The comparison ignores case.
+ * Returns whether the group's state is in `states` and its type is in `types`. An empty list
+ * matches every group. The comparison ignores case.
  */
 export function matches(group: Group, states: readonly string[], types: readonly string[]): boolean {
   const isWantedState = states.length === 0 || states.some((state) => matchesIgnoringCase(state, group.state));

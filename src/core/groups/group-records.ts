@@ -56,7 +56,7 @@ export function newGroupRecord(group: ClassicGroup): CoordinatorRecord {
   });
 }
 
-/** Restores a group from its record. The group is stable if it has members, otherwise empty. */
+/** Restores a group from its record. The group is Stable if it has members, and Empty otherwise. */
 export function restoreGroup(groupId: string, value: GroupMetadataValue): ClassicGroup {
   const group = new ClassicGroup(groupId, value.members.length > 0 ? "Stable" : "Empty", value.currentStateTimestamp);
   group.generationId = value.generation;

@@ -37,13 +37,15 @@ export type LeaveResponse = Input<typeof LeaveGroupResponse>;
 export type ConsumerHeartbeatRequest = ConsumerGroupHeartbeatRequest;
 export type ConsumerHeartbeatResponse = Input<typeof ConsumerGroupHeartbeatResponse>;
 
-/** Offsets to commit. The request's handler has checked that the topics and partitions exist. */
+/**
+ * Offsets to commit. The request handler has already checked that the topics and partitions exist.
+ */
 export interface CommitRequest {
   readonly groupId: string;
   readonly generationIdOrMemberEpoch: number;
   readonly memberId: string;
   readonly groupInstanceId: string | null;
-  /** Time to keep the offsets, in ms; −1 for the broker's default. */
+  /** Retention time of the offsets, in ms; −1 for the broker's default. */
   readonly retentionTimeMs: number;
   readonly topics: readonly CommitTopic[];
 }

@@ -13,13 +13,13 @@ export interface GroupSettings {
   readonly offsetsRetentionCheckMs: number;
   readonly commitTimeoutMs: number;
   readonly offsetsCodec: 0 | 1 | 2 | 3 | 4;
-  /** Maximum number of members of a consumer group. */
+  /** Maximum number of members in a consumer group. */
   readonly consumerMaxSize: number;
   /** Names of the assignors that members can choose. The first one is the default. */
   readonly consumerAssignors: readonly string[];
   /**
-   * Directions in which groups with members can switch between the classic and the consumer
-   * protocol (`group.consumer.migration.policy`).
+   * Directions in which non-empty groups can migrate between the classic and consumer protocols
+   * (`group.consumer.migration.policy`).
    */
   readonly migrationPolicy: "disabled" | "upgrade" | "downgrade" | "bidirectional";
   /** Interval at which regular expressions are matched against topic names again, in ms. */
@@ -27,8 +27,8 @@ export interface GroupSettings {
 }
 
 /**
- * Maximum time that a new member may wait for a rebalance to complete, in ms. It does not send
- * heartbeats during that time.
+ * Maximum time that a new member may wait for a rebalance to complete, in ms. The member sends no
+ * heartbeats while it waits.
  */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000;
 

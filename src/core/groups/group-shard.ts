@@ -52,7 +52,7 @@ const GROUPS_PER_SLICE = 500;
  * GroupCoordinatorShard).
  */
 export class GroupShard implements CoordinatorShard {
-  /** Groups of all types by id. */
+  /** Groups of all types, keyed by id. */
   readonly groups: Map<string, Group>;
   readonly offsets: GroupOffsets;
   private readonly context: ShardContext;
@@ -211,8 +211,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Returns an ErrorCode for the whole OffsetCommit request. If it is 0, `commit` determines a
-   * result for each partition.
+   * Returns an ErrorCode for the whole OffsetCommit request. If the code is 0, `commit` determines
+   * a result for each partition.
    */
   commitError(request: CommitRequest, version: number): number {
     const { groupId, memberId, generationIdOrMemberEpoch } = request;
@@ -233,8 +233,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Returns an ErrorCode for a whole TxnOffsetCommit request. Unlike in `commitError`, the code for
-   * an unknown group is the same in all versions.
+   * Returns an ErrorCode for the whole TxnOffsetCommit request. Unlike `commitError`, it returns
+   * the same code for an unknown group in all versions.
    */
   transactionalCommitError(request: CommitRequest): number {
     const group = this.groups.get(request.groupId);
@@ -261,7 +261,7 @@ export class GroupShard implements CoordinatorShard {
     return group.isEmpty ? 0 : ErrorCode.NON_EMPTY_GROUP;
   }
 
-  /** Adds the records that delete an empty group and its offsets to `records`. */
+  /** Appends to `records` the tombstones for an empty group and its offsets. */
   deleteRecords(groupId: string, records: CoordinatorRecord[]): void {
     deleteAllOffsets(groupId, this.offsets, records);
     this.rebalance.cancelTimers(groupId);
@@ -269,16 +269,16 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Returns 0 if offsets of the group can be deleted. Otherwise, returns GROUP_ID_NOT_FOUND, or
-   * NON_EMPTY_GROUP if it is unknown which topics its members consume.
+   * Returns 0 if the group's offsets can be deleted. Otherwise, returns GROUP_ID_NOT_FOUND, or
+   * NON_EMPTY_GROUP if the members' subscriptions are unknown.
    */
   offsetDeleteError(groupId: string): number {
     return this.groups.get(groupId)?.offsetDeleteError() ?? ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
   /**
-   * Returns 0 if offsets of the topic can be deleted, or GROUP_SUBSCRIBED_TO_TOPIC if members
-   * consume it.
+   * Returns 0 if the topic's offsets can be deleted, or GROUP_SUBSCRIBED_TO_TOPIC if members
+   * subscribe to the topic.
    */
   offsetDeleteTopicError(groupId: string, topic: string): number {
     return this.groups.get(groupId)?.isSubscribedTo(topic) ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : 0;
@@ -320,8 +320,8 @@ export class GroupShard implements CoordinatorShard {
   }
 
   /**
-   * Deletes all expired offsets and groups now. Returns true, because another call would find
-   * nothing left to delete.
+   * Deletes all expired offsets and groups now. Always returns true, because another call would
+   * find nothing left to delete.
    */
   expireNow(): boolean {
     for (const result of this.deleteExpired()) this.context.commit(result);

@@ -2,19 +2,19 @@ import type { CoordinatorRecord } from "../coordinator/coordinator-result.js";
 import type { CommitRequest, FetchRequest } from "./group-request.js";
 import type { CommittedOffset } from "./offsets/table.js";
 
-/** Types of groups by their names in ListGroups (Kafka: Group.GroupType). */
+/** Group types, named as in ListGroups (Kafka: Group.GroupType). */
 export type GroupType = "classic" | "consumer";
 
 /**
  * A group of any type (Kafka: Group). The coordinator's shard stores groups of all types in one
- * map. Code for offsets, deletion and listing uses only this interface, while requests of members
- * are handled for each type separately.
+ * map. The code for offsets, deletion and listing uses only this interface, while members' requests
+ * are handled separately for each type.
  */
 export interface Group {
   readonly type: GroupType;
   readonly groupId: string;
   readonly state: string;
-  /** Protocol type of the members; null if the group never had members. */
+  /** Protocol type of the members; null if the group has never had members. */
   readonly protocolType: string | null;
   /** Members by id. */
   readonly members: ReadonlyMap<string, object>;

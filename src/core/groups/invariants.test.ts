@@ -38,7 +38,7 @@ test("assignments and committed offsets stay consistent despite failovers and fa
         case 4:
         case 5: {
           for (const one of members) if (random.chance(0.8)) one.join();
-          // Every member that was named as leader sends its own assignment.
+          // Every member that was chosen as leader sends its own assignment.
           const parts = Object.fromEntries(members.map(({ memberId }) => [memberId, `step ${step}`]));
           for (const one of members) {
             const { generation, memberId } = one;

@@ -1,7 +1,7 @@
 import { randomUuid, uuidToBytes } from "../base/uuid.js";
 import type { Random } from "../ports/random.js";
 
-/** Returns a new member id for a classic group, which consists of a name and a random UUID. */
+/** Returns a new member id for a classic group. The id consists of `name` and a random UUID. */
 export function newMemberId(name: string, random: Random): string {
   const bytes = new Uint8Array(16);
   uuidToBytes(randomUuid(random), bytes, 0);

@@ -58,7 +58,7 @@ test("a pending SyncGroup fails and its generation is lost when the coordinator 
   assert.equal(b.heartbeat(), "UNKNOWN_MEMBER_ID");
 });
 
-test("OffsetCommit and any later OffsetFetch get no response until the offset is replicated", () => {
+test("an OffsetCommit and any later OffsetFetch wait until the offset is replicated", () => {
   const lab = new GroupLab();
   lab.commit("s", "orders", { 0: 1 });
   lab.logs.autoCommits = false;
@@ -68,7 +68,7 @@ test("OffsetCommit and any later OffsetFetch get no response until the offset is
   assert.deepEqual(lab.committedOffsets("s"), { "orders-0": 2 });
 });
 
-test("an OffsetCommit that is not replicated within offsets.commit.timeout.ms returns an error", () => {
+test("an OffsetCommit fails if it is not replicated within offsets.commit.timeout.ms", () => {
   const lab = new GroupLab();
   lab.logs.autoCommits = false;
   let outcome = -1;
@@ -98,8 +98,8 @@ test("with too few in-sync replicas, offset commits and new assignments fail, bu
   assert.deepEqual(lab.committedOffsets("g"), { "orders-0": 1 });
   assert.deepEqual([a.heartbeat(), b.heartbeat()], ["NONE", "NONE"]);
   assert.equal(lab.deleteGroup("g"), "NON_EMPTY_GROUP");
-  // Members do not get an assignment that cannot be written to the log. The group rebalances until
-  // the write succeeds.
+  // Members do not receive an assignment that could not be written to the log. The group keeps
+  // rebalancing until the write succeeds.
   a.join();
   b.join();
   const syncB = b.sync();
@@ -171,7 +171,7 @@ test("a new coordinator does not return an uncommitted assignment, which could s
 
 /**
  * Returns two members whose coordinator has just moved. Their assignment is in the new
- * coordinator's log, but it is not committed yet.
+ * coordinator's log but is not committed yet.
  */
 function createTakenOverGroup(): { lab: GroupLab; a: LabMember; b: LabMember } {
   const lab = new GroupLab();
@@ -196,7 +196,7 @@ test("a SyncGroup fails if a new coordinator cannot commit the assignment in tim
   assert.equal(assignmentOf(lost), "NOT_COORDINATOR");
 });
 
-test("a rebalance interrupts a member that waits for its assignment to be committed", () => {
+test("a rebalance interrupts a member that is waiting for its assignment to be committed", () => {
   const { lab, a, b } = createTakenOverGroup();
   const sync = b.sync();
   a.join();
@@ -221,12 +221,12 @@ test("a static member's new id remains valid if it was written to the log but no
   const before = durableState(lab);
   lab.moveCoordinator();
   assert.deepEqual(durableState(lab), before);
-  // The member retries, and gets its assignment.
+  // The member retries and gets its assignment.
   assert.equal(errorOf(again.join()), "NONE");
   assert.equal(assignmentOf(again.sync()), "0");
 });
 
-test("a join that times out on a new group's first record leaves an empty group", () => {
+test("a JoinGroup that times out while writing a new group's first record leaves the group empty", () => {
   const lab = new GroupLab({ "group.initial.rebalance.delay.ms": "10000" });
   lab.logs.autoCommits = false;
   const a = lab.member("a", { version: 3 });
@@ -249,7 +249,7 @@ test("if the same broker leads the next epoch, pending requests continue to wait
   assert.equal(errorOf(join), "NONE");
 });
 
-test("the coordinator's state always equals the state after replaying its log", () => {
+test("the coordinator's state always matches a replay of its log", () => {
   for (let seed = 1; seed <= 30; seed++) {
     const lab = new GroupLab({
       "group.initial.rebalance.delay.ms": "0",

@@ -1,6 +1,6 @@
 import type { AccessControlEntryRecord } from "./records.js";
 
-// Ids in Apache Kafka's protocol. "Any" and "match" occur only in filters.
+// The ids below come from Apache Kafka's protocol. "Any" and "match" occur only in filters.
 
 /** Ids of Kafka's ResourceType. */
 export const AclResource = {
@@ -41,7 +41,7 @@ export const AclPermission = { any: 1, deny: 2, allow: 3 } as const;
 /** Name of the only resource of type cluster. */
 export const CLUSTER_NAME = "kafka-cluster";
 /**
- * Wildcard of ACLs. As the name of a literal resource, it matches every resource of its type; as a
+ * The ACL wildcard. As the name of a literal resource, it matches every resource of that type; as a
  * host, it matches every host.
  */
 export const ACL_WILDCARD = "*";
@@ -60,12 +60,12 @@ export interface AclFilter {
   readonly permissionType: number;
 }
 
-/** Returns whether `code` is one of these ids. */
+/** Returns whether `code` is one of the values in `ids`. */
 export function isKnownId(ids: Readonly<Record<string, number>>, code: number): boolean {
   return Object.values(ids).includes(code);
 }
 
-/** Returns the reason if the filter is invalid, otherwise null. */
+/** Returns why the filter is invalid, or null if it is valid. */
 export function filterError({ resourceType, patternType, operation, permissionType }: AclFilter): string | null {
   if (!isKnownId(AclResource, resourceType)) return `Invalid resource type ${resourceType} in the filter`;
   if (!isKnownId(AclPattern, patternType)) return `Invalid pattern type ${patternType} in the filter`;
@@ -73,7 +73,7 @@ export function filterError({ resourceType, patternType, operation, permissionTy
   return isKnownId(AclPermission, permissionType) ? null : `Invalid permission type ${permissionType} in the filter`;
 }
 
-/** Returns whether the filter selects an ACL. */
+/** Returns whether the filter matches the ACL. */
 export function selectsAcl(filter: AclFilter, acl: Acl): boolean {
   return (
     (filter.resourceType === AclResource.any || filter.resourceType === acl.resourceType) &&

@@ -2,10 +2,10 @@ import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { FINALIZED_AT_FORMAT, LATEST_METADATA_VERSION, METADATA_VERSION } from "./feature-levels.js";
 
 /**
- * Returns the first records of a cluster: `metadata.version`, then the features that a cluster of
- * that version starts with. `format` writes them to bootstrap.checkpoint, and the first active
- * controller copies them to the log. `overrides` contains feature levels that the user chose; level
- * 0 omits a feature.
+ * Returns a cluster's first records: `metadata.version`, followed by the initial features for that
+ * version. `format` writes them to bootstrap.checkpoint, and the first active controller copies
+ * them to the log. `overrides` contains feature levels that the user chose; level 0 omits a
+ * feature.
  */
 export function bootstrapRecords(
   metadataVersion: number = LATEST_METADATA_VERSION,

@@ -9,7 +9,7 @@ export type QuotaName =
   | "controller_mutation_rate"
   | "connection_creation_rate";
 
-/** Entity types of quotas. Quotas for an IP address cannot be combined with other entity types. */
+/** Entity types that quotas apply to. The "ip" type cannot be combined with the others. */
 export type QuotaEntityType = "user" | "client-id" | "ip";
 
 /** A quota that applies to a client. */
@@ -22,7 +22,10 @@ export interface ClientQuota {
   readonly sharedBy: string;
 }
 
-/** Returns a key for an entity's quotas that does not depend on the order of the entity's parts. */
+/**
+ * Returns the key of an entity's quotas. The key does not depend on the order of the entity's
+ * parts.
+ */
 export function clientQuotaKey(entity: ClientQuotaImage["entity"]): string {
   return entity
     .map((part) => JSON.stringify([part.entityType, part.entityName]))

@@ -35,7 +35,10 @@ import { MetadataLoader } from "./loader.js";
 
 const CLUSTER_ID = "4L6g3nShT-eMCtK--X86sw";
 
-/** Ports with a clock that the test advances. Only the ports that the controller uses exist. */
+/**
+ * Ports with a clock that the test advances. Only the ports that the controller uses are
+ * implemented.
+ */
 export class TestPorts {
   nowMs = 1_000_000;
   stalled = 0;
@@ -274,8 +277,8 @@ export class TestCluster {
   }
 
   /**
-   * Creates a topic whose partitions have these replicas. The first replica of each partition is
-   * the leader.
+   * Creates a topic with the given replica assignments. The first replica of each partition is the
+   * leader.
    */
   createTopicWithReplicas(name: string, ...assignments: number[][]): Uuid {
     const reply = this.createTopic(name, {
@@ -416,7 +419,7 @@ interface ConfigReply {
   errorMessage: string | null;
 }
 
-/** Returns a UUID that is easy to recognize: `kind` followed by the number. */
+/** Returns an easily recognized UUID that consists of `kind` followed by `n`. */
 export function testUuid(kind: string, n: number): Uuid {
   return `${`${kind}-${n}-`.padEnd(21, "x")}A`;
 }

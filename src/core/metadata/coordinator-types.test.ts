@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { brokerConfigOf } from "../config/testing/broker-config.js";
 import { COORDINATOR_TYPES, internalTopicSpec, isInternalTopic } from "./coordinator-types.js";
 
-test("the partition of a group or transactional id is computed with Java's string hash", () => {
-  // Java's String.hashCode of the keys: 0, 97, −2147483648, 98629247, 158455506 and 834036210.
+test("group ids and transactional ids are mapped to partitions with Java's string hash", () => {
+  // Java's String.hashCode values for these keys are 0, 97, −2147483648, 98629247, 158455506 and
+  // 834036210.
   for (const type of COORDINATOR_TYPES) {
     assert.equal(type.partitionOf("", 50), 0);
     assert.equal(type.partitionOf("a", 50), 47);

@@ -15,7 +15,7 @@ export interface InternalTopicSpec {
 export interface CoordinatorType {
   /** Id of the type in FindCoordinator (Kafka: CoordinatorType). */
   readonly keyType: number;
-  /** Name of what the coordinator manages, for error messages. */
+  /** Name for the kind of entity that the coordinator manages, used in error messages. */
   readonly subject: string;
   readonly topic: string;
   /** Whether brokers support this coordinator. If not, FindCoordinator fails. */
@@ -82,8 +82,8 @@ const SHARE_COORDINATOR: CoordinatorType = {
 };
 
 /**
- * All types of coordinators. FindCoordinator, the creation of internal topics, and the rule that
- * clients cannot write to these topics are based on this list.
+ * All coordinator types. This list drives FindCoordinator, the creation of internal topics, and the
+ * rule that clients cannot write to those topics.
  */
 export const COORDINATOR_TYPES: readonly CoordinatorType[] = [
   GROUP_COORDINATOR,
@@ -94,8 +94,8 @@ export const COORDINATOR_TYPES: readonly CoordinatorType[] = [
 const BY_TOPIC: ReadonlyMap<string, CoordinatorType> = new Map(COORDINATOR_TYPES.map((type) => [type.topic, type]));
 
 /**
- * Returns whether the topic is internal, so that clients may read it but not write to it (Kafka:
- * Topic.isInternal).
+ * Returns whether the topic is internal (Kafka: Topic.isInternal). Clients may read internal topics
+ * but not write to them.
  */
 export function isInternalTopic(name: string): boolean {
   return BY_TOPIC.has(name);

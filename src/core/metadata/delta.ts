@@ -56,8 +56,8 @@ export class MetadataDelta {
   }
 
   /**
-   * Applies a record. A record that contradicts the current state means that the log is damaged, so
-   * it fails an assertion and stops the node.
+   * Applies a record. If the record contradicts the current state, the log must be corrupt, so an
+   * assertion fails and stops the node.
    */
   replay(record: MetadataRecord): void {
     switch (record.kind) {

@@ -28,7 +28,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, VersionRange> = new Map([
 /**
  * Features that `format` finalizes in addition to `metadata.version`. `minMetadataVersion` is the
  * lowest `metadata.version` that includes the level. Kafka also finalizes share.version (28) and
- * streams.version (29), but Holdfast finalizes a feature only once it supports it.
+ * streams.version (29), but Holdfast finalizes only the features that it supports.
  */
 export const FINALIZED_AT_FORMAT: readonly { name: string; level: number; minMetadataVersion: number }[] = [
   { name: ELR_VERSION, level: 1, minMetadataVersion: 26 },

@@ -5,7 +5,7 @@ import { brokerConfigOf } from "../config/testing/broker-config.js";
 import { ConfigResource, ConfigsImage, configKey, emptyImage } from "./image.js";
 import { ImageConfigs } from "./image-configs.js";
 
-test("a coordinator's topic is compacted even if it was created as an ordinary topic, unless it is configured otherwise", () => {
+test("a coordinator's topic is compacted by default even if it was created as an ordinary topic", () => {
   const configs = new ImageConfigs(brokerConfigOf());
   const policyOf = (topic: string, overrides: Record<string, string>) => {
     const own = new Map(Object.entries(overrides));

@@ -116,7 +116,7 @@ function replayLog(c: TestCluster): MetadataImage {
   return delta.apply(c.image.offset, c.image.epoch);
 }
 
-/** Compares the controller's state with an image. */
+/** Asserts that the controller's state matches `image`. */
 function assertStateIs(c: TestCluster, image: MetadataImage): void {
   const { state } = c.controller;
   assert.ok(state !== null);
@@ -191,7 +191,7 @@ test("the image, the replayed log, the controller state and the snapshot match a
   assert.ok(changes > 5000, `only ${changes} records in total`);
 });
 
-test("uncommitted records of a failed leader do not appear in the image", () => {
+test("a failed leader's uncommitted records do not appear in the image", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const c = new TestCluster({ seed });
     const random = new SeededRandom(seed * 104_729);
@@ -315,7 +315,7 @@ test("a delta lists the topics, brokers, configs and features that changed", () 
   assert.equal([...seen[3].topics.changed.values()][0].isNew, true);
 });
 
-test("among 10,000 partitions, fencing a broker only updates the partitions of that broker", () => {
+test("fencing a broker in a cluster with 10,000 partitions updates only that broker's partitions", () => {
   const c = new TestCluster();
   for (let id = 1; id <= 30; id++) c.join(id);
   for (let i = 0; i < 1000; i++) c.createTopic(`topic-${i}`, { numPartitions: 10 });

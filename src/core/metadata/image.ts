@@ -39,7 +39,7 @@ export interface FeaturesImage {
    */
   readonly finalized: ReadonlyMap<string, number>;
   /**
-   * Level of `kraft.version`, which comes from control records of the log instead of feature
+   * Level of `kraft.version`, which comes from the log's control records rather than from feature
    * records.
    */
   readonly kraftVersion: number;
@@ -118,7 +118,7 @@ export type LeaderRecoveryState = 0 | 1;
 /** State of one partition (Kafka: PartitionRegistration). */
 export interface PartitionImage {
   readonly index: number;
-  /** Broker ids of the replicas, in order of preference as leader. */
+  /** Broker ids of the replicas, in order of leader preference. */
   readonly replicas: readonly number[];
   /** Log directory of each replica, in the order of `replicas`. */
   readonly directories: readonly Uuid[];

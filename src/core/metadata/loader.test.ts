@@ -37,7 +37,7 @@ test("each batch creates one image, which is published once", () => {
   assert.deepEqual(names(loader), ["a", "b", "c"]);
 });
 
-test("the changes of a metadata transaction in several batches become visible together", () => {
+test("the changes in a metadata transaction that spans several batches become visible together", () => {
   const loader = new MetadataLoader();
   const append = appenderFor(loader);
   append(topic("a"), begin, topic("b"));

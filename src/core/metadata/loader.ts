@@ -31,9 +31,9 @@ export interface MetadataPublisher {
 }
 
 /**
- * Creates a new image from each committed batch (Kafka: MetadataLoader). The changes of a metadata
- * transaction (KIP-868) become visible together when the transaction ends, or never if it is
- * aborted.
+ * Creates a new image from each committed batch (Kafka: MetadataLoader). The changes in a metadata
+ * transaction (KIP-868) become visible together when the transaction ends, and are discarded if it
+ * is aborted.
  */
 export class MetadataLoader {
   private current: MetadataImage;

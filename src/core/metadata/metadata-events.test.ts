@@ -23,7 +23,8 @@ function createWatchedCluster(): { c: TestCluster; seen: string[] } {
 }
 
 /**
- * Restarts a broker after a clean shutdown, which it proves by registering with its previous epoch.
+ * Restarts a broker after a clean shutdown. The broker proves that the shutdown was clean by
+ * registering with its previous epoch.
  */
 function restartCleanly(c: TestCluster, id: number): void {
   const previousBrokerEpoch = c.image.cluster.brokers.get(id)?.epoch ?? -1;
@@ -35,7 +36,7 @@ function kill(c: TestCluster, ...ids: number[]): void {
   c.commit();
 }
 
-test("events report the cause of a broker's fencing, the new leader and the new ISR", () => {
+test("events report why a broker was fenced, along with the new leader and ISR", () => {
   const { c, seen } = createWatchedCluster();
   c.createTopicWithReplicas("t", [1, 2]);
   kill(c, 1);
@@ -53,7 +54,7 @@ test("events report the cause of a broker's fencing, the new leader and the new 
   ]);
 });
 
-test("events report the new leader when a replica with all committed records returns to a partition without a leader", () => {
+test("events report the new leader when a replica with all committed records returns to a leaderless partition", () => {
   const { c, seen } = createWatchedCluster();
   c.createTopicWithReplicas("t", [1, 2]);
   kill(c, 1, 2);
@@ -76,7 +77,7 @@ test("events report the new leader when a replica with all committed records ret
   assert.deepEqual(seen, ["leader t 0 1 2/1: election of the preferred leader"]);
 });
 
-test("events report a follower that fell behind, and an unclean election", () => {
+test("events report lagging followers and unclean elections", () => {
   const { c, seen } = createWatchedCluster();
   c.createTopicWithReplicas("t", [1, 2]);
   seen.length = 0;

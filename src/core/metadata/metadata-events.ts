@@ -70,7 +70,7 @@ export class MetadataEvents implements MetadataPublisher {
     const isTopic = type === ConfigResource.topic;
     const changes: string[] = [];
     for (const [each, value] of after) {
-      // Only show the values of topic configs, because they contain no secrets.
+      // Show values only for topic configs, which contain no secrets.
       if (before.get(each) !== value) changes.push(isTopic ? `${each} was set to ${value}` : `${each} was set`);
     }
     for (const each of before.keys()) if (!after.has(each)) changes.push(`${each} was reset`);

@@ -10,10 +10,10 @@ export interface PartitionCauses {
 }
 
 /**
- * Derives the causes of a partition's change from committed records: which brokers were fenced,
- * shut down or returned in the same batch, and what else changed in the partition. Because only
- * committed records are used, every broker reports the same causes, not only the controller that
- * made the change.
+ * Derives the causes of a partition change from committed records: which brokers were fenced, shut
+ * down or returned in the same batch, and what else changed in the partition. Because only
+ * committed records are used, every broker can report the same causes as the controller that made
+ * the change.
  */
 export function causesOf(
   before: PartitionImage | undefined,

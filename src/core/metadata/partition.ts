@@ -2,9 +2,11 @@ import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, type Uuid } 
 import type { LeaderRecoveryState, PartitionImage } from "./image.js";
 import type { PartitionChangeRecord, PartitionRecord } from "./records.js";
 
-/** Value of `PartitionChangeRecord.leader` that keeps both the leader and the leader epoch. */
+/**
+ * Value of `PartitionChangeRecord.leader` that leaves the leader and the leader epoch unchanged.
+ */
 export const NO_LEADER_CHANGE = -2;
-/** Value of `PartitionChangeRecord.leaderRecoveryState` that keeps the state. */
+/** Value of `PartitionChangeRecord.leaderRecoveryState` that leaves the state unchanged. */
 export const NO_RECOVERY_CHANGE = -1;
 
 const NO_IDS: readonly never[] = [];
@@ -53,8 +55,8 @@ export function mergePartitionChange(before: PartitionImage, record: PartitionCh
 }
 
 /**
- * Returns a partition's state after a ClearElrRecord, which increments the partition epoch like
- * every change.
+ * Returns a partition's state after a ClearElrRecord. Like any other change, this increments the
+ * partition epoch.
  */
 export function withoutElr(before: PartitionImage): PartitionImage {
   return { ...before, elr: NO_IDS, lastKnownElr: NO_IDS, partitionEpoch: before.partitionEpoch + 1 };
@@ -73,7 +75,7 @@ export function isReassigning(partition: PartitionImage): boolean {
   return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
-/** Returns whether the id is reserved rather than the id of a real directory. */
+/** Returns whether the id is reserved and so does not identify a real directory. */
 export function isReservedDirectory(id: Uuid): boolean {
   return id === DIRECTORY_MIGRATING || id === DIRECTORY_UNASSIGNED || id === DIRECTORY_LOST;
 }

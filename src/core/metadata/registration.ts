@@ -63,8 +63,8 @@ export function hasUncordonedDirectory(broker: BrokerRegistration): boolean {
 }
 
 /**
- * Returns the directory of a new replica. This is the broker's only directory, or "unassigned" if
- * the broker has several and must choose one.
+ * Returns the directory for a new replica: the broker's only directory, or "unassigned" if the
+ * broker has several and must choose one.
  */
 export function defaultDirectory(broker: BrokerRegistration | undefined): Uuid {
   if (broker === undefined) return DIRECTORY_UNASSIGNED;

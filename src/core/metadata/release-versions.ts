@@ -18,8 +18,8 @@ const RELEASES: ReadonlyMap<string, { readonly first: number; readonly count: nu
   ]);
 
 /**
- * Returns the level of metadata.version for a version such as `4.2`, `4.2.1` or `4.2-IV0`, like
- * Apache Kafka. Returns null if the version is unknown.
+ * Returns the metadata.version level for a version such as `4.2`, `4.2.1` or `4.2-IV0`, following
+ * Apache Kafka's rules. Returns null if the version is unknown.
  */
 export function parseMetadataVersion(version: string): number | null {
   const match = /^(\d+\.\d+)(?:-IV(\d+)|(?:\.\d+)*)$/.exec(version);
@@ -32,8 +32,8 @@ export function parseMetadataVersion(version: string): number | null {
 }
 
 /**
- * Returns the name of a level of metadata.version, such as `4.2-IV0`, or null if no known release
- * has that level.
+ * Returns the name of a metadata.version level, such as `4.2-IV0`, or null if no known release has
+ * that level.
  */
 export function metadataVersionName(level: number): string | null {
   for (const [release, { first, count, firstIv }] of RELEASES)

@@ -4,11 +4,10 @@ import { type MetadataImage, NO_LEADER } from "./image.js";
 import { snapshotRecords } from "./snapshot.js";
 
 /**
- * Remembers a cluster's highest leader epochs and producer ids when the cluster is restored to an
- * earlier state. A restored cluster must continue above these values. Clients that stay connected
- * ignore lower leader epochs. If a producer id were allocated again, the records of one producer
- * could be mistaken for retries of another producer's records and acknowledged without being
- * written.
+ * Remembers a cluster's highest leader epochs and producer id when the cluster is restored to an
+ * earlier state. The restored cluster must continue above these values, because clients that stay
+ * connected ignore lower leader epochs. Also, if a producer id were reused, one producer's records
+ * could be mistaken for another's retries and acknowledged without being written.
  */
 export class MetadataFloors {
   /** Highest leader epochs by topic id and partition. */

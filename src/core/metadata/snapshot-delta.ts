@@ -6,8 +6,8 @@ import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
 
 /**
  * Returns the delta from the image `before` to a snapshot's image `loaded`. This is needed when a
- * node has fallen so far behind that the log no longer contains its offset. The delta contains
- * exactly the changes, including deletions.
+ * node has fallen so far behind that the log no longer contains its offset. The delta contains only
+ * the actual changes, including deletions.
  */
 export function deltaToSnapshot(before: MetadataImage, loaded: MetadataImage): MetadataDelta {
   const delta = new MetadataDelta(before);

@@ -55,7 +55,7 @@ export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecord
 }
 
 /**
- * Returns the image that a snapshot contains. `offset` and `epoch` belong to the snapshot's last
+ * Returns the image stored in a snapshot. `offset` and `epoch` are those of the snapshot's last
  * record.
  */
 export function imageFromSnapshot(records: Iterable<MetadataRecord>, offset: number, epoch: number): MetadataImage {

@@ -3,9 +3,7 @@ export const METADATA_TOPIC = "__cluster_metadata";
 
 const NAME_MAX = 249;
 
-/**
- * Returns the reason if `name` is not a valid topic name, otherwise null (Kafka: Topic.validate).
- */
+/** Returns why `name` is not a valid topic name, or null if it is valid (Kafka: Topic.validate). */
 export function topicNameError(name: string): string | null {
   const reason = nameProblem(name);
   return reason === null ? null : `Topic name is invalid: ${reason}`;

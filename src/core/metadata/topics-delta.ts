@@ -11,7 +11,7 @@ export interface TopicDelta {
   readonly name: string;
   /** Whether the topic was created since the previous image. */
   readonly isNew: boolean;
-  /** New and changed partitions by index, in their current state. */
+  /** Current state of the new and changed partitions, by index. */
   readonly changedPartitions: Map<number, PartitionImage>;
 }
 
@@ -20,8 +20,8 @@ export class TopicsDelta {
   readonly image: TopicsImage;
   readonly changed: Map<Uuid, TopicDelta>;
   /**
-   * Names of the deleted topics by id. Only contains topics of the previous image. A recreated
-   * topic has a new id.
+   * Names of the deleted topics, by id. Contains only topics that were in the previous image. A
+   * recreated topic has a new id.
    */
   readonly deleted: Map<Uuid, string>;
   /** Ids of the topics created since the previous image, by name. */

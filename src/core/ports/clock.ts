@@ -1,6 +1,9 @@
 /** A clock for measuring durations. */
 export interface MonotonicClock {
-  /** Milliseconds since an arbitrary start. Never decreases, and may have fractions. */
+  /**
+   * Returns the time in ms since an arbitrary starting point. The value never decreases and may be
+   * fractional.
+   */
   monotonicMs(): number;
 }
 
@@ -9,7 +12,7 @@ export interface MonotonicClock {
  * either direction.
  */
 export interface Clock extends MonotonicClock {
-  /** Milliseconds since 1970-01-01 UTC, an integer. */
+  /** Returns the time in whole milliseconds since 1970-01-01 UTC. */
   wallMs(): number;
   /**
    * Returns the part of `wallMs` that a test skipped, in ms. Liveness checks must ignore this time,
@@ -18,8 +21,8 @@ export interface Clock extends MonotonicClock {
   skippedMs(): number;
   /**
    * Converts a record's timestamp to this clock's time. If a test has skipped time, this clock is
-   * ahead of the clients' clocks, and their new records would seem old. Stored timestamps never
-   * change.
+   * ahead of the clients' clocks, so their new records would otherwise seem old. Stored timestamps
+   * never change.
    */
   clusterTimeOf(timestamp: number): number;
 }
@@ -39,18 +42,18 @@ export interface Timer {
 
 export interface Timers {
   /**
-   * Calls `task.onTimer()` once, at least `delayMs` later and never within this call. `delayMs`
-   * must not be negative.
+   * Calls `task.onTimer()` once, at least `delayMs` later and never synchronously. `delayMs` must
+   * not be negative.
    */
   schedule(delayMs: number, task: TimerTask): Timer;
 }
 
-/** Work to run at the end of a turn of the event loop, after the turn's input was handled. */
+/** Work to run at the end of a turn of the event loop, after the turn's input has been handled. */
 export interface TurnTask {
   onTurnEnd(): void;
 }
 
-/** The event loop. It can run work at the end of a turn, and measures its own stalls. */
+/** The event loop, which runs tasks at the end of a turn and measures its own stalls. */
 export interface Loop {
   /**
    * Calls `task.onTurnEnd()` once at the end of this turn, after handling the input that is ready

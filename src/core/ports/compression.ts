@@ -9,12 +9,13 @@ export interface Compression {
   /** Returns whether this build supports the codec. Call it before `compress` and `decompress`. */
   supports(codec: CodecId): boolean;
   /**
-   * Returns a gzip member, a raw snappy block, an lz4 frame (independent 64 KiB blocks, no content
-   * checksum) or a zstd frame. Without `level`, the codec's default applies.
+   * Compresses `bytes` into a gzip member, a raw snappy block, an lz4 frame (independent 64 KiB
+   * blocks, no content checksum) or a zstd frame. If `level` is omitted, the codec's default
+   * applies.
    */
   compress(codec: CodecId, bytes: Uint8Array, level?: number): Uint8Array;
   /**
-   * Reverses `compress`. Throws CompressionError if the data is damaged, would exceed `maxBytes`,
+   * Reverses `compress`. Throws CompressionError if the data is corrupt, would exceed `maxBytes`,
    * or needs more memory than is available.
    */
   decompress(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array;

@@ -1,4 +1,4 @@
-/** Checksums that are native on a server and plain JavaScript elsewhere. */
+/** Checksum functions, implemented natively on a server and in plain JavaScript elsewhere. */
 export interface Digest {
   /** Returns the CRC-32C (Castagnoli) of `bytes[start, end)` as an unsigned number. */
   crc32c(bytes: Uint8Array, start: number, end: number): number;

@@ -11,13 +11,14 @@ export interface Disk {
   /** Returns the entries of a directory, sorted by name. */
   list(directory: string): DirectoryEntry[];
   exists(path: string): boolean;
-  /** Creates the directory and its parents. Does nothing if it exists. */
+  /** Creates the directory and its parents. Does nothing if the directory already exists. */
   makeDirectory(path: string): void;
   rename(from: string, to: string): void;
   /** Removes a file. Does nothing if it is missing. */
   remove(path: string): void;
   /**
-   * Removes a directory with everything in it, over several turns. Does nothing if it is missing.
+   * Removes a directory recursively, over several turns of the event loop. Does nothing if the
+   * directory is missing.
    */
   removeTree(path: string, completion: DiskCompletion): void;
   /** Reads a whole file, which must be small. */
@@ -30,8 +31,8 @@ export interface Disk {
   /** Like `writeFileAtomically`, but synchronous. Only for startup and shutdown. */
   writeFileAtomicallySync(path: string, bytes: Uint8Array): void;
   /**
-   * Opens a file for reading and writing. If it is missing, creates it if `create` is true,
-   * otherwise throws DiskError `ENOENT`.
+   * Opens a file for reading and writing. A missing file is created if `create` is true; otherwise,
+   * this throws DiskError `ENOENT`.
    */
   open(path: string, create: boolean): DiskFile;
   /**
@@ -41,18 +42,18 @@ export interface Disk {
   readonly maxIdleFiles: number;
   /**
    * Registers `closeOne`, which is called when a file cannot be opened because too many are open.
-   * It must close one file that was kept open, or return false if there is none.
+   * The callback must close one idle file, or return false if there is none.
    */
   onShortage(closeOne: () => boolean): void;
   syncDirectory(path: string, completion: DiskCompletion): void;
   /** Like `syncDirectory`, but synchronous. Only for startup. */
   syncDirectorySync(path: string): void;
   /**
-   * Locks a directory for this process with a file `.lock` in it. Throws DiskError `ELOCKED` if
-   * another process has the lock.
+   * Locks a directory for this process, using a `.lock` file. Throws DiskError `ELOCKED` if another
+   * process holds the lock.
    */
   lock(directory: string): DiskLock;
-  /** Returns the space on the directory's file system, or null if it is unknown. */
+  /** Returns the total and usable space on the directory's file system, or null if unknown. */
   space(directory: string): DiskSpace | null;
   /**
    * Returns the id of the operating system's current boot. As long as the id is unchanged, no
@@ -96,13 +97,13 @@ export interface DiskFile {
   /** Reads up to `into.length` bytes, starting at `position`. */
   read(position: number, into: Uint8Array, completion: DiskReadCompletion): void;
   /**
-   * Writes all chunks in order, starting at `position`. The chunks must not change until
-   * completion. After a short write, which is an error, the file's content is unknown.
+   * Writes all chunks in order, starting at `position`. The chunks must not change until the write
+   * completes. A short write is an error and leaves the file's content unknown.
    */
   write(position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): void;
   /**
    * Syncs the file's data to disk (fdatasync). Never retry after an error, because the operating
-   * system may have marked pages as clean although their data is lost.
+   * system may have marked pages as clean even though their data was lost.
    */
   sync(completion: DiskCompletion): void;
   /** Closes the file. Pending operations still complete. */
@@ -121,8 +122,8 @@ export interface DiskReadCompletion {
 }
 
 /**
- * An error of a disk operation. `code` is the operating system's error code, such as `ENOSPC`,
- * `EIO`, `ENOENT`, `EACCES` or `EROFS`, or `ELOCKED` (see `Disk.lock`).
+ * An error from a disk operation. `code` is either `ELOCKED` (see `Disk.lock`) or the operating
+ * system's error code, such as `ENOSPC`, `EIO`, `ENOENT`, `EACCES` or `EROFS`.
  */
 export class DiskError extends Error {
   readonly code: string;

@@ -1,6 +1,6 @@
 /**
- * A structured log. `message` is a fixed sentence, and `fields` contains the variable parts, such
- * as broker, topic, partition and epoch.
+ * A structured logger. `message` is a fixed sentence, and `fields` contains the variable parts,
+ * such as broker, topic, partition and epoch.
  */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;

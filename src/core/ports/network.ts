@@ -25,11 +25,14 @@ export interface NetworkListener {
 export interface ListenHandler {
   onListening(port: number): void;
   onListenError(error: NetworkError): void;
-  /** Called when a client has connected to a listener with TLS, before its handshake. */
+  /** Called when a client has connected to a TLS listener, before the handshake. */
   onHandshakeStarted?(handshake: Handshake): void;
-  /** Called once for each handshake, however it ends, and before `onAccept` if it succeeds. */
+  /**
+   * Called once when a handshake ends, whatever the outcome. After a successful handshake, this
+   * call comes before `onAccept`.
+   */
   onHandshakeEnded?(handshake: Handshake): void;
-  /** Called when a client failed the TLS handshake. Its connection is closed. */
+  /** Called when a client fails the TLS handshake. The connection is closed. */
   onHandshakeFailed?(remoteAddress: string, error: NetworkError): void;
   /**
    * Called for a new connection. Returns the handler for its events. The handler's `onOpen` is not
@@ -38,7 +41,7 @@ export interface ListenHandler {
   onAccept(connection: Connection): ConnectionHandler;
 }
 
-/** A client's connection whose TLS handshake is not complete. */
+/** A client connection whose TLS handshake is still in progress. */
 export interface Handshake {
   readonly remoteAddress: string;
   /** Closes the connection, unless the handshake has ended. */
@@ -47,7 +50,10 @@ export interface Handshake {
 
 export interface ConnectionHandler {
   onOpen(): void;
-  /** Receives bytes. The receiver owns them until it returns them with `Connection.recycle`. */
+  /**
+   * Called with received bytes. The receiver owns them until it releases them with
+   * `Connection.recycle`.
+   */
   onData(bytes: Uint8Array): void;
   /** Called when `bufferedBytes` has fallen back to 0 after exceeding the network's threshold. */
   onDrain(): void;
@@ -72,7 +78,7 @@ export interface Connection {
    * All data of one turn is sent together.
    */
   send(chunks: readonly Uint8Array[]): void;
-  /** Number of bytes passed to `send` that are not sent yet. */
+  /** Number of bytes that were passed to `send` but have not been sent yet. */
   readonly bufferedBytes: number;
   pause(): void;
   resume(): void;
@@ -94,8 +100,8 @@ export interface Connection {
 }
 
 /**
- * An error of a connection or listener. `code` is the operating system's error code, such as
- * `ECONNRESET`, `ETIMEDOUT` or `EADDRINUSE`. `ECONNREFUSED` proves that nothing listens on the
+ * An error from a connection or listener. `code` is the operating system's error code, such as
+ * `ECONNRESET`, `ETIMEDOUT` or `EADDRINUSE`. `ECONNREFUSED` proves that nothing is listening on the
  * port.
  */
 export class NetworkError extends Error {

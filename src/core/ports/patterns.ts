@@ -5,10 +5,10 @@ export interface Pattern {
 }
 
 /**
- * Compiles regular expressions from clients, in RE2's syntax. Matching takes time proportional to
- * the text's length, so that no client can block the broker.
+ * Compiles clients' regular expressions, which use RE2 syntax. Matching time is linear in the
+ * length of the text, so no client can block the broker.
  */
 export interface Patterns {
-  /** Returns the compiled expression. If it is invalid, returns the reason. */
+  /** Returns the compiled expression, or the reason why it is invalid. */
   compile(expression: string): Pattern | string;
 }

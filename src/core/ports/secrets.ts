@@ -1,7 +1,10 @@
 /** Hash functions that SCRAM uses. */
 export type HashName = "sha256" | "sha512";
 
-/** Cryptography for authentication. Native on a server and plain JavaScript elsewhere. */
+/**
+ * Cryptographic functions for authentication, implemented natively on a server and in plain
+ * JavaScript elsewhere.
+ */
 export interface Secrets {
   hash(name: HashName, bytes: Uint8Array): Uint8Array;
   hmac(name: HashName, key: Uint8Array, bytes: Uint8Array): Uint8Array;

@@ -1,4 +1,7 @@
-/** The key and trust stores of a node's TLS listeners, which can be replaced while it runs. */
+/**
+ * The key stores and trust stores of a node's TLS listeners. They can be replaced while the node is
+ * running.
+ */
 export interface TlsStores {
   /**
    * Returns the reason why the node cannot use the stores that these dynamic configs specify, or

@@ -4,8 +4,8 @@
  */
 export interface Worker {
   /**
-   * Returns whether a job should run on the worker. `load` is the job's size, where 1 is the most
-   * that one turn of the event loop should do.
+   * Returns whether a job should run on the worker. `load` is the job's relative size, where 1 is
+   * the most work that one turn of the event loop should do.
    */
   takes(load: number): boolean;
   /** Allocates memory that jobs use in place instead of copying it. */
@@ -35,8 +35,8 @@ export interface WorkerResult {
 
 export interface WorkerCompletion {
   /**
-   * Called when the job is done. `result` is null if the job was lost, because memory ran out or
-   * the thread died. `failure` is then the reason.
+   * Called when the job is done. If the job was lost because memory ran out or the thread died,
+   * `result` is null and `failure` gives the reason.
    */
   onWorkerDone(result: WorkerResult | null, failure: string): void;
 }

@@ -138,7 +138,7 @@ import { type Input, type Schema, type Value, versionRange } from "./schema.js";
 export type ListenerKind = "broker" | "controller";
 
 /**
- * An API of the protocol: its request and response, and the versions released in Apache Kafka
+ * A protocol API: its request and response schemas, and the versions released in Apache Kafka
  * 4.3.1.
  */
 export interface Api<Request extends Schema = Schema, Response extends Schema = Schema> {
@@ -160,23 +160,23 @@ export interface Api<Request extends Schema = Schema, Response extends Schema = 
   readonly flexibleFrom: number;
   /** Types of listeners that serve the API. */
   readonly listeners: readonly ListenerKind[];
-  /** Returns the version of the request header: 2 for flexible versions, otherwise 1. */
+  /** Returns the request header version: 2 for flexible versions, and 1 otherwise. */
   requestHeaderVersion(version: number): number;
   /**
-   * Returns the version of the response header: 1 for flexible versions, otherwise 0. It is always
-   * 0 for ApiVersions, because the client does not know yet which versions the broker supports
+   * Returns the response header version: 1 for flexible versions, and 0 otherwise. It is always 0
+   * for ApiVersions, because the client does not yet know which versions the broker supports
    * (KIP-511).
    */
   responseHeaderVersion(version: number): number;
 }
 
-/** A request of this API to encode. */
+/** A request for this API, in the form that the encoder accepts. */
 export type RequestOf<A extends Api> = Input<A["request"]>;
-/** A decoded response of this API. */
+/** A decoded response for this API. */
 export type ResponseOf<A extends Api> = Value<A["response"]>;
 
 interface ApiOptions {
-  /** Whether the highest version of the messages is unreleased. */
+  /** Whether the API's highest version is unreleased. */
   readonly latestUnstable?: boolean;
   readonly minVersionAdvertised?: number;
 }

@@ -56,7 +56,7 @@ test("a message is decoded correctly at any position in a buffer", () => {
   }
 });
 
-test("omitted fields have their defaults", () => {
+test("omitted fields take their default values", () => {
   for (const schema of ALL_SCHEMAS) {
     for (const version of versionsOf(schema)) {
       if (hasRequiredField(schema, version)) continue;
@@ -68,8 +68,8 @@ test("omitted fields have their defaults", () => {
 });
 
 /**
- * Returns whether the message has a field whose default is null although this version does not
- * allow null. The value of such a field must be specified.
+ * Returns whether the message has a field that defaults to null but is not nullable in this
+ * version. Such a field must be set explicitly.
  */
 function hasRequiredField(schema: Schema, version: number): boolean {
   try {
@@ -94,7 +94,7 @@ test("the concatenated chunks from `encodeChunks` equal the message from `encode
   }
 });
 
-test("records are encoded as views, without a copy", () => {
+test("records are encoded as views instead of being copied", () => {
   const records = [new Uint8Array([1, 2]), new Uint8Array([3])];
   const value = { responses: [{ topic: "t", partitions: [{ records }] }] };
   const chunks = encodeChunks(FetchResponse, 12, value);
@@ -104,7 +104,7 @@ test("records are encoded as views, without a copy", () => {
   assert.deepEqual(Buffer.from(decoded.responses[0].partitions[0].records!), Buffer.from([1, 2, 3]));
 });
 
-test("for any bytes, the compiled and the interpreted decoder return the same value or both throw ProtocolError", () => {
+test("the compiled and interpreted decoders agree on any input, including invalid input", () => {
   const random = new SeededRandom(4);
   for (const schema of ALL_SCHEMAS) {
     for (const version of versionsOf(schema)) {
@@ -137,7 +137,7 @@ function outcome(run: () => unknown): unknown {
   }
 }
 
-test("an element count that exceeds the message is rejected without allocating memory", () => {
+test("an element count too large for the message is rejected without allocating memory", () => {
   const schema = message("Many", "0-1", "1+", { numbers: array("0+").of("int32"), names: array("0+").of("string") });
   const before = process.memoryUsage().arrayBuffers;
   for (const bytes of [
@@ -171,7 +171,7 @@ test("a value that the version cannot represent is an error, unless its field is
   assert.doesNotThrow(() => encode(Sample, 0, { later: 7, hint: 9, tagged: "none" }));
 });
 
-test("a value of the wrong type or range fails an assertion", () => {
+test("a value that is out of range or of the wrong type fails an assertion", () => {
   for (const value of [
     { always: 0x8000 },
     { port: -1 },
@@ -186,7 +186,7 @@ test("a value of the wrong type or range fails an assertion", () => {
   }
 });
 
-test("an int64 beyond 2^53 is rejected, except the maximum", () => {
+test("an int64 beyond 2^53 is rejected unless it is the maximum int64 value", () => {
   const bytes = encode(Sample, 0, { big: INT64_MAX });
   assert.equal(decode(Sample, 0, bytes).big, INT64_MAX);
   for (const big of [Number.MAX_SAFE_INTEGER, Number.MIN_SAFE_INTEGER, -1, 2 ** 32, -(2 ** 32) - 1]) {

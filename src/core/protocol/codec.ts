@@ -18,9 +18,9 @@ interface Codec {
 }
 
 /**
- * Decodes one message from `bytes[at, end)`. Like Kafka, ignores any bytes that follow it. Byte
- * arrays in the result are views of `bytes`. Throws ProtocolError if the message is invalid. Never
- * allocates much more memory than the message's size, whatever lengths it contains.
+ * Decodes one message from `bytes[at, end)`. Like Kafka, ignores any trailing bytes. Byte arrays in
+ * the result are views of `bytes`. Throws ProtocolError if the message is invalid. Never allocates
+ * much more memory than the message's size, whatever lengths the message declares.
  */
 export function decode<S extends Schema>(
   schema: S,
@@ -32,7 +32,7 @@ export function decode<S extends Schema>(
   return decoderOf(schema, version)(bytes, at, end) as Value<S>;
 }
 
-/** Like `decode`, but throws ProtocolError if other bytes follow the message. */
+/** Like `decode`, but throws ProtocolError if there are trailing bytes. */
 export function decodeExact<S extends Schema>(
   schema: S,
   version: number,
@@ -48,16 +48,15 @@ export function decodeExact<S extends Schema>(
 }
 
 /**
- * The same function as `decode`, for callers that read the end of the message from `position.at`
- * afterwards.
+ * An alias of `decode` for callers that then read the message's end position from `position.at`.
  */
 const decodeAt: typeof decode = decode;
 
 /**
  * Encodes a message. Omitted fields get their defaults. Throws ProtocolError if this version cannot
- * represent a value: null in a field that is not nullable, a string of more than 32767 bytes, or a
- * value other than the default in a field that the version lacks, unless the field is ignorable.
- * Values of the wrong type or range fail an assertion.
+ * represent a value: null in a non-nullable field, a string longer than 32767 bytes, or a
+ * non-default value in a non-ignorable field that the version lacks. Values that are out of range
+ * or of the wrong type fail an assertion.
  */
 export function encode<S extends Schema>(schema: S, version: number, value: Input<S>): Uint8Array {
   const w = lendWriter();
@@ -66,9 +65,9 @@ export function encode<S extends Schema>(schema: S, version: number, value: Inpu
 }
 
 /**
- * Encodes a message that will be sent soon, as a list of chunks. Records are not copied, but become
- * separate chunks. The other chunks share a buffer with other messages, so copy them if you keep
- * them for a long time.
+ * Encodes a message as a list of chunks that will be sent soon. Records become separate chunks
+ * instead of being copied. The other chunks share a buffer with other messages, so copy them if you
+ * need to keep them for long.
  */
 export function encodeChunks<S extends Schema>(schema: S, version: number, value: Input<S>): Uint8Array[] {
   const w = lendChunkWriter();
@@ -114,8 +113,8 @@ export function takeCopy(w: Writer): Uint8Array {
 }
 
 /**
- * Size of the buffers into which messages are encoded one after another. The messages are sent as
- * views of these buffers, so that nothing is copied.
+ * Size of the buffers into which messages are encoded back to back. The messages are sent as views
+ * of these buffers, so nothing is copied.
  */
 const SLAB_BYTES = 64 * 1024;
 const MIN_SLAB_LEFT = 4 * 1024;

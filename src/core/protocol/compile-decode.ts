@@ -31,10 +31,7 @@ const HELPERS = {
   tooShortError,
 };
 
-/**
- * Maximum number of elements for which an array is allocated in advance. Longer arrays grow while
- * their elements are decoded.
- */
+/** Maximum length of a preallocated array. Longer arrays grow as their elements are decoded. */
 const MAX_PREALLOCATED_ELEMENTS = 1024;
 
 /**
@@ -80,8 +77,8 @@ function decodePlain(s: Source, layout: StructLayout, end: string, values: Map<F
 }
 
 /**
- * Returns the number of bytes that the bounds check before a field can include: its length, the
- * first byte of a varint, or the marker of a nullable struct.
+ * Returns how many leading bytes of a field the preceding bounds check can cover: the length
+ * prefix, the first byte of a varint, or the marker of a nullable struct.
  */
 function prefixBytes({ field, isNullable, isCompact }: FieldLayout): number {
   if (field.type === "struct") return isNullable ? 1 : 0;
@@ -165,7 +162,7 @@ function decodeVariable(s: Source, layout: FieldLayout, value: string, end: stri
   s.add("}");
 }
 
-/** Emits the declaration of the variable `length`. Its value is negative for null. */
+/** Emits the declaration of the variable `length`, which is negative if the field is null. */
 function decodeLength(
   s: Source,
   layout: { isCompact: boolean; path: string },

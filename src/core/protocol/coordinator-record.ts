@@ -5,8 +5,8 @@ import type { Input, Schema, Value } from "./schema.js";
 
 /**
  * A type of record in a coordinator's log (Kafka: CoordinatorRecordSerde). The key is the int16
- * type followed by a body that is not flexible. The value is the int16 version followed by a body.
- * A record without a value is a tombstone.
+ * type followed by a non-flexible body. The value is the int16 version followed by a body. A record
+ * without a value is a tombstone.
  */
 export interface CoordinatorRecordType<K extends Schema = Schema, V extends Schema = Schema> {
   readonly type: number;
@@ -53,7 +53,8 @@ export function decodeRecordKey<K extends Schema>(record: CoordinatorRecordType<
 }
 
 /**
- * Decodes the value of a record. Throws ProtocolError if its version is unknown or it is malformed.
+ * Decodes a record's value. Throws ProtocolError if the value is malformed or has an unknown
+ * version.
  */
 export function decodeRecordValue<V extends Schema>(
   record: CoordinatorRecordType<Schema, V>,

@@ -36,7 +36,7 @@ function codesIn(value: unknown): number[] {
   return Object.entries(value).flatMap(([name, each]) => (/errorCode$/i.test(name) ? [each as number] : codesIn(each)));
 }
 
-test("an error response contains the error code, for every client API and version", () => {
+test("an error response contains the error code in every version of every client API", () => {
   const silent: string[] = [];
   for (const api of Object.values(Apis)) {
     if (!api.listeners.includes("broker")) continue;
@@ -54,7 +54,7 @@ test("an error response contains the error code, for every client API and versio
   assert.deepEqual(silent, []);
 });
 
-test("a Produce error names the topic and partition", () => {
+test("a Produce error response identifies the topic and partition", () => {
   const body = { topicData: [{ name: "orders", partitionData: [{ index: 2 }] }] };
   const { responses } = errorResponse(Apis.Produce, 9, body, ErrorCode.NOT_LEADER_OR_FOLLOWER) as {
     responses: { name: string; partitionResponses: { index: number; errorCode: number }[] }[];
@@ -83,7 +83,7 @@ test("an error response is empty for an empty request, but not for a request for
   assert.match(JSON.stringify(all), /"errorCode":41/);
 });
 
-test("every requested element has an error, even if the response does not contain names", () => {
+test("every requested element gets an error, even if the response does not identify elements by name", () => {
   const creations = [{ resourceName: "a" }, { resourceName: "b" }];
   const { results } = errorResponse(Apis.CreateAcls, 3, { creations }, ErrorCode.SECURITY_DISABLED) as {
     results: object[];
@@ -91,7 +91,7 @@ test("every requested element has an error, even if the response does not contai
   assert.equal(results.length, 2);
 });
 
-test("an error response repeats names from the request, but not the requested values", () => {
+test("an error response echoes the names in the request but not the values", () => {
   const topics = [{ name: "a", numPartitions: 5, replicationFactor: 3 }];
   const response = errorResponse(Apis.CreateTopics, 7, { topics }, ErrorCode.NOT_CONTROLLER, null);
   assert.deepEqual(response, { topics: [{ name: "a", errorCode: 41, errorMessage: null, configs: [] }] });

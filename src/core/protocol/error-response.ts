@@ -40,9 +40,9 @@ interface ResponseError {
 
 /**
  * Returns a response with the same error for everything in the request (Kafka:
- * AbstractRequest.getErrorResponse). It is derived from the schemas. For each element in the
- * request's arrays, the response contains an element with the same name or index. Every `errorCode`
- * field contains the error, and the other fields have their defaults.
+ * AbstractRequest.getErrorResponse). The response is derived from the schemas. For each element in
+ * the request's arrays, it contains an element with the same name or index. Every `errorCode` field
+ * contains the error, and the other fields have their defaults.
  */
 export function errorResponse(
   api: Api,
@@ -52,7 +52,7 @@ export function errorResponse(
   message: string | null = errorMessage(code),
 ): object {
   const response = fillFields(api.response.fields, version, api.request.fields, body as Struct, { code, message });
-  // In a Fetch response, the top-level error code is about the fetch session. The partitions
+  // In a Fetch response, the top-level error code applies to the fetch session. The partitions
   // already contain the error.
   if (api.key === Apis.Fetch.key && (response["responses"] as readonly object[]).length > 0) response["errorCode"] = 0;
   return response;
@@ -75,7 +75,7 @@ function fillFields(
         ? mapElements(field, name, version, requestFields, requested, error)
         : [];
       // There is nothing to mirror if the request asks for all items or has no matching array. If
-      // only elements have an error code, return a single element with the error.
+      // the error code exists only at the element level, return a single element with the error.
       result[name] =
         mapped ?? (lacksErrorCode(fields, version) ? [fillFields(field.fields as Fields, version, {}, {}, error)] : []);
     }
@@ -146,10 +146,10 @@ function carriesError(fields: Fields | null, version: number): boolean {
 }
 
 /**
- * Returns the name of the request's array that matches an array of the response: the one whose
- * elements share the most field names with it. Arrays of plain values match only if no other array
- * does. If there is only one array of structs, it matches even without common names, because items
- * to be created may have no ids yet.
+ * Returns the name of the request array that matches a response array. The best match is the array
+ * whose elements share the most field names with the response's elements. Arrays of plain values
+ * match only if no other array does. If there is only one array of structs, it matches even without
+ * shared names, because items to be created may have no ids yet.
  */
 function findMatchingArray(fields: Fields, name: string, version: number, requestFields: Fields): string | null {
   let best: string | null = null;

@@ -1,6 +1,7 @@
 /**
- * The error codes of Apache Kafka 4.3.1 (Kafka: Errors). The messages are Holdfast's own. After an
- * error that `isRetriable` accepts, a client may refresh its metadata and resend the same request.
+ * The error codes of Apache Kafka 4.3.1 (Kafka: Errors). The messages are Holdfast's own. If
+ * `isRetriable` returns true for an error, a client may refresh its metadata and resend the same
+ * request.
  */
 export const ErrorCode = {
   UNKNOWN_SERVER_ERROR: -1,
@@ -140,7 +141,7 @@ export const ErrorCode = {
   SHARE_SESSION_LIMIT_REACHED: 133,
 } as const;
 
-/** An error code as a number. Newer peers may send codes that this release does not know. */
+/** An error code as a number. Newer peers may send codes that this release does not recognize. */
 export type ErrorCode = number;
 
 const MESSAGES: { readonly [name in keyof typeof ErrorCode]: string } = {
@@ -324,8 +325,8 @@ const NAMES: ReadonlyMap<ErrorCode, ErrorName> = new Map(
 );
 
 /**
- * Returns Kafka's name for an error code. The result for an unknown code is, for example,
- * `UNKNOWN_CODE_200`.
+ * Returns Kafka's name for an error code, or a name such as `UNKNOWN_CODE_200` if the code is
+ * unknown.
  */
 export function errorName(code: ErrorCode): string {
   return NAMES.get(code) ?? `UNKNOWN_CODE_${code}`;

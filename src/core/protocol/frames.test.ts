@@ -46,7 +46,7 @@ test("a response round-trips through encoding and decoding", () => {
   }
 });
 
-test("an ApiVersions response uses header version 0, and is decoded as version 0 if its error is UNSUPPORTED_VERSION", () => {
+test("an ApiVersions response uses header version 0, and an UNSUPPORTED_VERSION body is decoded as version 0", () => {
   assert.equal(Apis.ApiVersions.responseHeaderVersion(4), 0);
   const body = { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [{ apiKey: 18, minVersion: 0, maxVersion: 3 }] };
   const rejected = frameOf(encodeResponse(Apis.ApiVersions, 0, 9, body));
@@ -64,7 +64,7 @@ test("the header of a request with an unsupported version is decoded up to its c
   assert.deepEqual([apiKey, apiVersion, correlationId], [18, 99, 1234]);
 });
 
-test("a short request or an unknown API key throws ProtocolError", () => {
+test("decoding a truncated request or an unknown API key throws ProtocolError", () => {
   assert.throws(() => decodeRequestHeader(new Uint8Array(7)), ProtocolError);
   for (const key of [4, 999, -1]) {
     const bytes = new Uint8Array(20);
@@ -101,7 +101,7 @@ test("frames are returned complete and in order, however the stream is split", (
   }
 });
 
-test("a frame above the limit or with a negative length is rejected as soon as its length is read", () => {
+test("a frame length that is negative or above the limit is rejected as soon as it is read", () => {
   for (const length of [101, 0x7fffffff, -1]) {
     const reader = new FrameReader(100);
     const bytes = new Uint8Array(4);
@@ -111,7 +111,7 @@ test("a frame above the limit or with a negative length is rejected as soon as i
   }
 });
 
-test("encoding a message does not change earlier encoded messages", () => {
+test("encoding a message does not change previously encoded messages", () => {
   const first = encodeResponse(Apis.Heartbeat, 4, 1, { errorCode: 27 });
   const copy = Buffer.concat(first);
   for (let i = 0; i < 5000; i++) encodeResponse(Apis.Heartbeat, 4, 2, { errorCode: 3 });
@@ -130,7 +130,7 @@ test("a message that cannot be encoded does not affect the next message", () => 
   assert.equal(header.correlationId, 2);
 });
 
-test("Produce is advertised from version 0, other APIs from their lowest supported version", () => {
+test("Produce is advertised from version 0, and other APIs from their lowest supported version", () => {
   for (const api of Object.values(Apis)) {
     assert.equal(api.minVersionAdvertised, api.key === 0 ? 0 : api.minVersion);
     assert.equal(apiByKey(api.key), api);
@@ -138,7 +138,7 @@ test("Produce is advertised from version 0, other APIs from their lowest support
   assert.equal(Apis.InitProducerId.maxVersion, 5);
 });
 
-test("every error code has a name and a message, even an unknown code", () => {
+test("every error code, even an unknown one, has a name and a message", () => {
   for (const [name, code] of Object.entries(ErrorCode)) {
     assert.equal(errorName(code), name);
     assert.match(errorMessage(code), /^[A-Za-z].*\.$/);
@@ -149,7 +149,7 @@ test("every error code has a name and a message, even an unknown code", () => {
   assert.equal(isRetriable(ErrorCode.UNSUPPORTED_VERSION), false);
 });
 
-test("a frame received in several reads of one buffer is a view of that buffer", () => {
+test("a frame received in several reads into the same buffer is returned as a view of that buffer", () => {
   const buffer = new Uint8Array(1000);
   buffer[3] = 200;
   buffer[103] = 7;

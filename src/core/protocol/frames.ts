@@ -15,7 +15,7 @@ import { position } from "./wire.js";
 const LENGTH_BYTES = 4;
 
 /**
- * Encodes a request with its length and header. Returns chunks to send, in which records are not
+ * Encodes a request with its length prefix and header. Returns the chunks to send. Records are not
  * copied (see `encodeChunks`).
  */
 export function encodeRequest<A extends Api>(
@@ -30,7 +30,7 @@ export function encodeRequest<A extends Api>(
 }
 
 /**
- * Encodes a response with its length and header. Returns chunks to send, in which records are not
+ * Encodes a response with its length prefix and header. Returns the chunks to send. Records are not
  * copied (see `encodeChunks`).
  */
 export function encodeResponse<A extends Api>(
@@ -78,10 +78,10 @@ export interface DecodedRequestHeader {
 const MIN_HEADER_BYTES = 8;
 
 /**
- * Decodes the header of a request. `bytes` is the frame without its length. Throws ProtocolError if
+ * Decodes a request header. `bytes` is the frame without its length prefix. Throws ProtocolError if
  * the API is unknown. The caller must check whether the version is supported. If it is not,
- * `bodyAt` is meaningless. The response to ApiVersions is then UNSUPPORTED_VERSION in version 0
- * (KIP-511), and other requests close the connection.
+ * `bodyAt` is meaningless, and the caller must close the connection or, for ApiVersions, respond
+ * with UNSUPPORTED_VERSION in version 0 (KIP-511).
  */
 export function decodeRequestHeader(bytes: Uint8Array): DecodedRequestHeader {
   if (bytes.length < MIN_HEADER_BYTES) throw new ProtocolError("the request has fewer than 8 bytes");
@@ -95,7 +95,7 @@ export function decodeRequestHeader(bytes: Uint8Array): DecodedRequestHeader {
   return { apiKey, apiVersion, correlationId: header.correlationId, clientId: header.clientId, bodyAt: position.at };
 }
 
-/** Decodes a response. `bytes` is the frame without its length. */
+/** Decodes a response. `bytes` is the frame without its length prefix. */
 export function decodeResponse<A extends Api>(
   api: A,
   version: number,
@@ -118,11 +118,11 @@ function responseVersion(api: Api, version: number, bytes: Uint8Array, bodyAt: n
 }
 
 /**
- * Returns a message if the first four bytes show that the client uses another protocol, otherwise
- * null.
+ * Returns an error message if the first four bytes show that the client is using another protocol,
+ * or null otherwise.
  */
 function otherProtocolMessage(length: number): string | null {
-  // The bytes begin a TLS handshake, in any version of TLS.
+  // These bytes begin a handshake in every version of TLS.
   if (length >>> 16 === 0x1603) {
     return "the client uses TLS, but this listener is not encrypted; check the client's security.protocol and port";
   }
@@ -137,17 +137,17 @@ const SMALL_PIECE_BYTES = 4096;
 
 /** Reassembles frames from the data that arrives on a connection, however it is split. */
 export class FrameReader {
-  /** Maximum size of a frame without its length. */
+  /** Maximum size of a frame, excluding its length prefix. */
   maxBytes: number;
-  /** Received data that is not part of a returned frame. The first piece starts at `at`. */
+  /** Received data that has not been returned in a frame yet. The first piece starts at `at`. */
   private pieces: Uint8Array[];
   private at: number;
   private buffered: number;
   /** Length of the next frame; −1 until it is known. */
   private frameBytes: number;
   /**
-   * Buffer for the incoming frame, which contains `gatheredBytes` so far; null unless `gather` was
-   * called.
+   * Buffer for the incoming frame, with `gatheredBytes` bytes filled so far; null unless `gather`
+   * was called.
    */
   private gathered: Uint8Array | null;
   private gatheredBytes: number;
@@ -184,9 +184,10 @@ export class FrameReader {
   }
 
   /**
-   * Returns the next frame without its length, or null if it is incomplete. The frame is a view of
-   * the received data if it arrived in one piece, otherwise a new array. Throws ProtocolError if
-   * the length is negative or above `maxBytes`, before any memory is allocated for the frame.
+   * Returns the next frame without its length prefix, or null if the frame is incomplete. The frame
+   * is a view of the received data if it arrived in one piece, and a new array otherwise. If the
+   * length is negative or above `maxBytes`, throws ProtocolError before allocating any memory for
+   * the frame.
    */
   next(): Uint8Array | null {
     if (this.frameBytes < 0) {
@@ -222,18 +223,18 @@ export class FrameReader {
   }
 
   /**
-   * Length of the incoming frame; 0 if there is none. Only valid after `next` has returned null.
+   * Length of the incoming frame; 0 if there is none. Valid only after `next` has returned null.
    */
   get unfinishedBytes(): number {
     return Math.max(0, this.frameBytes);
   }
 
-  /** Number of bytes of the incomplete frame that have arrived. */
+  /** Number of bytes received so far for the incomplete frame. */
   get arrivedBytes(): number {
     return this.gathered === null ? this.buffered : this.gatheredBytes;
   }
 
-  /** API key of the incomplete request; −1 if it has not arrived yet. */
+  /** API key of the incomplete request; −1 if the key has not arrived yet. */
   get unfinishedApiKey(): number {
     const [first, second] = this.pieces;
     const left = first === undefined ? 0 : first.length - this.at;
@@ -258,8 +259,7 @@ export class FrameReader {
   }
 
   /**
-   * Discards all received data. Returns the buffer that `gather` has created, or null if there is
-   * none.
+   * Discards all received data. Returns the buffer that `gather` created, or null if there is none.
    */
   clear(): Uint8Array | null {
     const { gathered } = this;
@@ -271,7 +271,10 @@ export class FrameReader {
     return gathered;
   }
 
-  /** Copies as many of `bytes` into `frame` as it still needs. Returns the remaining bytes. */
+  /**
+   * Copies from `bytes` into `frame` until the frame is full or `bytes` runs out. Returns the
+   * remaining bytes.
+   */
   private fill(frame: Uint8Array, bytes: Uint8Array): Uint8Array {
     const missing = frame.length - this.gatheredBytes;
     const part = bytes.length <= missing ? bytes : bytes.subarray(0, missing);
@@ -322,8 +325,8 @@ export class FrameReader {
 }
 
 /**
- * Returns a view of both arrays if the second directly follows the first in the same buffer,
- * otherwise null.
+ * Returns a single view that spans both arrays, or null if they are not adjacent in the same
+ * buffer.
  */
 function joinAdjacent(first: Uint8Array, second: Uint8Array): Uint8Array | null {
   const { buffer, byteOffset, length } = first;

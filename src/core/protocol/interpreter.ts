@@ -211,7 +211,7 @@ function encodeStruct(layout: StructLayout, value: Struct, w: Writer): void {
   const tagged = layout.tagged.filter((each) => !isDefault(each.field, value[each.name]));
   encodeUvarint(w, tagged.length);
   for (const each of tagged) {
-    // Encode the field separately first, because its size must be written before it.
+    // Encode the field into a separate buffer, because its size must be written first.
     const payload = new Writer(64);
     encodeField(each, value[each.name], payload);
     encodeUvarint(w, each.field.tag);

@@ -23,9 +23,9 @@ export interface FieldLayout {
 export interface StructLayout {
   /** All fields, in the schema's order. */
   readonly fields: readonly FieldLayout[];
-  /** Fields without a tag that this version has, in the order in which they are encoded. */
+  /** Untagged fields in this version, in encoding order. */
   readonly plain: readonly FieldLayout[];
-  /** Tagged fields that this version has, in order of their tags. */
+  /** Tagged fields in this version, in tag order. */
   readonly tagged: readonly FieldLayout[];
   readonly isFlexible: boolean;
   /** Minimum size of the encoded struct, in bytes. */
@@ -102,7 +102,7 @@ function minLengthBytes(type: Field["type"], isCompact: boolean): number {
   return type === "string" ? 2 : 4;
 }
 
-/** Returns the default value of a field. Creates a new value for each call if it is mutable. */
+/** Returns a field's default value. Mutable defaults are created afresh on each call. */
 export function defaultOf(field: Field): unknown {
   if (field.default !== undefined) return field.default;
   switch (field.type) {

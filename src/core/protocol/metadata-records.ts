@@ -66,7 +66,7 @@ const SCHEMAS = {
 
 export type MetadataRecordKind = keyof typeof SCHEMAS;
 
-/** A record of the metadata log. `kind` is its name in Kafka. */
+/** A record in the metadata log. `kind` is Kafka's name for the record type. */
 export type MetadataRecord = {
   [K in MetadataRecordKind]: {
     readonly kind: K;
@@ -88,8 +88,8 @@ export function metadataRecordSchema(kind: MetadataRecordKind): Schema {
 }
 
 /**
- * Encodes a record of the metadata log (Kafka: MetadataRecordSerde). The frame version, the type
- * and the version are unsigned varints that precede the body.
+ * Encodes a metadata record (Kafka: MetadataRecordSerde). The body is preceded by three unsigned
+ * varints: the frame version, the record type and the record version.
  */
 export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   const { type, schema } = SCHEMAS[record.kind];
@@ -104,8 +104,8 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
 }
 
 /**
- * Decodes a record of the metadata log. Throws ProtocolError if the type or version is unknown, or
- * if the bytes are not exactly one record.
+ * Decodes a metadata record. Throws ProtocolError if the type or version is unknown, or if the
+ * bytes are not exactly one record.
  */
 export function decodeMetadataRecord(bytes: Uint8Array, at = 0, end = bytes.length): MetadataRecord {
   const header = [0, 0, 0];

@@ -1,7 +1,7 @@
 /**
- * Thrown if received bytes are invalid, or if a value cannot be represented in a version. After
- * invalid bytes, the receiver closes the connection, because it cannot know where the next message
- * starts.
+ * Thrown if received bytes are invalid, or if a value cannot be represented in the chosen version.
+ * On invalid bytes, the receiver closes the connection, because it cannot tell where the next
+ * message starts.
  */
 export class ProtocolError extends Error {
   constructor(message: string) {

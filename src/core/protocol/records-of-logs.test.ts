@@ -23,7 +23,7 @@ import { randomValue } from "./testing/random-value.js";
 import { versionsOf } from "./testing/schemas.js";
 import { TransactionRecords } from "./transaction-records.js";
 
-test("a metadata record has Kafka's framing", () => {
+test("a metadata record uses Kafka's framing", () => {
   const record: MetadataRecord = {
     kind: "FeatureLevelRecord",
     version: 0,
@@ -59,7 +59,7 @@ test("decoding anything other than exactly one metadata record throws ProtocolEr
   for (const each of wrong) assert.throws(() => decodeMetadataRecord(Uint8Array.from(each)), ProtocolError);
 });
 
-test("a coordinator record has its type at the start of the key and its version at the start of the value", () => {
+test("a coordinator record's key starts with its type, and its value starts with its version", () => {
   const key = encodeRecordKey(GroupRecords.OffsetCommit, { group: "g", topic: "t", partition: 3 });
   assert.deepEqual([...key], [0, 1, 0, 1, 103, 0, 1, 116, 0, 0, 0, 3]);
   assert.equal(recordTypeOf(key), 1);
@@ -71,7 +71,7 @@ test("a coordinator record has its type at the start of the key and its version 
   assert.equal(decoded.value.producerId, 5);
 });
 
-test("decoding a coordinator record with a wrong type, an unknown version or no content throws ProtocolError", () => {
+test("decoding a coordinator record that is empty, of the wrong type or of an unknown version throws ProtocolError", () => {
   const key = encodeRecordKey(GroupRecords.GroupMetadata, { group: "g" });
   assert.throws(() => decodeRecordKey(GroupRecords.OffsetCommit, key), ProtocolError);
   assert.equal(recordTypeOf(new Uint8Array(1)), -1);

@@ -25,8 +25,8 @@ export type Primitive =
   | "records";
 
 /**
- * Record batches to encode, as one view or as several consecutive ones. `encodeChunks` does not
- * copy them.
+ * Record batches to encode, as a single view or a list of consecutive views. `encodeChunks` does
+ * not copy them.
  */
 export type RecordsInput = Uint8Array | readonly Uint8Array[];
 
@@ -57,8 +57,8 @@ export interface FieldOptions<T> {
    */
   readonly default?: T;
   /**
-   * Whether the value is silently dropped in versions that lack the field. If not, encoding any
-   * value other than the default is an error.
+   * Whether the value is silently dropped in versions that lack the field. If false, encoding a
+   * non-default value in those versions is an error.
    */
   readonly ignorable?: boolean;
   /**
@@ -66,8 +66,8 @@ export interface FieldOptions<T> {
    */
   readonly tag?: number;
   /**
-   * "none" if the length is never compact, even in flexible versions. This applies only to the
-   * client id in request headers.
+   * Set to "none" if the length is never compact, even in flexible versions. This applies only to
+   * the client id in request headers.
    */
   readonly flexible?: "none";
 }
@@ -78,8 +78,8 @@ export interface NullableOptions<T> extends FieldOptions<T | null> {
 }
 
 /**
- * A field in all versions of its message. `V` is the type of decoded values, and `I` is the type of
- * values to encode.
+ * The definition of a field across all versions of its message. `V` is the type of decoded values,
+ * and `I` is the type of values to encode.
  */
 export interface Field<V = unknown, I = V> {
   readonly type: Primitive | "struct" | "array";
@@ -139,8 +139,8 @@ export const INT64_MAX = 2 ** 63;
 const ZERO_UUID = "AAAAAAAAAAAAAAAAAAAAAA";
 
 /**
- * Defines a message. `versions` is the range in Kafka 4.3.1. `flexible` is the range with compact
- * lengths and tagged fields.
+ * Defines a message. `versions` is its version range in Kafka 4.3.1. `flexible` is the range of
+ * versions that use compact lengths and tagged fields.
  */
 export function message<F extends Fields>(name: string, versions: string, flexible: string, fields: F): Schema<F> {
   const { min, max } = versionRange(versions);
@@ -188,7 +188,7 @@ export function float64(versions: string, options?: FieldOptions<number>): Field
   return field("float64", versions, options, 0);
 }
 
-/** Defines a UUID field. Its value is a string of 22 characters in base64url. */
+/** Defines a UUID field. Its value is a 22-character base64url string. */
 export function uuid(versions: string, options?: FieldOptions<string>): Field<string> {
   return field("uuid", versions, options, ZERO_UUID);
 }

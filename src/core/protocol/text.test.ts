@@ -13,7 +13,7 @@ function randomText(random: SeededRandom): string {
   return text;
 }
 
-test("strings are encoded and decoded exactly as by the runtime's own UTF-8 codec", () => {
+test("string encoding and decoding match the runtime's UTF-8 codec", () => {
   const random = new SeededRandom(9);
   for (let i = 0; i < 500; i++) {
     const text = randomText(random);
@@ -40,7 +40,7 @@ test("the string cache distinguishes consecutive strings of equal length", () =>
   }
 });
 
-test("messages are encoded and decoded even if code generation is forbidden", () => {
+test("messages can be encoded and decoded even if code generation is forbidden", () => {
   const script = `
     const { Apis } = await import(${JSON.stringify(new URL("./apis.js", import.meta.url).href)});
     const { decode, encode } = await import(${JSON.stringify(new URL("./codec.js", import.meta.url).href)});

@@ -12,7 +12,7 @@ const MAX_RECENT_BYTES = 64;
 const recentTexts: string[] = new Array(RECENT_SLOTS).fill("");
 
 /**
- * Decodes `length` bytes of UTF-8. All of them must be available. As in Java, invalid sequences
+ * Decodes `length` bytes of UTF-8, all of which must be available. As in Java, invalid sequences
  * become U+FFFD.
  */
 export function readText(b: Uint8Array, at: number, length: number): string {
@@ -56,8 +56,8 @@ function readLatin1(b: Uint8Array, at: number, end: number): string {
 }
 
 /**
- * Decodes UTF-8 like Java. For malformed surrogates, the number of U+FFFD characters differs from
- * what `TextDecoder` produces.
+ * Decodes UTF-8 the way Java does. For malformed surrogates, the number of U+FFFD characters
+ * differs from what `TextDecoder` produces.
  */
 function readUtf8(b: Uint8Array, at: number, end: number): string {
   let text = "";

@@ -6,16 +6,15 @@ import { INT64_MAX, type RecordsInput } from "./schema.js";
 import { checkTextSize, textSize, writeText } from "./text.js";
 
 /**
- * Functions that both the compiled codecs and the interpreter use: reading and writing values,
- * creating errors, and the output buffer.
+ * Helpers shared by the compiled codecs and the interpreter: the output buffer, and functions that
+ * read values, write values and create errors.
  */
 
 const TWO_32 = 4294967296;
 
 /**
- * Reads an unsigned varint of at most five bytes and 32 bits. To return two results without
- * creating an object, the result is the value plus 2^32 × the varint's size in bytes. Checks the
- * bounds itself.
+ * Reads an unsigned varint of at most five bytes and 32 bits, with bounds checks. Returns the value
+ * plus 2^32 × the varint's size in bytes, which avoids allocating an object for the two results.
  */
 export function readUvarint(b: Uint8Array, at: number, end: number, field: string): number {
   let value = 0;
@@ -121,12 +120,12 @@ export function writeUuid(b: Uint8Array, at: number, id: string, field: string):
   uuidToBytes(id, b, at);
 }
 
-/** Position after the last decoded message, for callers that continue to read there. */
+/** Position after the last decoded message, for callers that continue reading from there. */
 export const position = { at: 0 };
 
 /**
- * Elements of an array that are already encoded, in the same version as the message. They are sent
- * without being copied, so they must not change.
+ * Array elements that are already encoded in the same version as the message. They are sent without
+ * being copied, so they must not change.
  */
 export class EncodedElements {
   readonly count: number;
@@ -139,8 +138,8 @@ export class EncodedElements {
 }
 
 /**
- * An output buffer that grows. If records are not copied, it stores their views and the positions
- * at which they belong.
+ * A growable output buffer. If records are not copied, it stores views of them and the positions at
+ * which they belong.
  */
 export class Writer {
   bytes: Uint8Array;
@@ -277,8 +276,8 @@ function writeView(w: Writer, at: number, view: Uint8Array): number {
 }
 
 /**
- * Moves the payload of a tagged field, `b[sizeAt + 1, at)`, if its size needs more than the one
- * byte that was reserved for it. Returns the new end position.
+ * Shifts the payload of a tagged field, `b[sizeAt + 1, at)`, if its size prefix needs more than the
+ * one reserved byte. Returns the new end position.
  */
 export function widenSizePrefix(b: Uint8Array, sizeAt: number, at: number): number {
   const size = at - sizeAt - 1;

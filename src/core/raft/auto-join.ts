@@ -21,10 +21,10 @@ export interface AutoJoinOwner {
 }
 
 /**
- * Makes this controller a voter of a dynamic quorum (`controller.quorum.auto.join.enable`). Once
+ * Makes this controller a voter in a dynamic quorum (`controller.quorum.auto.join.enable`). Once
  * the controller follows the leader as an observer, it sends the leader an AddRaftVoter request. If
- * the voters include this node's id with another directory, that directory must have been lost, so
- * the old voter is removed first.
+ * the voter set lists this node's id with a different directory, that directory must have been
+ * lost, so the old voter is removed first.
  */
 export class AutoJoin {
   private readonly node: AutoJoinOwner;
@@ -67,7 +67,7 @@ export class AutoJoin {
         voterId: node.localVoter.id,
         voterDirectoryId: localVoter.directoryId,
         listeners: localVoter.endpoints.map((each) => ({ ...each })),
-        // Do not wait until the change is committed, because the commit may require this node.
+        // Do not wait until the change is committed, because committing it may require this node.
         ackWhenCommitted: false,
       };
       const { maxVersion } = Apis.AddRaftVoter;

@@ -28,7 +28,7 @@ const SLICE_MS = 8;
 const CHECK_EVERY = 64;
 
 /**
- * Delivers each committed batch to the listener once, as a whole and in log order. The work is
+ * Delivers each committed batch to the listener exactly once, whole and in log order. The work is
  * divided into slices, and one batch may take several slices.
  */
 export class CommitDelivery extends LogRead {
@@ -43,7 +43,7 @@ export class CommitDelivery extends LogRead {
   /** Total size of the delivered batches, in bytes. */
   deliveredBytes: number;
   private isReading: boolean;
-  /** Batches that were read but not delivered yet. */
+  /** Batches that have been read but not yet delivered. */
   private pending: Uint8Array[];
   private pendingAt: number;
   private generation: number;
@@ -93,7 +93,7 @@ export class CommitDelivery extends LogRead {
 
   /**
    * Delivers all records below `highWatermark`. Returns false if some of them must wait for a later
-   * turn of the event loop. `onDeliveryReady` then reports when to call this method again.
+   * turn of the event loop. In that case, `onDeliveryReady` signals when to call this method again.
    */
   deliver(highWatermark: number): boolean {
     this.sliceEndMs = this.ports.clock.monotonicMs() + SLICE_MS;
@@ -144,9 +144,8 @@ export class CommitDelivery extends LogRead {
   }
 
   /**
-   * Delivers the next batch. Returns false if the batch is not completely committed or cannot be
-   * read. If the slice ends before all records are decoded, the next slice continues with the same
-   * batch.
+   * Delivers the next batch. Returns false if the batch is not fully committed or cannot be read.
+   * If the slice ends before all records are decoded, the next slice continues with the same batch.
    */
   private deliverBatch(highWatermark: number): boolean {
     const bytes = this.pending[0];

@@ -9,7 +9,7 @@ import { ControlType, controlKey, controlTypeOf } from "../protocol/records/cont
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { VoterSet } from "./voter-set.js";
 
-/** Receives the voters and versions that control records set. */
+/** Receives the voter sets and versions found in control records. */
 export interface ControlRecordSink {
   addVoters(offset: number, voters: VoterSet): void;
   addKraftVersion(offset: number, level: number): void;
@@ -49,8 +49,8 @@ export class ControlRecordReader {
   }
 
   /**
-   * Passes the voters and versions in `bytes`, which must contain whole batches, to `sink`. Skips
-   * control batches that cannot be read. Returns the first error, or null if there is none.
+   * Passes the voter sets and versions in `bytes` to `sink`. `bytes` must contain whole batches.
+   * Skips unreadable control batches. Returns the first error, or null if there is none.
    */
   read(bytes: Uint8Array, sink: ControlRecordSink): string | null {
     let flaw: string | null = null;

@@ -27,8 +27,8 @@ export interface DurableElectionOwner {
 }
 
 /**
- * Applies other controllers' reports about the leader to the quorum's state. Holds back everything
- * that depends on the election state until that state is on disk.
+ * Updates the quorum's state when other controllers report a leader. Holds back everything that
+ * depends on the election state until that state is on disk.
  */
 export class DurableElection implements ElectionStoreOwner {
   private readonly owner: DurableElectionOwner;
@@ -42,7 +42,8 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Reads the election state that was stored before the restart. Throws StorageError and DiskError.
+   * Reads the election state that was stored before the restart. Throws StorageError or DiskError
+   * on failure.
    */
   load(): ElectionState {
     return this.store.load();
@@ -83,8 +84,8 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Returns the error for a request that only the leader of `epoch` can handle, or NONE if this
-   * node is that leader.
+   * Validates a request that only the leader of `epoch` can handle. Returns NONE if this node is
+   * that leader, and an error code otherwise.
    */
   leaderError(epoch: number): ErrorCode {
     if (epoch < this.quorum.epoch) return ErrorCode.FENCED_LEADER_EPOCH;
@@ -95,8 +96,8 @@ export class DurableElection implements ElectionStoreOwner {
 
   /**
    * Applies the leader and epoch that a response reports. Returns whether the caller may use the
-   * rest of the response, because it has no error and belongs to the current epoch (Kafka:
-   * maybeHandleCommonResponse).
+   * rest of the response, which is the case if it has no error and belongs to the current epoch
+   * (Kafka: maybeHandleCommonResponse).
    */
   observeResponse(error: number, leaderId: number, epoch: number, nodes: readonly NodeEndpoint[]): boolean {
     const { quorum } = this;
@@ -115,8 +116,8 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Applies another node's report about the leader of `epoch`. `leaderId` is −1 if that node knows
-   * no leader.
+   * Applies another node's report about the leader of `epoch`. `leaderId` is −1 if that node does
+   * not know the leader.
    */
   observe(leaderId: number, epoch: number, endpoints: readonly RaftEndpoint[]): void {
     const seen = this.quorum.observe(leaderId < 0 ? null : leaderId, epoch, endpoints, this.owner.clock.nowMs());

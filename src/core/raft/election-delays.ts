@@ -1,8 +1,8 @@
 import type { Random } from "../ports/index.js";
 
 /**
- * Delays in ms between the elections of voters that noticed the same failure (`STAGGER_MS`), and
- * before a lost round is repeated (`RETRY_…`).
+ * Election delays, in ms. `STAGGER_MS` separates the elections of voters that noticed the same
+ * failure. The `RETRY_…` values determine the delay after a lost round.
  */
 const STAGGER_MS = 50;
 const RETRY_MIN_MS = 50;
@@ -13,7 +13,7 @@ const RETRY_SPREAD_MS = 101;
  */
 const MAX_RETRY_DOUBLINGS = 3;
 
-/** Spreads the elections of several voters over time, to avoid split votes. */
+/** Staggers the voters' elections to avoid split votes. */
 export class ElectionDelays {
   private readonly random: Random;
   private readonly electionTimeoutMs: number;
@@ -36,16 +36,17 @@ export class ElectionDelays {
   }
 
   /**
-   * Returns a random election timeout between one and two times the configured timeout, like Kafka.
+   * Returns a random election timeout between the configured timeout and twice that value, as in
+   * Kafka.
    */
   randomTimeout(): number {
     return this.electionTimeoutMs + this.random.below(Math.max(1, this.electionTimeoutMs));
   }
 
   /**
-   * Returns the delay before this voter starts an election after the leader failed. `index` is the
-   * voter's position among the remaining voters. The voters start one after another so that the
-   * first can win. After a lost round, the delays are random instead.
+   * Returns how long this voter waits before starting an election after the leader fails. `index`
+   * is the voter's position among the remaining voters. The voters start one after another so that
+   * the first can win. After a lost round, the delays are random instead.
    */
   initialDelay(index: number): number {
     return this.lostRounds > 0 ? this.retryDelay() : index * STAGGER_MS;

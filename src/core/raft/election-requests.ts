@@ -11,7 +11,7 @@ import type { RaftOptions } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
 import type { RaftEndpoint, Voter } from "./voter-set.js";
 
-/** The part of `RaftNode` that the handlers of election requests use. */
+/** The part of `RaftNode` that the election request handlers use. */
 export interface ElectionRequestsOwner {
   readonly clock: AwakeClock;
   readonly options: RaftOptions;
@@ -84,8 +84,8 @@ type VotePartition = RaftRequest<typeof Apis.Vote>["body"]["topics"][number]["pa
 function decideVote(node: ElectionRequestsOwner, voterId: number, partition: VotePartition): [ErrorCode, boolean] {
   const { quorum } = node;
   const { replicaId, replicaEpoch, lastOffset, lastOffsetEpoch, preVote } = partition;
-  // A candidate has raised the epoch before its request, so its log cannot contain that epoch yet.
-  // A request for a pre-vote comes before the epoch is raised.
+  // A candidate increments the epoch just before requesting votes, so its log cannot contain that
+  // epoch yet. A pre-vote request is sent before the epoch is incremented.
   const isIllegal = preVote ? lastOffsetEpoch > replicaEpoch : lastOffsetEpoch >= replicaEpoch;
   if (lastOffset < 0 || lastOffsetEpoch < 0 || isIllegal || replicaEpoch > MAX_EPOCH)
     return [ErrorCode.INVALID_REQUEST, false];

@@ -5,7 +5,7 @@ import { decodeQuorumState, encodeQuorumState } from "./election-state.js";
 
 const DIRECTORY = "JZH3TQyVTOCWWpLhbxpxjQ";
 
-test("versions 0 and 1 of quorum-state have the same JSON as in Kafka", () => {
+test("quorum-state versions 0 and 1 use the same JSON format as Kafka", () => {
   const election = { epoch: 4, leaderId: 2, voted: { id: 3, directoryId: DIRECTORY } };
   assert.equal(
     asciiText(encodeQuorumState(election, 0, "abc", [1, 2, 3])),

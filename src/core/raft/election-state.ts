@@ -4,8 +4,8 @@ import { asciiText } from "../storage/checkpoint-file.js";
 import type { ReplicaKey } from "./voter-set.js";
 
 /**
- * State of a replica that must be on disk before the replica sends anything that depends on it
- * (Kafka: ElectionState).
+ * Replica state that must be on disk before the replica sends anything that depends on it (Kafka:
+ * ElectionState).
  */
 export interface ElectionState {
   readonly epoch: number;

@@ -26,7 +26,7 @@ export interface ElectionStoreOwner {
  * the file is written, but this class only delays the callbacks that depend on the new state. One
  * write is in flight at a time, and the next one writes the latest state.
  *
- * Epoch and vote bind the replica, so nothing may be sent before they are durable. The leader is
+ * The epoch and vote are binding, so nothing may be sent before they are durable. The leader is
  * stored only so that the replica finds it sooner after a restart. A replica that forgets the
  * leader may vote again in the same epoch, but no other candidate can win, because a majority has
  * voted for the leader.
@@ -37,7 +37,7 @@ export class ElectionStore {
   private readonly owner: ElectionStoreOwner;
   private current: ElectionState;
   private version: number;
-  /** Latest version of the state that changed the epoch or the vote. */
+  /** Version of the last state change that affected the epoch or the vote. */
   private bindingVersion: number;
   private durableVersion: number;
   private isWriting: boolean;
@@ -72,7 +72,10 @@ export class ElectionStore {
     return this.durableVersion === this.version;
   }
 
-  /** Reads the stored state. Throws StorageError if the file is damaged, and DiskError. */
+  /**
+   * Reads the stored state. Throws StorageError if the file is corrupt, or DiskError if it cannot
+   * be read.
+   */
   load(): ElectionState {
     if (!this.disk.exists(this.path)) return this.current;
     const election = decodeQuorumState(this.disk.readFile(this.path));

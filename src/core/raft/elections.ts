@@ -37,8 +37,8 @@ export interface ElectionsOwner {
 export class Elections {
   private readonly node: ElectionsOwner;
   /**
-   * Whether this node has neither had a leader nor been connected to a majority of the voters since
-   * it started.
+   * Whether this node is still starting, which it is until it first has a leader or connects to a
+   * majority of the voters.
    */
   private isStarting: boolean;
 

@@ -9,8 +9,8 @@ const MAX_NODES = 10_000;
 
 /**
  * Tracks when each node last fetched the metadata log from this node. Every node fetches again as
- * soon as it has a response, and a fetch waits at most 250 ms. A node that was sent a response but
- * does not fetch again is down, or did not receive the response.
+ * soon as it has a response, and a fetch waits at most 250 ms. If a node was sent a response but
+ * does not fetch again, it is either down or did not receive the response.
  */
 export class FetchContacts {
   private readonly clock: Clock;
@@ -37,7 +37,7 @@ export class FetchContacts {
 
   /**
    * Returns the time at which a node's next fetch became due, measured by `AwakeClock`. Returns ∞
-   * while a fetch from the node waits for its response, and −∞ if the node has never fetched.
+   * while a fetch from the node is pending, and −∞ if the node has never fetched.
    */
   fetchDueSince(nodeId: number): number {
     return this.byNode.get(nodeId)?.respondedMs ?? Number.NEGATIVE_INFINITY;

@@ -23,7 +23,7 @@ type FetchPartition = FetchRequest["body"]["topics"][number]["partitions"][numbe
 const MAX_FETCH_BYTES = 8 * 1024 * 1024;
 const MIN_NODE_ENDPOINTS_VERSION = 16;
 /**
- * Maximum number of fetches that wait for new records. Further fetches get an empty response
+ * Maximum number of fetches that can wait for new records. Additional fetches get an empty response
  * immediately.
  */
 const MAX_WAITING_FETCHES = 10_000;
@@ -50,8 +50,8 @@ export interface FetchServiceOwner {
 }
 
 /**
- * Handles fetches of the metadata log by followers and observers (Kafka: handleFetchRequest). Only
- * a leader returns records.
+ * Handles metadata log fetches from followers and observers (Kafka: handleFetchRequest). Only a
+ * leader returns records.
  */
 export class FetchService {
   readonly contacts: FetchContacts;
@@ -110,7 +110,7 @@ export class FetchService {
   poll(now: number): number {
     let next = Number.POSITIVE_INFINITY;
     // Fetches keep waiting while `MajorityGate` is closed. The fetch that completes a majority
-    // triggers another call of this method.
+    // triggers another call to this method.
     if (this.waiting.length === 0 || !this.node.gate.isOpen(now)) return next;
     const waiting = this.waiting;
     const { hasLogAdvanced } = this;
@@ -124,7 +124,7 @@ export class FetchService {
     return next;
   }
 
-  /** Responds to all waiting fetches when this node no longer leads. */
+  /** Responds to all waiting fetches. Called when this node is no longer the leader. */
   completeAll(): void {
     const waiting = this.waiting;
     this.waiting = [];

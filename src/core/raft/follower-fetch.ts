@@ -18,11 +18,10 @@ import { VoterUpdate, type VoterUpdateOwner } from "./voter-update.js";
 
 /** First version of Fetch that has the replica's id in `replicaState`. */
 const MIN_FETCH_VERSION = 15;
-/** Delay between requests that search for the leader, in ms. */
+/** Delay between requests while searching for the leader, in ms. */
 const SEARCH_MS = 50;
 /**
- * Limits for a fetch that is sent to another node to find the leader. Such a node responds
- * immediately.
+ * Limits for fetches sent while searching for the leader. The receiving node responds immediately.
  */
 const SEARCH_BYTES = 65_536;
 const SEARCH_TIMEOUT_MS = 1000;
@@ -53,8 +52,8 @@ export class FollowerFetch {
   private readonly maxFetchBytes: number;
   private readonly maxSnapshotBytes: number;
   /**
-   * Ticket (sequence number) of the fetch in flight. A response with another ticket belongs to a
-   * fetch that was abandoned because the leader changed.
+   * Ticket (sequence number) of the fetch in flight. A response with a different ticket belongs to
+   * a fetch that was abandoned because the leader changed.
    */
   private ticketInFlight: number;
   /** Node that the last fetch was sent to. */
@@ -102,8 +101,8 @@ export class FollowerFetch {
       return Math.min(nextPollMs, state.fetchTimeoutAtMs);
     }
     if (this.ticketInFlight !== NONE || this.download?.isBusy === true) return nextPollMs;
-    // Do not fetch before all records are on disk, because the leader would count them as
-    // replicated. `onLogFlushed` triggers the next call of this method.
+    // Do not fetch until all records are on disk, because the leader would count them as
+    // replicated. `onLogFlushed` triggers the next call to this method.
     if (node.raftLog.flushedOffset < node.raftLog.endOffset) return nextPollMs;
     if (now < this.notBeforeMs) return Math.min(nextPollMs, this.notBeforeMs);
     const peer = this.search.next(state, now);
@@ -118,8 +117,8 @@ export class FollowerFetch {
   }
 
   /**
-   * Closes the connection to a silent leader. A response on it would come too late, because after
-   * packet loss TCP waits longer and longer before it retransmits.
+   * Closes the connection to a silent leader. A response on that connection would come too late,
+   * because TCP backs off exponentially after packet loss.
    */
   private closeSilentConnection(now: number): void {
     const { polledState: state, fetchPeer } = this;
@@ -223,7 +222,7 @@ export class FollowerFetch {
     if (isNewLoss || node.quorum.isVoter) this.search.restart();
   }
 
-  /** Returns whether `ticket` belongs to the fetch in flight. If so, the fetch has ended. */
+  /** Ends the fetch in flight if `ticket` belongs to it. Returns whether the ticket matched. */
   endFetch(ticket: number): boolean {
     if (ticket !== this.ticketInFlight) return false;
     this.ticketInFlight = NONE;
@@ -274,7 +273,7 @@ export class FollowerFetch {
     const { state } = node.quorum;
     if (state.name === "follower" && !state.hasLostLeader && this.search.leaderOf(state) === peer) {
       const isNotLeader = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;
-      // The leader itself has reported that it no longer leads this epoch.
+      // The leader itself has reported that it is no longer the leader in this epoch.
       if (isNotLeader && (leaderId === state.leaderId || leaderId < 0)) node.quorum.onNoLeader(now);
       this.notBeforeMs = isNotLeader || errorCode !== ErrorCode.NONE ? now + SEARCH_MS : now;
     } else {
@@ -392,7 +391,7 @@ export class FollowerFetch {
     if (!isUsable) {
       this.notBeforeMs = now + SEARCH_MS;
     } else if (isMissing || !download.append(partition)) {
-      // The leader has replaced the snapshot, or sent an unexpected part, so start again with a
+      // The leader has replaced the snapshot or sent an unexpected chunk, so start again with a
       // normal fetch.
       this.abortDownload();
       this.notBeforeMs = now + SEARCH_MS;

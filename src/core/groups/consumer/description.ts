@@ -8,9 +8,7 @@ import { preferredAssignor } from "./target-assignment.js";
 
 export type DescribedConsumerGroup = NonNullable<Input<typeof ConsumerGroupDescribeResponse>["groups"]>[number];
 
-/**
- * Values of `memberType` in ConsumerGroupDescribe, which show the protocol that the member uses.
- */
+/** Values of `memberType` in ConsumerGroupDescribe, which indicate the member's protocol. */
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 

@@ -36,7 +36,10 @@ export function writeAssignment(assigned: Partitions, subscription: Uint8Array, 
   return encodePrefixed(version, ConsumerProtocolAssignment, version, { assignedPartitions });
 }
 
-/** Returns partitions by topic id instead of topic name. Omits partitions that do not exist. */
+/**
+ * Returns the partitions keyed by topic id instead of topic name. Omits partitions that do not
+ * exist.
+ */
 export function partitionsById(
   topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[],
   { byName }: TopicsImage,

@@ -69,7 +69,7 @@ export class ConsumerGroup implements Group {
   assignmentEpoch: number;
   /**
    * Time at which the target assignment was computed, in ms since 1970; 0 if unknown. For an empty
-   * group, the time at which the last member left.
+   * group, this is the time at which the last member left.
    */
   assignmentTimestampMs: number;
   /** Members by id, in the order in which they joined. */
@@ -91,7 +91,7 @@ export class ConsumerGroup implements Group {
   regexProgress: RegexProgress;
   /** State that was last published to the event feed. */
   publishedState: ConsumerState | null;
-  /** Owners of partitions, as member ids by topic id and partition. */
+  /** Member id of each partition's owner, by topic id and partition. */
   private readonly owners: Map<Uuid, Map<number, string>>;
   private topics: ReadonlySet<string> | null;
 

@@ -27,10 +27,11 @@ export interface HeartbeatResult {
 }
 
 /**
- * Handles heartbeats of members that join or stay in the group (Kafka:
+ * Handles heartbeats from members that join or stay in the group (Kafka:
  * GroupMetadataManager.consumerGroupHeartbeat). A heartbeat updates the member, increases the group
- * epoch if the assignment must change, computes a new target assignment, and takes the member one
- * step towards its target assignment. Other members advance only with their own heartbeats.
+ * epoch if the assignment must change, computes a new target assignment, and moves the member one
+ * step towards its target assignment. Other members advance only when they send their own
+ * heartbeats.
  */
 export class ConsumerHeartbeats {
   private readonly context: ShardContext;
@@ -222,8 +223,8 @@ function updatedMember(
 }
 
 /**
- * Returns whether the heartbeat contains all fields. Clients send such a heartbeat after they
- * missed a response, so the new response must include the assignment even if it has not changed.
+ * Returns whether the heartbeat contains all fields. A client sends such a heartbeat after missing
+ * a response, so the next response must include the assignment even if it has not changed.
  */
 function isFullHeartbeat({
   rebalanceTimeoutMs,

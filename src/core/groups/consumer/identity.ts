@@ -34,7 +34,7 @@ export function senderOf(
   return epochRejection(existing, memberEpoch, owned) ?? { existing, replaced: null };
 }
 
-/** Returns the member that is leaving, permanently or, if it is static, temporarily. */
+/** Returns the member that is leaving. A static member may be leaving only temporarily. */
 export function leavingMember(group: ConsumerGroup, request: ConsumerHeartbeatRequest): ConsumerMember | Rejection {
   const { memberId, instanceId } = request;
   const rejection = instanceId === null ? null : instanceIdRejection(group, memberId, instanceId);
@@ -47,7 +47,7 @@ function staticSender(
   existing: ConsumerMember | null,
 ): Sender | Rejection {
   const owner = group.members.get(group.staticMembers.get(instanceId ?? "") ?? "");
-  // A member that missed its response or was fenced joins again under the same id.
+  // A member that missed a response or was fenced rejoins under the same id.
   if (owner === undefined || owner === existing) return { existing, replaced: null };
   if (owner.epoch === LEFT_STATIC_EPOCH) return { existing: null, replaced: owner };
   return new Rejection(

@@ -7,7 +7,7 @@ export const MemberState = {
   stable: 0,
   /** The member must confirm that it has revoked the partitions in `revoking`. */
   unrevoked: 1,
-  /** The member waits for partitions that other members still own. */
+  /** The member is waiting for partitions that other members still own. */
   unreleased: 2,
 } as const;
 export type MemberState = (typeof MemberState)[keyof typeof MemberState];
@@ -25,8 +25,8 @@ export interface ClassicMemberMetadata {
 }
 
 /**
- * A member of a consumer group (Kafka: ConsumerGroupMember). It is immutable, and replaying a
- * record replaces it.
+ * A member of a consumer group (Kafka: ConsumerGroupMember). Members are immutable, so replaying a
+ * record replaces the whole object.
  */
 export interface ConsumerMember {
   readonly memberId: string;
@@ -36,7 +36,7 @@ export interface ConsumerMember {
   readonly clientId: string;
   /** Address of the client in Kafka's format, which begins with "/". */
   readonly clientHost: string;
-  /** Names of the topics that the member subscribes to by name, sorted. */
+  /** Topics that the member subscribes to by name, sorted. */
   readonly topics: readonly string[];
   /**
    * Regular expression that the member subscribes with, in addition to `topics`; "" if there is

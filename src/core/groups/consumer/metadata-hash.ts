@@ -2,9 +2,9 @@ import type { TopicsImage } from "../../metadata/image.js";
 import { NO_METADATA } from "./group.js";
 
 /**
- * Returns a hash of the topics' ids and numbers of partitions. If it changes, the group needs a new
- * target assignment. Apache Kafka computes a different hash for the same topics, so a group from an
- * Apache Kafka log rebalances once.
+ * Returns a hash of the topics' ids and partition counts. If the hash changes, the group needs a
+ * new target assignment. Apache Kafka computes a different hash for the same topics, so a group
+ * loaded from an Apache Kafka log rebalances once.
  */
 export function metadataHash(topics: Iterable<string>, image: TopicsImage): string {
   const parts: string[] = [];

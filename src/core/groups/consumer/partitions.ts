@@ -13,7 +13,7 @@ interface PartitionIndexes {
 /** Sets of partitions by topic id. Topics without partitions are omitted. */
 export type Partitions = ReadonlyMap<Uuid, PartitionIndexes>;
 
-/** Partitions of a member, each with the epoch in which the member got it (KIP-1251). */
+/** Partitions of a member, each with the epoch in which it was assigned (KIP-1251). */
 export type PartitionsWithEpochs = ReadonlyMap<Uuid, ReadonlyMap<number, number>>;
 
 export const NO_PARTITIONS: PartitionsWithEpochs = new Map();

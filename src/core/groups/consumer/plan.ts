@@ -25,7 +25,7 @@ export class GroupPlan {
   readonly records: CoordinatorRecord[];
   epoch: number;
   assignmentEpoch: number;
-  /** Reason for increasing the group epoch; null if it stays the same. */
+  /** Reason for increasing the group epoch; null if the epoch stays the same. */
   reason: string | null;
   private regexes: ReadonlyMap<string, ResolvedRegex>;
   /** Members after the change; null if they are unchanged. */

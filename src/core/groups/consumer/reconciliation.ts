@@ -20,10 +20,10 @@ export interface ReconciliationTarget {
 }
 
 /**
- * Takes a member one step towards its target assignment (Kafka: CurrentAssignmentBuilder). The
- * member must first revoke partitions outside its target. Then it gets the partitions that other
- * members have released. `owned` contains the partitions that the member reports as owned. It is
- * null if the request does not list them, in which case no revocation is confirmed.
+ * Moves a member one step towards its target assignment (Kafka: CurrentAssignmentBuilder). The
+ * member must first revoke partitions outside its target. It then receives the partitions that
+ * other members have released. `owned` contains the partitions that the member reports as owned. It
+ * is null if the request does not list them, in which case no revocation is confirmed.
  */
 export function reconcile(
   member: ConsumerMember,
@@ -69,8 +69,8 @@ function stillOwnsAny(owned: Partitions | null, revoked: Partitions): boolean {
 }
 
 /**
- * Adds partitions to revoke if the member no longer subscribes to their topics. Called while an
- * earlier revocation is not confirmed yet.
+ * Marks partitions for revocation if the member no longer subscribes to their topics. Called while
+ * an earlier revocation is still unconfirmed.
  */
 function revokeUnsubscribed(member: ConsumerMember, next: ReconciliationTarget): CurrentAssignment {
   const [kept, dropped] = splitPartitions(member.assigned, (topicId) => next.isSubscribed(topicId));

@@ -4,7 +4,7 @@ import { ErrorCode, errorName } from "../../protocol/errors.js";
 import type { ConsumerHeartbeatResponse } from "../group-request.js";
 import { GroupLab } from "../testing/group-lab.js";
 
-// These tests cover consumer groups whose coordinator moves or whose log rejects records.
+// These tests cover consumer groups during coordinator failovers and failed log writes.
 
 const CONFIGS = {
   "group.consumer.min.session.timeout.ms": "1000",
@@ -47,7 +47,7 @@ function heartbeat(
   return received;
 }
 
-/** Returns the group's state and its members, or the name of the error. */
+/** Returns the group's state and members, or the error name if the request fails. */
 function describeGroup(lab: GroupLab): string {
   const [{ errorCode = 0, groupState, members = [] }] = lab.coordinator.describeConsumerGroups([GROUP]);
   return errorCode === 0
@@ -65,7 +65,7 @@ test("a new coordinator keeps the members and their epochs", () => {
   assert.equal(heartbeat(lab, "a", 3).memberEpoch, memberEpoch);
 });
 
-test("a member whose session expires while the log rejects records is removed later", () => {
+test("a member whose session expires while log writes are failing is removed later", () => {
   const lab = new GroupLab(CONFIGS);
   heartbeat(lab, "a", 0);
   lab.logs.appendErrorCode = ErrorCode.NOT_ENOUGH_REPLICAS;
@@ -91,7 +91,7 @@ test("a consumer group keeps its members if its conversion to a classic group ca
   assert.equal(classic.heartbeat(), "REBALANCE_IN_PROGRESS");
 });
 
-test("a group that was converted to a classic group is still a classic group on the next coordinator", () => {
+test("a group converted to a classic group stays classic after a coordinator failover", () => {
   const lab = new GroupLab(CONFIGS);
   const classic = lab.member("classic", { group: GROUP, sessionMs: 30_000 });
   heartbeat(lab, "a", 0);

@@ -19,7 +19,7 @@ export interface RegexHost {
   resultOf(plan: GroupPlan): CoordinatorResult;
 }
 
-/** Returns an error if the regular expression is invalid, otherwise null. */
+/** Returns an error if the regular expression is invalid, or null if it is valid. */
 export function regexRejection(regex: string, patterns: Patterns): Rejection | null {
   const compiled = patterns.compile(regex);
   if (typeof compiled !== "string") return null;
@@ -46,9 +46,9 @@ export class RegexResolver {
   }
 
   /**
-   * Starts matching if it is due. Called after a heartbeat from a member that uses this regular
-   * expression. As in Apache Kafka, topics that this member is not allowed to describe are not
-   * matched for any member.
+   * Starts a matching run if one is due. Called after a heartbeat from a member that uses `regex`.
+   * As in Apache Kafka, topics that this member is not allowed to describe are excluded for all
+   * members.
    */
   resolveIfDue(groupId: string, regex: string, mayDescribe: (topic: string) => boolean = () => true): void {
     if (regex === "") return;
@@ -82,7 +82,7 @@ export class RegexResolver {
       }
       found.set(regex, { topics: matching.sort(), version: offset });
     }
-    // The group may have changed during the matching.
+    // The group may have changed during the matching run.
     const group = this.host.groupNamed(groupId);
     if (group === undefined) return;
     group.regexProgress = { ...before.regexProgress, hasNewTopics: group.regexProgress.hasNewTopics, isRunning: false };

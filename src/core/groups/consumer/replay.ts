@@ -19,7 +19,7 @@ export interface ConsumerGroupStore {
 }
 
 /**
- * Applies a record of a consumer group. After compaction, any record of a group or member can come
+ * Applies a consumer group record. After compaction, any of a group's or member's records can come
  * first, so each record creates the group and member if they do not exist.
  */
 export function replayConsumerRecord(
@@ -134,8 +134,8 @@ function decodeCurrentAssignment(bytes: Uint8Array): CurrentAssignment {
 }
 
 /**
- * Returns partitions with the epochs in which the member got them. Records from before Apache Kafka
- * 4.3 lack these epochs, so the member's epoch is used.
+ * Returns the partitions, each with the epoch in which it was assigned. Records from before Apache
+ * Kafka 4.3 lack these epochs, so the member's epoch is used instead.
  */
 function toPartitionsWithEpochs(
   topics: readonly {

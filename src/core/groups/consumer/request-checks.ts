@@ -3,7 +3,10 @@ import type { ConsumerHeartbeatRequest } from "../group-request.js";
 import { LEFT_STATIC_EPOCH } from "./member.js";
 import { Rejection } from "./rejection.js";
 
-/** Returns an error if a heartbeat is invalid regardless of the group's state, otherwise null. */
+/**
+ * Validates a heartbeat without looking at the group's state. Returns an error, or null if the
+ * heartbeat is valid.
+ */
 export function heartbeatRejection(request: ConsumerHeartbeatRequest, assignors: readonly string[]): Rejection | null {
   const reason = invalidReason(request);
   if (reason !== null) return new Rejection(ErrorCode.INVALID_REQUEST, reason);

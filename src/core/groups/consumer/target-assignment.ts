@@ -6,7 +6,7 @@ import { assignUniformly } from "../assignors/uniform.js";
 import type { ConsumerMember } from "./member.js";
 import type { Partitions } from "./partitions.js";
 
-/** Assignors by the names that consumers use in `group.remote.assignor`. */
+/** Assignors, keyed by the names that consumers use in `group.remote.assignor`. */
 export const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
   ["uniform", assignUniformly],
   ["range", assignRanges],

@@ -51,7 +51,7 @@ export class ConsumerTimeouts {
     this.context.timers.cancel(syncKey(groupId, memberId));
   }
 
-  /** Cancels the timeouts that only members on the classic protocol have. */
+  /** Cancels the timeouts that apply only to members using the classic protocol. */
   cancelClassicTimeouts(groupId: string, memberId: string): void {
     this.context.timers.cancel(joinKey(groupId, memberId));
     this.cancelSyncTimeout(groupId, memberId);
@@ -65,8 +65,8 @@ export class ConsumerTimeouts {
 
   private schedule(key: string, timeoutMs: number, groupId: string, memberId: string, reason: string): void {
     this.context.timers.schedule(key, timeoutMs, () => {
-      // If the log rejects the member's removal, try again after the same timeout. If the removal
-      // succeeds, it cancels this timer.
+      // If the removal cannot be written to the log, retry after the same timeout. A successful
+      // removal cancels this timer.
       this.schedule(key, timeoutMs, groupId, memberId, reason);
       return this.expire(groupId, memberId, reason);
     });

@@ -40,7 +40,8 @@ export function commitOffsets(
 }
 
 /**
- * Adds tombstones for all offsets of a group to `records`, including offsets in open transactions.
+ * Appends to `records` a tombstone for each of the group's offsets, including those in open
+ * transactions.
  */
 export function deleteAllOffsets(groupId: string, offsets: GroupOffsets, records: CoordinatorRecord[]): void {
   for (const [topic, partitions] of offsets.committed.topicsOf(groupId) ?? []) {

@@ -14,8 +14,8 @@ function isExpired(group: Group, committed: CommittedOffset, nowMs: number, rete
 }
 
 /**
- * Adds tombstones for a group's expired offsets to `records`. Returns whether no offsets remain. If
- * so, the group can be deleted once it is empty.
+ * Appends to `records` a tombstone for each of the group's expired offsets. Returns whether no
+ * offsets remain, in which case the group can be deleted once it is empty.
  */
 export function expireOffsets(
   group: Group,
@@ -42,7 +42,8 @@ export function expireOffsets(
 }
 
 /**
- * Returns tombstones for the offsets of deleted topics. `deleted` contains the topics' ids by name.
+ * Returns tombstones for the offsets of deleted topics. `deleted` maps the topics' names to their
+ * ids.
  */
 export function deleteOffsetsOfTopics(deleted: ReadonlyMap<string, Uuid>, offsets: GroupOffsets): CoordinatorRecord[] {
   const records: CoordinatorRecord[] = [];

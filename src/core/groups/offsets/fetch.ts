@@ -6,8 +6,8 @@ import type { CommittedOffset } from "./table.js";
 
 /**
  * Returns the group's offsets for the requested partitions, or for all partitions. With
- * `requireStable`, partitions whose offset an open transaction may change get the error
- * UNSTABLE_OFFSET_COMMIT (KIP-447).
+ * `requireStable`, returns UNSTABLE_OFFSET_COMMIT for partitions that have an offset in an open
+ * transaction (KIP-447).
  */
 export function fetchOffsets(request: FetchRequest, offsets: GroupOffsets, requireStable: boolean): FetchedTopic[] {
   const { groupId, topics } = request;

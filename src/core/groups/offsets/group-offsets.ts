@@ -29,7 +29,7 @@ export class GroupOffsets {
     return this.openProducers.hasGroup(group);
   }
 
-  /** Returns the topics and partitions for which open transactions have offsets of the group. */
+  /** Returns the topics and partitions for which the group has offsets in open transactions. */
   openTopicsOf(group: string): ReadonlyMap<string, ReadonlyMap<number, unknown>> | undefined {
     return this.openProducers.topicsOf(group);
   }

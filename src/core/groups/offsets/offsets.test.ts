@@ -66,7 +66,7 @@ test("a missing offset is returned as −1, even if a deleted topic with the sam
   assert.deepEqual(fetched("Zm9vYmFyYmF6cXV4AAAAAA"), [none, none]);
 });
 
-test("offsets of a group without members expire, and then the group is deleted", () => {
+test("an empty group is deleted after its offsets expire", () => {
   const lab = new GroupLab({ "offsets.retention.minutes": "30", "offsets.retention.check.interval.ms": "60000" });
   lab.commit("s", "orders", { 0: 10 });
   lab.advance(20 * MINUTE);
@@ -80,7 +80,7 @@ test("offsets of a group without members expire, and then the group is deleted",
   assert.equal(lab.stateOf("s"), "GROUP_ID_NOT_FOUND", "the deletion is in the log");
 });
 
-test("offsets expire in empty groups, and in other groups only for topics that no member consumes", () => {
+test("unlike other offsets, those of subscribed topics expire only after the group becomes empty", () => {
   const lab = new GroupLab({ "offsets.retention.minutes": "30", "offsets.retention.check.interval.ms": "60000" });
   const a = lab.member("a", { sessionMs: 1_800_000 });
   a.join();
@@ -143,7 +143,7 @@ test("only an empty group can be deleted, and its offsets are deleted with it", 
   assert.equal(lab.stateOf("s"), "GROUP_ID_NOT_FOUND");
 });
 
-test("offsets of topics that members consume cannot be deleted", () => {
+test("offsets of subscribed topics cannot be deleted", () => {
   const lab = new GroupLab();
   const a = lab.member("a");
   a.join();

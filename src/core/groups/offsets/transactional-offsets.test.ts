@@ -107,7 +107,7 @@ test("commits from an unknown generation are rejected, even in a transaction", (
   assert.equal(lab.fetchStable("s", 0), -1);
 });
 
-test("a transactional commit that the log rejects has no effect, and does not delay fetches with requireStable", () => {
+test("a failed transactional commit has no effect and does not delay requireStable fetches", () => {
   const lab = new TransactionalLab();
   lab.commit("s", "orders", { 0: 5 });
   lab.logs.nextAppendError = ErrorCode.INVALID_PRODUCER_EPOCH;
@@ -125,7 +125,7 @@ test("deleting a group discards its offsets in open transactions", () => {
   assert.deepEqual(lab.committedOffsets("s"), {});
 });
 
-test("offsets take effect before the response to their marker, so they are not mixed up with the next transaction's offsets", () => {
+test("offsets take effect before their marker is acknowledged, so they do not mix with the next transaction's offsets", () => {
   const lab = new TransactionalLab();
   lab.commitInTransaction(7, "s", 0, 9);
   lab.logs.autoCommits = false;

@@ -47,7 +47,7 @@ export class GroupLab {
     this.lead();
   }
 
-  /** Starts a new coordinator whose state is empty, as on another broker. */
+  /** Starts a new coordinator with empty state, as if on another broker. */
   start(): GroupCoordinator {
     const coordinator = new GroupCoordinator(this.logs.ports, brokerConfigOf(this.properties), this.logs, this.events);
     coordinator.start(emptyImage());
@@ -108,7 +108,10 @@ export class GroupLab {
     return outcome;
   }
 
-  /** Returns all committed offsets of the group by topic-partition, or the name of the error. */
+  /**
+   * Returns the group's committed offsets by topic-partition, or the error name if the request
+   * fails.
+   */
   committedOffsets(groupId: string): Record<string, number> | string {
     let outcome: Record<string, number> | string = "nothing";
     const request = { groupId, memberId: null, memberEpoch: -1, topics: null };
@@ -136,7 +139,7 @@ export class GroupLab {
     return outcome;
   }
 
-  /** Returns the group's state, or the name of the error. */
+  /** Returns the group's state, or the error name if the request fails. */
   stateOf(groupId: string): string {
     const [group] = this.coordinator.describe([groupId], 6);
     return group.errorCode === 0 ? group.groupState : errorName(group.errorCode);
@@ -283,7 +286,8 @@ export class LabMember {
 }
 
 /**
- * Returns the member's assignment as the string that the leader has sent, or the name of the error.
+ * Returns the assignment string that the leader sent for the member, or the error name if the
+ * request failed.
  */
 export function assignmentOf(pending: PendingResponse<SyncResponse>): string | undefined {
   const { value } = pending;

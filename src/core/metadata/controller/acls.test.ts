@@ -58,7 +58,7 @@ test("an ACL that already exists is not created again", () => {
   assert.deepEqual(operations(cluster), [AclOperation.read, AclOperation.write]);
 });
 
-test("an invalid ACL is rejected, and the other ACLs in the same request are created", () => {
+test("an invalid ACL is rejected without affecting the other ACLs in the request", () => {
   const cluster = new TestCluster();
   const { INVALID_REQUEST } = ErrorCode;
   const results = create(
@@ -81,9 +81,8 @@ test("an invalid ACL is rejected, and the other ACLs in the same request are cre
   assert.equal(cluster.image.acls.size, 1);
 });
 
-// In Apache Kafka, removing one of several ACLs of a resource could disable the others
-// (CVE-2024-27309).
-test("removing one of three ACLs of a resource leaves the other two", () => {
+// In Apache Kafka, removing one of a resource's ACLs could disable the others (CVE-2024-27309).
+test("removing one of a resource's three ACLs keeps the other two", () => {
   const cluster = new TestCluster();
   const { read, write, describe } = AclOperation;
   create(cluster, { operation: read }, { operation: write }, { operation: describe });
@@ -126,7 +125,7 @@ test("a request that would delete more than 10,000 ACLs deletes none", () => {
   assert.equal(cluster.image.acls.size, 0);
 });
 
-test("after a failover, the ACLs still exist, and a deleted ACL can be created again", () => {
+test("ACLs survive a failover, and a deleted ACL can be recreated afterwards", () => {
   const cluster = new TestCluster();
   create(cluster, {}, { resourceName: "payments" });
   cluster.failOver();

@@ -56,7 +56,7 @@ export class AclState {
 type Creation = CreateAclsRequest["creations"][number];
 type CreationResult = NonNullable<Input<CreateAclsResponse>["results"]>[number];
 
-/** Handles CreateAcls. Creating an ACL that already exists succeeds without a record. */
+/** Handles CreateAcls. Creating an ACL that already exists succeeds without writing a record. */
 export function createAcls(scope: HandlerScope, _version: number, request: CreateAclsRequest): ControllerDecision {
   const records: MetadataRecord[] = [];
   const results: CreationResult[] = [];
@@ -83,14 +83,14 @@ function aclOf({ resourcePatternType: patternType, ...creation }: Creation): Acl
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-/** Returns the reason if the ACL cannot be created, otherwise null. */
+/** Returns why the ACL cannot be created, or null if it is valid. */
 function creationError(creation: Creation): string | null {
   const { resourceType, resourceName, resourcePatternType, principal, operation, permissionType } = creation;
   if (resourceType === AclResource.cluster && resourceName !== CLUSTER_NAME) {
     return `The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`;
   }
   if (resourceName === "") return "Invalid empty resource name";
-  // "Any" and "match" are only valid in filters.
+  // "Any" and "match" are valid only in filters.
   if (!isKnownId(AclResource, resourceType) || resourceType === AclResource.any) {
     return `Invalid resourceType ${resourceType}: it must be a number from 2 to 7`;
   }

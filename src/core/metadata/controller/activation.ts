@@ -5,10 +5,10 @@ import type { ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";
 
 /**
- * Returns the first records of a newly active controller (Kafka: ActivationRecordsGenerator). They
- * abort a metadata transaction that the previous controller left open. If the log contains no
- * metadata.version, they include the bootstrap records, in a metadata transaction if the version
- * supports it.
+ * Returns the first records that a newly active controller writes (Kafka:
+ * ActivationRecordsGenerator). They abort any metadata transaction that the previous controller
+ * left open. If the log contains no metadata.version, they include the bootstrap records, wrapped
+ * in a metadata transaction if the version supports transactions.
  */
 export function activationRecords(
   state: ControllerState,

@@ -10,7 +10,7 @@ function createClusterWithTopic(): TestCluster {
   return cluster;
 }
 
-test("the leader shrinks and expands the ISR, and the response contains the new state", () => {
+test("AlterPartition shrinks or expands the ISR and returns the new state", () => {
   const c = createClusterWithTopic();
   const shrunk = c.alterPartition("t", 0, [1, 2]);
   assert.deepEqual(
@@ -30,14 +30,14 @@ test("below the minimum ISR, a removed replica stays in the ELR until the ISR is
   assert.equal(c.describe("t"), "1 | isr 1,3 | elr - | last -");
 });
 
-test("proposing the current ISR writes nothing and succeeds", () => {
+test("proposing the current ISR succeeds without writing a record", () => {
   const c = createClusterWithTopic();
   const before = c.log.logEndOffset;
   assert.deepEqual(c.alterPartition("t", 0, [1, 2, 3]).partitionEpoch, 0);
   assert.equal(c.log.logEndOffset, before);
 });
 
-test("an invalid ISR proposal changes nothing, and its error code depends on the reason", () => {
+test("an invalid ISR proposal is rejected with a specific error code and changes nothing", () => {
   const c = createClusterWithTopic();
   const code = (isr: number[], alter: Parameters<TestCluster["alterPartition"]>[3]) =>
     c.alterPartition("t", 0, isr, alter).errorCode;
@@ -127,7 +127,7 @@ interface ReplyV2 {
   topics: { partitions: { errorCode: number }[] }[];
 }
 
-test("a leader reports that it recovered from an unclean election", () => {
+test("a leader can report that it has recovered from an unclean election", () => {
   const c = createClusterWithTopic();
   c.createTopicWithReplicas("u", [1, 2]);
   c.alterPartition("u", 0, [1]);

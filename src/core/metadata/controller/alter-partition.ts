@@ -78,8 +78,8 @@ function alterOnePartition(
   if (record !== null && record.kind === "PartitionChangeRecord") {
     records.push(record);
     after = mergePartitionChange(partition, record.value);
-    // The proposal completed a reassignment, which elected another leader. The sender must learn
-    // that from the metadata log.
+    // The proposal completed a reassignment, which elected another leader. The sender must learn of
+    // the new leader from the metadata log.
     if (record.value.leader !== brokerId && record.value.leader !== NO_LEADER_CHANGE) {
       return { partitionIndex, errorCode: ErrorCode.NEW_LEADER_ELECTED };
     }

@@ -53,9 +53,9 @@ export function partitionRecord(
 }
 
 /**
- * Returns the brokers that can get new replicas. Fenced brokers are included, because they may
- * return. Brokers in controlled shutdown are excluded, because they could stop before they create
- * the replica. A broker that is fenced is no longer in controlled shutdown.
+ * Returns the brokers that can be assigned new replicas. Fenced brokers are included, because they
+ * may return. Brokers in controlled shutdown are excluded, because they could stop before they
+ * create the replica. A controlled shutdown ends when the broker is fenced.
  */
 function usableBrokers(scope: HandlerScope): UsableBroker[] {
   const usable: UsableBroker[] = [];
@@ -85,7 +85,7 @@ export function assignReplicas(
   return assignments;
 }
 
-/** Returns the reason if a partition cannot have these replicas, otherwise null. */
+/** Returns why `replicas` is not a valid assignment for a partition, or null if it is valid. */
 export function replicasError(scope: HandlerScope, replicas: readonly number[]): string | null {
   const includes = "The manual partition assignment includes";
   if (replicas.length === 0) return `${includes} an empty replica list.`;
@@ -101,7 +101,7 @@ export function replicasError(scope: HandlerScope, replicas: readonly number[]):
 
 /**
  * Returns the replicas that a client specified for a partition, or an error if they are invalid.
- * `replicationFactor` is the factor of the existing partitions; null for a new topic.
+ * `replicationFactor` is that of the existing partitions, or null for a new topic.
  */
 export function manualAssignment(
   scope: HandlerScope,

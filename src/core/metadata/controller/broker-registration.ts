@@ -4,7 +4,7 @@ import type { BrokerRegistration } from "../image.js";
 import type { BrokerRegistrationChangeRecord } from "../records.js";
 import type { HandlerScope } from "./handler.js";
 
-/** Returns STALE_BROKER_EPOCH if the broker is not registered with this epoch, otherwise null. */
+/** Returns null if the broker is registered with `epoch`, and STALE_BROKER_EPOCH otherwise. */
 export function brokerEpochError(scope: HandlerScope, brokerId: number, epoch: number): ErrorCode | null {
   return scope.state.brokers.get(brokerId)?.epoch === epoch ? null : ErrorCode.STALE_BROKER_EPOCH;
 }

@@ -3,10 +3,10 @@ import type { BrokerRegistration } from "../image.js";
 import type { ControllerState } from "./state.js";
 
 /**
- * Data about brokers that the active controller does not write to the log: their last contact, the
- * offset up to which they have applied the metadata log, and whether they are shutting down (Kafka:
- * BrokerHeartbeatManager and BrokerHeartbeatTracker). This data is lost when the controller
- * resigns.
+ * Broker state that the active controller keeps only in memory: the time of each broker's last
+ * contact, the offset up to which it has applied the metadata log, and whether it is shutting down
+ * (Kafka: BrokerHeartbeatManager and BrokerHeartbeatTracker). This state is lost when the
+ * controller resigns.
  */
 export class BrokerSessions {
   private readonly ports: Ports;
@@ -38,7 +38,7 @@ export class BrokerSessions {
     }
   }
 
-  /** Records a heartbeat, whatever state the broker requests. */
+  /** Records a heartbeat, regardless of the state that the broker requests. */
   touch(brokerId: number, epoch: number): void {
     this.sessions.set(brokerId, {
       epoch,
@@ -65,10 +65,10 @@ export class BrokerSessions {
 
   /**
    * Returns whether a new incarnation of the broker may replace this session immediately. A running
-   * process locks its directories. With the same directories, the old incarnation must therefore be
-   * dead if its connection broke or it has never contacted this controller. With other directories,
-   * the old incarnation must never have contacted this controller, and a quarter of the session
-   * timeout must have passed since this controller became active.
+   * process locks its directories, so if the directories are the same, the old incarnation is
+   * considered dead if its connection broke or it has never contacted this controller. If the
+   * directories differ, replacement requires that the old incarnation has never contacted this
+   * controller and that this controller has been active for a quarter of the session timeout.
    */
   mayReplace(brokerId: number, hasSameDirectories: boolean): boolean {
     const session = this.sessions.get(brokerId);
@@ -109,8 +109,8 @@ export class BrokerSessions {
   }
 
   /**
-   * Returns the offset of the metadata log at which the broker's controlled shutdown started; −1 if
-   * it is not shutting down.
+   * Returns the metadata offset at which the broker's controlled shutdown started, or −1 if the
+   * broker is not shutting down.
    */
   shutdownOffset(brokerId: number): number {
     return this.brokers.get(brokerId)?.shutdownOffset ?? -1;
@@ -174,7 +174,10 @@ export class BrokerSessions {
 interface Session {
   epoch: number;
   contactMs: number;
-  /** Value of `Loop.stalledMs()` at the last contact, from which later stalls are calculated. */
+  /**
+   * Value of `Loop.stalledMs()` at the last contact, used as the baseline for measuring later
+   * stalls.
+   */
   stalledMs: number;
   hasHeartbeat: boolean;
   isConnectionBroken: boolean;

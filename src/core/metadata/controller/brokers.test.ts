@@ -62,13 +62,13 @@ test("a broker can update its registration without losing its epoch and state", 
   assert.deepEqual([after?.rack, after?.fenced], ["r9", false]);
 });
 
-test("a heartbeat with a wrong broker epoch, or without a registration, gets STALE_BROKER_EPOCH", () => {
+test("a heartbeat with the wrong epoch or from an unregistered broker fails with STALE_BROKER_EPOCH", () => {
   const cluster = createThreeBrokers();
   assert.equal(cluster.heartbeat(1, { brokerEpoch: 0 }).errorCode, ErrorCode.STALE_BROKER_EPOCH);
   assert.equal(cluster.heartbeat(7).errorCode, ErrorCode.STALE_BROKER_EPOCH);
 });
 
-test("a broker that can reach the controller, but not most other brokers, is fenced until it can reach them", () => {
+test("a broker that can reach the controller but not most other brokers is fenced until it can reach them", () => {
   const unreachable = new Set<number>();
   const cluster = createThreeBrokers({ options: { isFetching: (id) => !unreachable.has(id) } });
   cluster.createTopicWithReplicas("t", [1, 2, 3]);
@@ -95,7 +95,7 @@ test("a broker that can reach the controller, but not most other brokers, is fen
   assert.equal(cluster.heartbeat(1).isFenced, false);
 });
 
-test("a broker that sends no heartbeats is fenced, and other brokers lead its partitions", () => {
+test("a broker that stops sending heartbeats is fenced, and other brokers take over its partitions", () => {
   const cluster = createThreeBrokers();
   cluster.createTopicWithReplicas("t", [1, 2, 3], [2, 3, 1]);
   for (let i = 0; i < 10; i++) {
@@ -139,7 +139,7 @@ test("`untilDueMs` returns the exact time until a session expires", () => {
   assert.deepEqual(unfenced(), [2, 3]);
 });
 
-test("`untilDueMs` includes the timeout of a request whose records are not committed", () => {
+test("`untilDueMs` accounts for the timeout of a request whose records are not committed", () => {
   const cluster = createThreeBrokers();
   cluster.autoCommit = false;
   const topics = [{ name: "t", numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
@@ -153,7 +153,7 @@ test("`untilDueMs` includes the timeout of a request whose records are not commi
   assert.equal(replies.length, 1);
 });
 
-test("a dead broker is fenced immediately and may register again immediately", () => {
+test("a dead broker is fenced immediately and can register again without waiting", () => {
   const cluster = createThreeBrokers();
   cluster.createTopicWithReplicas("t", [1, 2, 3]);
   cluster.controller.fenceDead(1);
@@ -210,7 +210,7 @@ test("a new controller accepts a broker with a wiped disk only if its old incarn
   assert.equal(cluster.register(2, other).errorCode, ErrorCode.DUPLICATE_BROKER_REGISTRATION);
 });
 
-test("a controlled shutdown ends when the broker leads no partition and all other brokers have applied that metadata", () => {
+test("a controlled shutdown ends once the broker leads no partitions and all other brokers know this", () => {
   const cluster = createThreeBrokers();
   cluster.createTopicWithReplicas("t", [1, 2, 3], [2, 1, 3]);
   const first = cluster.heartbeat(1, { wantShutDown: true });
@@ -238,7 +238,7 @@ test("a broker in controlled shutdown gets no new partitions and cannot join an 
   assert.deepEqual(cluster.partition("u").replicas.slice().sort(), [2, 3]);
 });
 
-test("a fenced broker gets replicas of new partitions, but is not in their ISR", () => {
+test("a fenced broker is assigned replicas of new partitions but is left out of their ISRs", () => {
   const cluster = createThreeBrokers();
   cluster.createTopicWithReplicas("t", [1, 2, 3]);
   cluster.heartbeat(1, { wantShutDown: true });
@@ -258,7 +258,7 @@ test("a fenced broker gets replicas of new partitions, but is not in their ISR",
   assert.deepEqual(cluster.partition("t", 1).replicas.slice().sort(), [1, 2, 3]);
 });
 
-test("a broker that leads no partition may shut down immediately", () => {
+test("a broker that leads no partitions can shut down immediately", () => {
   const cluster = createThreeBrokers();
   assert.equal(cluster.heartbeat(1, { wantShutDown: true }).shouldShutDown, true);
   assert.equal(cluster.image.cluster.brokers.get(1)?.fenced, true);
@@ -278,7 +278,7 @@ test("a broker stays in the ELR after a clean restart, but not after an unclean 
   }
 });
 
-test("replicas in an offline directory stop leading, but the broker stays unfenced", () => {
+test("a replica in an offline directory loses leadership, but its broker stays unfenced", () => {
   const cluster = new TestCluster();
   const logDirs = [testUuid("a", 1), testUuid("b", 1)];
   cluster.join(1, { logDirs });
@@ -324,7 +324,7 @@ test("cordoned directories get no new replicas", () => {
   for (const { replicas } of cluster.topic("t").partitions) assert.ok(!replicas.includes(4));
 });
 
-test("an unregistered broker leaves the ISR, and cannot be unregistered again", () => {
+test("an unregistered broker leaves the ISR and cannot be unregistered again", () => {
   const cluster = createThreeBrokers();
   cluster.createTopicWithReplicas("t", [1, 2, 3]);
   assert.deepEqual(cluster.send(64, 0, { brokerId: 1 }), { errorCode: 0, errorMessage: null });

@@ -54,11 +54,11 @@ function nextControlState(
 }
 
 /**
- * Returns whether the broker can reach this controller but not most of the other brokers, which are
- * themselves in contact with the controller. Such a broker cannot get its records committed. A
- * single broken link does not show which of its two brokers is at fault. If many brokers report
- * others as silent, the network between all of them is probably the cause, so fewer than half of
- * the brokers are fenced.
+ * Returns whether the broker can reach this controller but not most of the other brokers, even
+ * though they are in contact with the controller. Such a broker cannot get its records committed. A
+ * single broken link does not show which of the two brokers is at fault. If many brokers report
+ * others as silent, the network itself is probably the cause, so a broker counts as isolated only
+ * if a majority of the brokers would stay unfenced.
  */
 function isIsolated({ state, options }: HandlerScope, { brokerId, silentBrokers }: BrokerHeartbeatRequest): boolean {
   if (silentBrokers.length < 2) return false;
@@ -100,7 +100,7 @@ export function brokerHeartbeat(
     else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], stateChangeCause(next, request)));
   }
   sessions.setMetadataOffset(brokerId, request.currentMetadataOffset);
-  // The broker stops now, so its next incarnation need not wait until the session expires.
+  // The broker is about to stop, so its next incarnation need not wait for the session to expire.
   if (next === "shutdown-now") sessions.end(brokerId);
   if (hasCordonedDirectories(state.metadataVersion) && request.cordonedLogDirs !== null) {
     const cordoned = request.cordonedLogDirs.slice().sort();

@@ -49,7 +49,7 @@ test("a quota change that has no effect writes no records", () => {
   assert.equal(cluster.log.records.length, length);
 });
 
-test("an invalid entry is rejected with a reason, and the other entries are applied", () => {
+test("an invalid quota entry is rejected with a reason and does not affect the other entries", () => {
   const cluster = new TestCluster();
   const rate = { producer_byte_rate: 1000 };
   const cases: readonly (readonly [Entity, Quotas, RegExp])[] = [

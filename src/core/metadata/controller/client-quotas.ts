@@ -89,8 +89,7 @@ function entryError(entity: Entity, ops: Entry["ops"]): string | null {
 function quotaError(quotas: ReadonlyMap<string, number | null>, name: string, value: number): string | null {
   const max = quotas.get(name);
   if (max === undefined) return `Invalid configuration key ${name}`;
-  // Apache Kafka accepts NaN, but reject it here, because no client's usage can be compared with
-  // NaN.
+  // Unlike Apache Kafka, reject NaN, because a client's usage cannot be compared with it.
   if (!(value > 0)) return `Quota ${name} must be greater than 0`;
   if (max === null) return null;
   if (value > max) return `Proposed value for ${name} is too large: it must be at most ${max}.`;

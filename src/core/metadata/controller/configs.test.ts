@@ -32,7 +32,7 @@ function alterIncrementally(
 const [SET, DELETE, APPEND, SUBTRACT] = [0, 1, 2, 3];
 const { topic, broker, group, clientMetrics, brokerLogger } = ConfigResource;
 
-test("IncrementalAlterConfigs sets and deletes overrides, and adds and removes items of lists", () => {
+test("IncrementalAlterConfigs supports the SET, DELETE, APPEND and SUBTRACT operations", () => {
   const c = createCluster();
   assert.equal(alterIncrementally(c, topic, "t", ["retention.ms", SET, "5"], ["cleanup.policy", APPEND, "compact"]), 0);
   assert.deepEqual(Object.fromEntries(c.image.configs.of(topic, "t")), {
@@ -46,7 +46,7 @@ test("IncrementalAlterConfigs sets and deletes overrides, and adds and removes i
   assert.deepEqual(Object.fromEntries(c.image.configs.of(topic, "t")), { "cleanup.policy": "compact" });
 });
 
-test("the error code for an invalid config change depends on the reason", () => {
+test("an invalid config change is rejected with a specific error code", () => {
   const c = createCluster();
   assert.equal(alterIncrementally(c, topic, "none", ["retention.ms", SET, "5"]), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   assert.equal(alterIncrementally(c, topic, "", ["retention.ms", SET, "5"]), ErrorCode.INVALID_REQUEST);
@@ -90,7 +90,7 @@ test("config changes are atomic per resource", () => {
   assert.equal(c.image.configs.of(topic, "u").size, 2);
 });
 
-test("a cluster-wide config is stored for the broker with an empty name", () => {
+test("a cluster-wide config is stored under the broker resource with an empty name", () => {
   const c = createCluster();
   assert.equal(alterIncrementally(c, broker, "", ["holdfast.ack.after", SET, "fsync"]), 0);
   assert.equal(c.image.configs.of(broker, "").get("holdfast.ack.after"), "fsync");
@@ -98,7 +98,7 @@ test("a cluster-wide config is stored for the broker with an empty name", () => 
   assert.equal(c.controller.state?.configsOf(broker, "").get("holdfast.ack.after"), "fsync");
 });
 
-test("configs of groups and client metrics can be altered", () => {
+test("group configs and client metrics configs can be altered", () => {
   const c = createCluster();
   assert.equal(alterIncrementally(c, group, "g", ["consumer.session.timeout.ms", SET, "50000"]), 0);
   assert.equal(alterIncrementally(c, clientMetrics, "m", ["interval.ms", SET, "1000"]), 0);

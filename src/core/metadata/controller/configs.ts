@@ -138,8 +138,8 @@ function resourceError(scope: HandlerScope, type: number, name: string): ApiErro
 }
 
 /**
- * Adds the records for a resource's changes to `records`. If the changes are invalid, adds nothing
- * and returns the error.
+ * Appends to `records` the records for a resource's changes. If the changes are invalid, appends
+ * nothing and returns the error.
  */
 export function applyOverrides(
   scope: HandlerScope,

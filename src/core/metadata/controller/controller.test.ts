@@ -58,7 +58,7 @@ test("a resigning controller responds with NOT_CONTROLLER and drops uncommitted 
   assert.equal(codeOf(c.send(19, 7, create("b"))), ErrorCode.NOT_CONTROLLER);
 });
 
-test("a controller that has not noticed the loss of its leadership responds with NOT_CONTROLLER and changes nothing", () => {
+test("a controller that has lost leadership without noticing responds with NOT_CONTROLLER and changes nothing", () => {
   const c = createCluster();
   c.log.leaderEpoch++;
   assert.equal(codeOf(c.send(19, 7, create("a"))), ErrorCode.NOT_CONTROLLER);
@@ -141,7 +141,7 @@ test("later requests wait while a large batch is written over several turns of t
   assert.ok(c.topic("large").partitions.every(({ leader, isr }) => leader !== 1 && !isr.includes(1)));
 });
 
-test("a request that waits for an earlier long request fails when the controller loses its leadership", () => {
+test("a request queued behind a long-running request fails when the controller loses leadership", () => {
   const c = createCluster();
   const errors: number[] = [];
   for (const [name, numPartitions] of [

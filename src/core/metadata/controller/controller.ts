@@ -53,10 +53,11 @@ export class Controller implements TimerTask {
   private waiting: WaitingReply[];
   /**
    * The task whose records are being written, which can take several turns of the event loop. No
-   * other task starts until it is finished, because the state may contain only part of the records.
+   * other task starts until this one finishes, because the state may reflect only some of its
+   * records.
    */
   private work: Work | null;
-  /** Tasks that wait until `work` is finished. */
+  /** Tasks that are waiting for `work` to finish. */
   private queuedWork: Work[];
   private isWorking: boolean;
   private nextRebalanceMs: number;
@@ -85,10 +86,10 @@ export class Controller implements TimerTask {
   }
 
   /**
-   * Activates the controller when this node leads the quorum and `image` contains everything that
-   * earlier leaders appended. If the log contains no metadata.version, writes the records of
-   * bootstrap.checkpoint first (see bootstrap.ts). Aborts a metadata transaction that an earlier
-   * controller left open (see `MetadataLoader.inTransaction`).
+   * Activates the controller. Called once this node leads the quorum and `image` contains
+   * everything that earlier leaders appended. If the log contains no metadata.version, first writes
+   * the records from bootstrap.checkpoint (see bootstrap.ts). Aborts any metadata transaction that
+   * an earlier controller left open (see `MetadataLoader.inTransaction`).
    */
   activate(image: MetadataImage, epoch: number, activation: Activation): void {
     assert(this.scope === null, "the controller is already active");
@@ -107,7 +108,7 @@ export class Controller implements TimerTask {
     this.ports.logger.info("The controller is active.", { epoch, offset: image.offset });
   }
 
-  /** Fails pending requests with NOT_CONTROLLER, because this node no longer leads. */
+  /** Fails pending requests with NOT_CONTROLLER, because this node is no longer the leader. */
   resign(): void {
     if (this.scope === null) return;
     this.scope = null;
@@ -119,9 +120,9 @@ export class Controller implements TimerTask {
   }
 
   /**
-   * Handles a request. Calls `reply` once: with the response when the records are committed, or
-   * with the error NOT_CONTROLLER, REQUEST_TIMED_OUT or, if there are too many records,
-   * POLICY_VIOLATION.
+   * Handles a request and calls `reply` exactly once. The response is sent when the records are
+   * committed. The request can also fail with NOT_CONTROLLER, with REQUEST_TIMED_OUT, or with
+   * POLICY_VIOLATION if it generates too many records.
    */
   handle(request: ControllerRequest, reply: (response: unknown) => void): void {
     this.startWork(this.process(request, reply));
@@ -168,9 +169,8 @@ export class Controller implements TimerTask {
   }
 
   /**
-   * Runs periodic tasks and checks timeouts. Must be called when the delay returned by `untilDueMs`
-   * has passed, but only once all received data has been read, because the data may include
-   * heartbeats.
+   * Runs periodic tasks and checks timeouts. Call this after the delay returned by `untilDueMs`,
+   * but first read all received data, because it may include heartbeats.
    */
   tick(): void {
     const scope = this.scope;
@@ -228,7 +228,7 @@ export class Controller implements TimerTask {
     this.fence(brokerIds, "it does not respond");
   }
 
-  /** Returns the unfenced brokers. A newly active controller probes them. */
+  /** Returns the unfenced brokers, which a newly active controller probes. */
   unfencedBrokers(): number[] {
     if (this.scope === null) return [];
     const ids: number[] = [];
@@ -349,7 +349,7 @@ export class Controller implements TimerTask {
     }
   }
 
-  /** Appends records and replays them. Returns false if this node no longer leads. */
+  /** Appends records and replays them. Returns false if this node is no longer the leader. */
   private append(records: readonly MetadataRecord[]): boolean {
     if (records.length === 0) return true;
     const first = this.appendBatch(records);
@@ -361,7 +361,8 @@ export class Controller implements TimerTask {
   }
 
   /**
-   * Appends a batch. Returns the offset of its first record, or null if this node no longer leads.
+   * Appends a batch. Returns the offset of its first record, or null if this node is no longer the
+   * leader.
    */
   private appendBatch(records: readonly MetadataRecord[], encoded?: readonly Uint8Array[]): number | null {
     assert(this.scope !== null, "only the active controller appends");
@@ -372,7 +373,7 @@ export class Controller implements TimerTask {
     return last - records.length + 1;
   }
 
-  /** Fails the requests that have not been handled completely, because this node has resigned. */
+  /** Fails all unfinished requests, because this node has resigned. */
   private abandonWork(): void {
     const { work, queuedWork } = this;
     this.work = null;

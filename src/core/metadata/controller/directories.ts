@@ -17,7 +17,7 @@ import { changePartition } from "./partition-change.js";
 import type { TopicState } from "./state.js";
 
 /**
- * Handles directories that a broker reports as failed. Their replicas stop leading and leave the
+ * Handles directories that a broker reports as failed. Their replicas lose leadership and leave the
  * ISR (KIP-858).
  */
 export function handleOfflineDirectories(
@@ -41,7 +41,7 @@ type ResponseTopic = NonNullable<ResponseDirectory["topics"]>[number];
 type ResponsePartition = NonNullable<ResponseTopic["partitions"]>[number];
 
 /**
- * Handles AssignReplicasToDirs, with which a broker reports the directories of its replicas
+ * Handles AssignReplicasToDirs, which a broker sends to report the directories of its replicas
  * (KIP-858).
  */
 export function assignReplicasToDirectories(

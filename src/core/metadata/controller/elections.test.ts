@@ -21,7 +21,8 @@ function restartUncleanly(target: TestCluster, id: number): void {
 }
 
 /**
- * Restarts a broker after a clean shutdown, which it proves by registering with its previous epoch.
+ * Restarts a broker after a clean shutdown. The broker proves that the shutdown was clean by
+ * registering with its previous epoch.
  */
 function restartCleanly(target: TestCluster, id: number): void {
   const previousBrokerEpoch = target.image.cluster.brokers.get(id)?.epoch ?? -1;
@@ -63,7 +64,7 @@ test("an eligible leader replica that returns with all its data is elected", () 
   assert.equal(c.describe("t"), "2 | isr 2,3 | elr - | last -");
 });
 
-test("if all brokers of an ISR die at the same time, the first broker that returns with all its data is elected", () => {
+test("if all ISR members die at the same time, the first to return with all its data is elected", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2, 3]);
   c.controller.fenceDead([1, 2, 3]);

@@ -21,8 +21,8 @@ const PREFERRED = 0;
 const UNCLEAN = 1;
 
 /**
- * Returns the effective value of a topic's config: the first value that is set for the topic, for
- * this node, for the whole cluster, or in this node's file.
+ * Returns the effective value of a topic's config. In order of precedence, the sources are the
+ * topic, this node's dynamic config, the cluster-wide config and this node's config file.
  */
 function effectiveTopicValue(scope: HandlerScope, topic: string, key: string): string {
   const { state, options } = scope;
@@ -60,8 +60,8 @@ export function leaderPredicate(
 }
 
 /**
- * A change in the set of live brokers: some brokers leave, a broker returns, or a broker may have
- * lost written data.
+ * A change in the set of live brokers: brokers leaving, a broker returning, or a broker that may
+ * have lost written data.
  */
 export interface BrokerChange {
   readonly remove?: readonly number[];
@@ -74,7 +74,7 @@ const NO_BROKERS: readonly number[] = [];
 /**
  * Elects new leaders and changes ISRs after a change in the set of live brokers (Kafka:
  * generateLeaderAndIsrUpdates). Brokers that leave at the same time cause only one change per
- * partition, so that all members of the partition's ISR stay eligible if too few of them remain.
+ * partition, so that all of them stay eligible if the ISR falls below its minimum size.
  */
 export function updateLeadersAndIsrs(
   scope: HandlerScope,

@@ -13,7 +13,7 @@ function update(c: TestCluster, feature: string, level: number, upgradeType = UP
   return (c.send(57, 2, { timeoutMs: 1, featureUpdates, validateOnly }) as { errorCode: number }).errorCode;
 }
 
-test("a new cluster gets the feature levels of its bootstrap records in one metadata transaction", () => {
+test("a new cluster writes its bootstrap feature levels in one metadata transaction", () => {
   const c = new TestCluster();
   assert.equal(c.image.features.metadataVersion, 30);
   assert.deepEqual(
@@ -39,7 +39,7 @@ test("a new cluster gets the feature levels of its bootstrap records in one meta
   );
 });
 
-test("a level that a broker does not support is rejected", () => {
+test("a feature level that a broker does not support is rejected", () => {
   const c = new TestCluster({ metadataVersion: 25 });
   const features = registration(1).features.map((feature) =>
     feature.name === METADATA_VERSION ? { ...feature, maxSupportedVersion: 27 } : feature,
@@ -78,7 +78,7 @@ test("enabling ELR makes min.insync.replicas a cluster-wide config", () => {
   assert.equal(c.image.configs.of(ConfigResource.broker, "1").size, 0);
 });
 
-test("kraft.version is raised last, and only if all other updates are valid", () => {
+test("kraft.version is upgraded only after all other updates pass validation", () => {
   const upgrades: string[] = [];
   let level = 0;
   const options = {

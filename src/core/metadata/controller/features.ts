@@ -121,7 +121,9 @@ function metadataVersionError(
   return "Refusing to perform the requested downgrade because it might delete metadata information.";
 }
 
-/** Returns the reason if a broker or controller does not support the level, otherwise null. */
+/**
+ * Returns why a broker or controller does not support the level, or null if all of them support it.
+ */
 function unsupportedReason(scope: HandlerScope, name: string, level: number): string | null {
   const { state, options } = scope;
   const own = unsupportedBy(`Local controller ${options.nodeId}`, options.supportedFeatures.get(name), level);
@@ -151,9 +153,8 @@ function unsupportedBy(node: string, range: VersionRange | undefined, level: num
 }
 
 /**
- * Returns the records that make min.insync.replicas equal on all brokers, which ELR requires
- * (KIP-966). The records set the config for the whole cluster and remove the values of individual
- * brokers.
+ * Returns the records that make min.insync.replicas the same on all brokers, as ELR requires
+ * (KIP-966). The records set the cluster-wide config and remove per-broker overrides.
  */
 function elrSafetyRecords(scope: HandlerScope): MetadataRecord[] {
   const { state, options } = scope;

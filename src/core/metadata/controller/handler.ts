@@ -7,7 +7,7 @@ import type { ControllerDecision, ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";
 
 /**
- * Input of a request handler. A handler must not change this input, except heartbeat data in
+ * Input to a request handler. A handler must not change any of it except the heartbeat data in
  * `sessions`.
  */
 export interface HandlerScope {
@@ -24,7 +24,8 @@ export interface HandlerScope {
 
 export interface HandlerDecision extends ControllerDecision {
   /**
-   * Called when the records are appended and replayed. `offset` is the offset of the last record.
+   * Called after the records have been appended and replayed. `offset` is the offset of the last
+   * record.
    */
   readonly onAppended?: (offset: number) => void;
 }

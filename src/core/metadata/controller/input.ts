@@ -1,4 +1,6 @@
-/** A message to encode. Fields can be omitted at any depth and then get their defaults. */
+/**
+ * A message to encode. Fields can be omitted at any depth, in which case their defaults are used.
+ */
 export type Input<T> = T extends Uint8Array
   ? T
   : T extends readonly (infer E)[]

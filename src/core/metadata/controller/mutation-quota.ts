@@ -1,6 +1,6 @@
 import type { ApiError } from "./options.js";
 
-/** Limits how many partitions a client creates and deletes (KIP-599). */
+/** Limits the rate at which a client creates and deletes partitions (KIP-599). */
 export interface MutationQuota {
   /**
    * Counts partitions that are about to be created or deleted. Returns an error if the client must

@@ -7,8 +7,8 @@ import type { VersionRange } from "../image.js";
 export interface ControllerLog {
   /**
    * Appends records as one atomic batch with consecutive offsets. Returns the offset of the last
-   * record, or null if this node no longer leads in `epoch`. `encoded` contains the same records if
-   * they are already encoded.
+   * record, or null if this node is no longer the leader in `epoch`. Pass `encoded` if the records
+   * have already been encoded.
    */
   propose(records: readonly MetadataRecord[], epoch: number, encoded?: readonly Uint8Array[]): number | null;
   /** End offset of the log (exclusive), including uncommitted records. */
@@ -28,17 +28,17 @@ export interface ControllerOptions {
   /** Returns the level of kraft.version, which is stored in the quorum's control records. */
   kraftVersion(): number;
   /**
-   * Raises kraft.version immediately, before any record that is proposed later. Returns the reason
-   * if the level cannot be raised, otherwise null.
+   * Raises kraft.version immediately, ahead of any record that is proposed later. Returns why the
+   * level cannot be raised, or null on success.
    */
   upgradeKraftVersion(level: number, validateOnly: boolean): string | null;
-  /** Session timeout of brokers (`broker.session.timeout.ms`). */
+  /** Broker session timeout, in ms (`broker.session.timeout.ms`). */
   readonly sessionTimeoutMs: number;
-  /** Default number of partitions of a new topic (`num.partitions`). */
+  /** Default partition count for new topics (`num.partitions`). */
   readonly numPartitions: number;
   /**
-   * Returns the default replication factor of a new topic. The factor can change, because by
-   * default it depends on the number of brokers.
+   * Returns the default replication factor for new topics. The result can change, because it
+   * depends on the number of brokers unless it is configured.
    */
   defaultReplicationFactor(): number;
   /**
@@ -49,8 +49,8 @@ export interface ControllerOptions {
   /** Interval between unclean elections, in ms (`unclean.leader.election.interval.ms`). */
   readonly uncleanElectionIntervalMs: number;
   /**
-   * Interval at which an idle controller writes a NoOpRecord (`metadata.max.idle.interval.ms`); 0
-   * if disabled.
+   * Interval at which an idle controller writes a NoOpRecord (`metadata.max.idle.interval.ms`), in
+   * ms; 0 if disabled.
    */
   readonly maxIdleIntervalMs: number;
   /**
@@ -70,14 +70,14 @@ export interface EffectiveConfig {
   readonly name: string;
   readonly value: string | null;
   readonly readOnly: boolean;
-  /** Id of DescribeConfigsResponse.ConfigSource. */
+  /** Source of the value, as a DescribeConfigsResponse.ConfigSource id. */
   readonly source: number;
   readonly isSensitive: boolean;
 }
 
 /**
- * The rules for configs, which `core/config` implements. `type` is an id of `ConfigResource`. A
- * broker named "" represents the whole cluster.
+ * The rules for configs, implemented in `core/config`. `type` is a `ConfigResource` id. A broker
+ * named "" represents the whole cluster.
  */
 export interface ControllerConfigs {
   /**
@@ -85,15 +85,16 @@ export interface ControllerConfigs {
    * they are valid.
    */
   validate(type: number, name: string, overrides: ReadonlyMap<string, string>): ApiError | null;
-  /** Returns whether the config is a list, which APPEND and SUBTRACT can change. */
+  /** Returns whether the config is a list and therefore supports APPEND and SUBTRACT. */
   isList(type: number, key: string): boolean;
   /**
-   * Returns the default of a config, to which APPEND and SUBTRACT apply if there is no override.
+   * Returns a config's default value. APPEND and SUBTRACT start from this value if there is no
+   * override.
    */
   defaultValue(type: number, key: string): string | null;
   /**
-   * Returns the value of a topic config for which neither the topic nor the cluster has an
-   * override. It comes from this node's file, or is the default.
+   * Returns the value of a topic config when neither the topic nor the cluster overrides it: the
+   * value in this node's config file, or the default.
    */
   staticTopicValue(key: string): string;
   /** Returns the configs of a topic with these overrides, for the CreateTopics response. */

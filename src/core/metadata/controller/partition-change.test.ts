@@ -53,7 +53,7 @@ function stateWith(metadataVersion: number, elr: boolean): ControllerState {
   return state;
 }
 
-test("partition changes are the same as those of Kafka's PartitionChangeBuilder", () => {
+test("partition changes match those of Kafka's PartitionChangeBuilder", () => {
   const lines = KAFKA_PARTITION_CHANGES.trim().split("\n");
   assert.ok(lines.length > 100);
   for (const line of lines) {

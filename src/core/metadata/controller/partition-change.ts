@@ -11,8 +11,8 @@ export type Election = "preferred" | "online" | "unclean";
 
 export interface PartitionTargets {
   /**
-   * Type of election. "preferred" favours the first replica, "online" allows any replica in the ISR
-   * or ELR and the last known leader, and "unclean" allows any replica.
+   * Type of election. "preferred" favours the first replica; "online" allows the last known leader
+   * and any replica in the ISR or ELR; "unclean" allows any replica.
    */
   readonly election?: Election;
   readonly isr?: readonly number[];
@@ -20,7 +20,7 @@ export interface PartitionTargets {
   readonly removing?: readonly number[];
   readonly adding?: readonly number[];
   readonly leaderRecoveryState?: LeaderRecoveryState;
-  /** Brokers that may have lost written data, so their replicas must leave the ELR. */
+  /** Brokers that may have lost written data. Their replicas must leave the ELR. */
   readonly uncleanShutdown?: readonly number[];
   /** Directory that a broker has chosen for its replica. */
   readonly directory?: { readonly brokerId: number; readonly id: Uuid };
@@ -35,9 +35,9 @@ interface TargetState {
 }
 
 /**
- * Returns the record that changes a partition as `targets` requests and elects a leader if needed.
- * Returns null if nothing changes (Kafka: PartitionChangeBuilder; KIP-966 for the ELR). The current
- * leader stays if possible. Otherwise, the new leader comes from the ISR, or else from the ELR. If
+ * Returns the record that applies `targets` to a partition and elects a leader if needed, or null
+ * if nothing changes (Kafka: PartitionChangeBuilder; KIP-966 for the ELR). The current leader stays
+ * if possible. Otherwise, the new leader comes from the ISR or, failing that, from the ELR. If
  * neither has a live replica, the new leader is the last known leader or, in an unclean election,
  * any live replica.
  */
@@ -89,8 +89,8 @@ export function changePartition(
 
 /**
  * Completes a reassignment if all added replicas and at least one remaining replica are in the ISR.
- * If the partition loses replicas, all remaining replicas must be in the ISR, so that the ISR does
- * not shrink needlessly (Kafka: PartitionReassignmentReplicas).
+ * If the replication factor decreases, all remaining replicas must be in the ISR, so that the ISR
+ * does not shrink needlessly (Kafka: PartitionReassignmentReplicas).
  */
 function completeReassignment(target: TargetState): void {
   if (target.adding.length === 0 && target.removing.length === 0) return;

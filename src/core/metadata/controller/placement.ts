@@ -10,10 +10,10 @@ export interface UsableBroker {
 export type PlacementError = string;
 
 /**
- * Distributes replicas over racks and brokers (Kafka: StripedReplicaPlacer). Leaders alternate
- * between the racks, and each partition has replicas in as many racks as possible. A fenced broker
+ * Distributes replicas across racks and brokers (Kafka: StripedReplicaPlacer). Leaders rotate
+ * through the racks, and each partition has replicas in as many racks as possible. A fenced broker
  * gets a replica only if its rack has no unfenced broker left, and is never the first replica.
- * Returns the replicas of each partition, or the reason if they cannot be placed.
+ * Returns the replicas of each partition, or the reason why they cannot be placed.
  */
 export function placeReplicas(
   random: Random,
@@ -128,8 +128,8 @@ class Rack {
 }
 
 /**
- * The brokers of a rack in a ring. Each epoch returns every broker once and starts one position
- * further than the previous epoch.
+ * A rack's brokers, arranged in a ring. Each epoch visits every broker once and starts one position
+ * later than the previous epoch.
  */
 class BrokerRing {
   private readonly brokers: number[];

@@ -53,7 +53,7 @@ test("a cancelled reassignment leaves the partition unchanged", () => {
   assert.equal(reassign(c, null), ErrorCode.NO_REASSIGNMENT_IN_PROGRESS);
 });
 
-test("an invalid reassignment changes nothing, and its error code depends on the reason", () => {
+test("an invalid reassignment is rejected with a specific error code and changes nothing", () => {
   const c = createCluster();
   assert.equal(reassign(c, []), ErrorCode.INVALID_REPLICA_ASSIGNMENT);
   assert.equal(reassign(c, [1, 1]), ErrorCode.INVALID_REPLICA_ASSIGNMENT);

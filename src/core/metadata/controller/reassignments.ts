@@ -87,8 +87,8 @@ function reassign(
 }
 
 /**
- * Cancels a reassignment. Replicas that it added are removed again, and replicas that it would have
- * removed stay.
+ * Cancels a reassignment. Removes the replicas that were being added and keeps those that were
+ * being removed.
  */
 function cancel(
   scope: HandlerScope,

@@ -16,15 +16,15 @@ import type { HandlerScope } from "./handler.js";
 import type { ControllerDecision } from "./options.js";
 
 /**
- * First version of the request with the broker's previous epoch, which shows whether the broker was
+ * First request version that includes the broker's previous epoch, which shows whether the broker
  * shut down cleanly (KIP-966).
  */
 const PREVIOUS_EPOCH_MIN_VERSION = 3;
 
 /**
  * Handles BrokerRegistration, which registers a broker or updates its registration. A new
- * incarnation starts fenced, with a new epoch, and is in no ISR. It also leaves every ELR, unless
- * its previous epoch proves that it has lost no records.
+ * incarnation gets a new epoch and starts out fenced and outside every ISR. It also leaves every
+ * ELR, unless its previous epoch proves that it has lost no records.
  */
 export function registerBroker(
   scope: HandlerScope,
@@ -153,8 +153,8 @@ function featuresError(scope: HandlerScope, request: BrokerRegistrationRequest):
 }
 
 /**
- * Removes a broker's old incarnation from all leader positions and ISRs. After an unclean shutdown,
- * also removes it from all ELRs.
+ * Removes a broker's old incarnation as leader and from all ISRs. After an unclean shutdown, also
+ * removes it from all ELRs.
  */
 function removeIncarnation(scope: HandlerScope, brokerId: number, isClean: boolean, records: MetadataRecord[]): void {
   const { state } = scope;

@@ -6,10 +6,10 @@ import { TestCluster } from "../controller.test.support.js";
 const ALTER_USER_SCRAM_CREDENTIALS = 51;
 const [SHA_256, SHA_512] = [1, 2];
 
-/** A credential to set, or to delete if it has no iterations. */
+/** A change that sets a credential, or deletes it if `iterations` is omitted. */
 type Change = readonly [name: string, mechanism: number, iterations?: number];
 
-/** Sends the changes in one request. Returns the error's name by user. */
+/** Sends the changes in one request. Returns the error name for each user. */
 function alter(cluster: TestCluster, ...changes: Change[]): Record<string, string> {
   const secrets = { salt: new Uint8Array(24), saltedPassword: new Uint8Array(32) };
   const all = changes.map(([name, mechanism, iterations]) => ({ name, mechanism, iterations, ...secrets }));

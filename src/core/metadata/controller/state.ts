@@ -61,7 +61,7 @@ export class ControllerState {
    */
   readonly namesByCollisionKey: Map<string, Set<string>>;
   /**
-   * Offsets of the brokers' registrations. For a broker in the initial image, this is the image's
+   * Offset of each broker's registration. For a broker in the initial image, this is the image's
    * offset.
    */
   readonly registrationOffsets: Map<number, number>;
@@ -71,7 +71,7 @@ export class ControllerState {
    */
   readonly fencingOffsets: Map<number, number>;
   readonly directoryOwners: Map<Uuid, number>;
-  /** Partitions by the id of each broker in their ISR. */
+  /** Partitions, indexed by the id of each broker in their ISR. */
   readonly inIsr: PartitionIndex<number>;
   readonly inElr: PartitionIndex<number>;
   readonly leads: PartitionIndex<number>;

@@ -36,7 +36,7 @@ test("a topic created with the defaults has a full ISR and evenly spread leaders
   assert.deepEqual([...leaders.values()], [2, 2, 2]);
 });
 
-test("with manual assignments, the first active replica leads, and fenced replicas are not in the ISR", () => {
+test("with a manual assignment, fenced replicas are left out of the ISR and the first active replica is the leader", () => {
   const c = createCluster();
   c.controller.fenceDead(1);
   c.createTopicWithReplicas("t", [1, 2, 3], [3, 2, 1]);
@@ -54,7 +54,7 @@ test("topic names that differ only in case collide if the file system ignores ca
   assert.equal(createCluster().createTopic("Orders").errorCode, ErrorCode.NONE);
 });
 
-test("an invalid topic is not created, and its error code depends on the reason", () => {
+test("an invalid topic is rejected with a specific error code", () => {
   const c = createCluster();
   c.createTopic("a.b");
   const code = (name: string, topic: Parameters<TestCluster["createTopic"]>[1] = {}) =>
@@ -84,7 +84,7 @@ test("an invalid topic is not created, and its error code depends on the reason"
   assert.deepEqual([...c.image.topics.byName.keys()], ["a.b"]);
 });
 
-test("CreateTopics creates the valid topics of a request, and rejects invalid and duplicate topics", () => {
+test("CreateTopics rejects invalid and duplicate topics but creates the others", () => {
   const c = createCluster();
   const topic = (name: string) => ({ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] });
   const topics = [topic("good"), topic("twice"), topic("bad name"), topic("twice")];
@@ -105,7 +105,7 @@ test("CreateTopics with validateOnly responds as usual but creates nothing", () 
   assert.equal(c.log.logEndOffset, before);
 });
 
-test("the configs of a topic are created and deleted with it", () => {
+test("a topic's configs are created and deleted with the topic", () => {
   const c = createCluster();
   c.createTopic("t", { configs: [{ name: "retention.ms", value: "1000" }] });
   assert.deepEqual([...c.image.configs.of(ConfigResource.topic, "t")], [["retention.ms", "1000"]]);
@@ -176,7 +176,7 @@ test("CreatePartitions can add partitions but not remove them", () => {
   assert.equal((unknown as PartitionsReply).results[0].errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
-test("placement spreads replicas over racks, and leaders and replicas evenly over brokers", () => {
+test("placement spreads replicas across racks and balances leaders and replicas across brokers", () => {
   const brokers = [0, 1, 2, 3, 4, 5].map((id) => ({ id, rack: `r${id % 3}`, fenced: false }));
   const placed = placeReplicas(new SeededRandom(7), brokers, 60, 3);
   assert.ok(typeof placed !== "string");

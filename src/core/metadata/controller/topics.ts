@@ -88,8 +88,8 @@ function nameError(scope: HandlerScope, name: string): ApiError | null {
 }
 
 /**
- * Returns an error if the topic would have the same directories as an existing topic or a topic in
- * `created`, because the file system ignores case.
+ * Returns an error if, on a case-insensitive file system, the topic would have the same directories
+ * as an existing topic or a topic in `created`.
  */
 function directoryError(scope: HandlerScope, name: string, created: readonly CreateResult[]): ApiError | null {
   if (!scope.options.ignoresCase) return null;

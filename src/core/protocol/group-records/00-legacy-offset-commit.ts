@@ -1,4 +1,4 @@
-/** Record type 0: a committed offset as the oldest brokers wrote it. */
+/** Record type 0: a committed offset in the format of the oldest Kafka versions. */
 import { int32, int64, message, string, type Value } from "../schema.js";
 
 export const LegacyOffsetCommitKey = message("LegacyOffsetCommitKey", "0", "none", {

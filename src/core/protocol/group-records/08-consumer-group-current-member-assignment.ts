@@ -1,4 +1,4 @@
-/** Record type 8: the current assignment of a consumer, and its epoch and state. */
+/** Record type 8: a consumer's current assignment, epoch and state. */
 import { array, int8, int32, message, string, uuid, type Value } from "../schema.js";
 
 export const ConsumerGroupCurrentMemberAssignmentKey = message("ConsumerGroupCurrentMemberAssignmentKey", "0", "none", {

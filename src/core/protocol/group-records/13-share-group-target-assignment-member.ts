@@ -1,4 +1,4 @@
-/** Record type 13: the target assignment of a member of a share group. */
+/** Record type 13: the target assignment of a share group member. */
 import { array, message, string, uuid, type Value } from "../schema.js";
 
 export const ShareGroupTargetAssignmentMemberKey = message("ShareGroupTargetAssignmentMemberKey", "0", "none", {

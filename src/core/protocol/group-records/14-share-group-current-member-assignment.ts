@@ -1,4 +1,4 @@
-/** Record type 14: the current assignment of a member of a share group. */
+/** Record type 14: the current assignment of a share group member. */
 import { array, int8, int32, message, string, uuid, type Value } from "../schema.js";
 
 export const ShareGroupCurrentMemberAssignmentKey = message("ShareGroupCurrentMemberAssignmentKey", "0", "none", {

@@ -1,4 +1,4 @@
-/** Record type 21: the target tasks of a member of a streams group. */
+/** Record type 21: the target tasks of a streams group member. */
 import { array, message, string, type Value } from "../schema.js";
 
 export const StreamsGroupTargetAssignmentMemberKey = message("StreamsGroupTargetAssignmentMemberKey", "0", "none", {

@@ -1,4 +1,4 @@
-/** Record type 22: the current tasks of a member of a streams group. */
+/** Record type 22: the current tasks of a streams group member. */
 import { array, int8, int32, message, string, type Value } from "../schema.js";
 
 export const StreamsGroupCurrentMemberAssignmentKey = message("StreamsGroupCurrentMemberAssignmentKey", "0", "none", {

@@ -1,5 +1,5 @@
 /**
- * Metadata (key 3): returns the brokers, and topics with their partitions and leaders.
+ * Metadata (key 3): returns the cluster's brokers, topics, partitions and leaders.
  *
  * - 0: first version
  * - 1: request topics may be null; response adds rack, controllerId and isInternal

@@ -1,5 +1,5 @@
 /**
- * OffsetCommit (key 8): commits offsets of a group.
+ * OffsetCommit (key 8): commits a group's offsets.
  *
  * - 2: oldest version in Kafka 4
  * - 3: response adds throttleTimeMs

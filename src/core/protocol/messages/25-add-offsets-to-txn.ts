@@ -1,5 +1,5 @@
 /**
- * AddOffsetsToTxn (key 25): adds the offsets of a group to a transaction.
+ * AddOffsetsToTxn (key 25): adds a group's offsets to a transaction.
  *
  * - 0: first version
  * - 1: the broker responds before it throttles (KIP-219)

@@ -1,5 +1,5 @@
 /**
- * TxnOffsetCommit (key 28): commits offsets of a group as part of a transaction.
+ * TxnOffsetCommit (key 28): commits a group's offsets as part of a transaction.
  *
  * - 0: first version
  * - 1: the broker responds before it throttles (KIP-219)

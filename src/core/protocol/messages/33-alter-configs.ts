@@ -1,5 +1,5 @@
 /**
- * AlterConfigs (key 33): replaces all configs of resources. IncrementalAlterConfigs changes
+ * AlterConfigs (key 33): replaces each resource's configs. IncrementalAlterConfigs changes
  * individual configs.
  *
  * - 0: first version

@@ -1,6 +1,6 @@
 /**
- * IncrementalAlterConfigs (key 44): sets and deletes individual configs, and changes items of
- * lists.
+ * IncrementalAlterConfigs (key 44): sets and deletes individual configs, and edits list
+ * items.
  *
  * - 0: first version
  * - 1: flexible

@@ -1,5 +1,5 @@
 /**
- * AlterPartitionReassignments (key 45): starts and cancels reassignments of replicas.
+ * AlterPartitionReassignments (key 45): starts and cancels partition reassignments.
  *
  * - 0: first version
  * - 1: request and response add allowReplicationFactorChange

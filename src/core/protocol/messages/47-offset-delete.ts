@@ -1,4 +1,4 @@
-/** OffsetDelete (key 47): deletes committed offsets of a group. */
+/** OffsetDelete (key 47): deletes a group's committed offsets. */
 import { array, int16, int32, message, string, type Value } from "../schema.js";
 
 export const OffsetDeleteRequest = message("OffsetDeleteRequest", "0", "none", {

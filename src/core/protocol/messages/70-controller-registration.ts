@@ -1,6 +1,6 @@
 /**
- * ControllerRegistration (key 70): registers the endpoints and features of a controller with the
- * active controller.
+ * ControllerRegistration (key 70): registers a controller's endpoints and features with the active
+ * controller.
  */
 import { array, bool, int16, int32, message, string, uint16, uuid, type Value } from "../schema.js";
 

@@ -1,5 +1,5 @@
 /**
- * ShareAcknowledge (key 79): acknowledges records of a share group.
+ * ShareAcknowledge (key 79): acknowledges records for a share group.
  *
  * - 1: first stable version
  * - 2: request adds isRenewAck; response adds acquisitionLockTimeoutMs

@@ -1,4 +1,4 @@
-/** AlterShareGroupOffsets (key 91): changes start offsets of a share group. */
+/** AlterShareGroupOffsets (key 91): changes a share group's start offsets. */
 import { array, int16, int32, int64, message, string, uuid, type Value } from "../schema.js";
 
 export const AlterShareGroupOffsetsRequest = message("AlterShareGroupOffsetsRequest", "0", "0+", {

@@ -1,4 +1,4 @@
-/** DeleteShareGroupOffsets (key 92): deletes start offsets of a share group. */
+/** DeleteShareGroupOffsets (key 92): deletes a share group's start offsets. */
 import { array, int16, int32, message, string, uuid, type Value } from "../schema.js";
 
 export const DeleteShareGroupOffsetsRequest = message("DeleteShareGroupOffsetsRequest", "0", "0+", {

@@ -1,4 +1,4 @@
-/** Metadata record 4: one config of a resource was set, or removed by a null value. */
+/** Metadata record 4: a resource's config was set or, if the value is null, removed. */
 import { int8, message, string, type Value } from "../schema.js";
 
 export const ConfigRecord = message("ConfigRecord", "0", "0+", {

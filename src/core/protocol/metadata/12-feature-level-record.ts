@@ -1,4 +1,4 @@
-/** Metadata record 12: a finalized feature level was set; level 0 removes it. */
+/** Metadata record 12: a finalized feature level was set. Level 0 removes the feature. */
 import { int16, message, string, type Value } from "../schema.js";
 
 export const FeatureLevelRecord = message("FeatureLevelRecord", "0", "0+", {

@@ -1,4 +1,4 @@
-/** The control record with the set of voters (KIP-853). */
+/** The control record that lists the voters (KIP-853). */
 import { array, int16, int32, message, string, struct, uint16, uuid, type Value } from "../schema.js";
 
 export const VotersRecord = message("VotersRecord", "0", "0+", {

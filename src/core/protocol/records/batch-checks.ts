@@ -1,7 +1,7 @@
 import type { Compression, Digest } from "../../ports/index.js";
 import { BatchValidator, type CheckedBatch, type ValidationRules } from "./validate.js";
 
-/** Settings for the validation of a client's batch. */
+/** Settings for validating a client's batch. */
 export interface CheckSettings {
   readonly rules: ValidationRules;
   readonly now: number;

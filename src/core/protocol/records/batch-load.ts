@@ -2,15 +2,15 @@ import { BATCH_HEADER_BYTES, batchBytes, codecOf, magic, recordCount } from "./b
 import { decompressedBytes } from "./content-size.js";
 
 /**
- * Maximum work in one turn of the event loop: bytes, records, and decompressed bytes by codec id.
- * The limits for snappy and lz4 are higher, because they are fast.
+ * Limits on the work done in one turn of the event loop: bytes, records, and decompressed bytes per
+ * codec. The limits for snappy and lz4 are higher, because these codecs are fast.
  */
 const TURN_BYTES = 16777216;
 const TURN_RECORDS = 100_000;
 const TURN_DECOMPRESSED_BYTES: readonly number[] = [0, 2097152, 8388608, 8388608, 2097152];
 
 /**
- * Estimates the work of reading the records in the batch at `at`, without decompressing them. A
+ * Estimates the work needed to read the records in the batch at `at`, without decompressing them. A
  * result of 1 is the maximum for one turn of the event loop. If `isUpperBound` is true, the result
  * is an upper bound, which is faster to compute for lz4.
  */

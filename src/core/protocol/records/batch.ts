@@ -18,7 +18,9 @@ import type { Digest } from "../../ports/index.js";
  */
 
 export const BATCH_HEADER_BYTES = 61;
-/** Size of the base offset and the length, which the batch's length does not include. */
+/**
+ * Combined size of the base offset and length fields, which the batch's length does not include.
+ */
 export const LOG_OVERHEAD_BYTES = 12;
 export const MAGIC_AT = 16;
 export const CRC_AT = 17;
@@ -93,9 +95,9 @@ export function baseTimestamp(b: Uint8Array, at: number): number {
 }
 
 /**
- * Returns the maximum timestamp, clamped to the range of safe integers, which covers all realistic
- * times in ms. Timestamps in other units, such as ns, are stored unchanged but treated as far in
- * the past or future.
+ * Returns the maximum timestamp, clamped to the safe integer range, which covers all realistic
+ * times in ms. Timestamps in other units, such as ns, are stored unchanged but are treated as being
+ * far in the past or future.
  */
 export function maxTimestamp(b: Uint8Array, at: number): number {
   return clampTimestamp(readInt64(b, at + 35));
@@ -117,7 +119,9 @@ export function baseSequence(b: Uint8Array, at: number): number {
   return readInt32(b, at + 53);
 }
 
-/** Returns the sequence number of the last record. The sequence number after 2^31−1 is 0. */
+/**
+ * Returns the sequence number of the last record. Sequence numbers wrap around to 0 after 2^31−1.
+ */
 export function lastSequence(b: Uint8Array, at: number): number {
   const first = readInt32(b, at + 53);
   return first === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(first, readInt32(b, at + 23));
@@ -158,8 +162,7 @@ export function setPartitionLeaderEpoch(b: Uint8Array, at: number, epoch: number
 }
 
 /**
- * Sets the timestamp type and the maximum timestamp. Computes a new CRC only if one of them has
- * changed.
+ * Sets the timestamp type and the maximum timestamp. Recomputes the CRC only if either has changed.
  */
 export function setMaxTimestamp(
   digest: Digest,

@@ -39,7 +39,7 @@ export interface BatchOptions {
   level?: number;
 }
 
-/** Builds a batch (magic 2) from at least one record, and computes its CRC. */
+/** Builds a batch (magic 2) from one or more records and computes its CRC. */
 export function buildBatch(
   options: BatchOptions,
   records: readonly RecordInput[],

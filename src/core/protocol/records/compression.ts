@@ -5,12 +5,12 @@ export const CODEC_NAMES = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 
 export const DECOMPRESSED_MAX_CONFIG = "holdfast.decompressed.batch.max.bytes";
 /**
- * Maximum size of a batch's decompressed records, in bytes. This is the default of
- * `DECOMPRESSED_MAX_CONFIG`, and applies where no config is available.
+ * Maximum size of a batch's decompressed records, in bytes. This is the default value of
+ * `DECOMPRESSED_MAX_CONFIG`, and it also applies where no config is available.
  */
 export const MAX_DECOMPRESSED_BYTES = 268435456;
 
-/** Decompresses the records of a batch, `bytes[at, end)`. Throws CompressionError. */
+/** Decompresses a batch's records in `bytes[at, end)`. Throws CompressionError on failure. */
 export function decompressRecords(
   compression: Compression,
   codec: number,
@@ -63,8 +63,7 @@ function decompressJavaSnappy(compression: Compression, bytes: Uint8Array, limit
     const length = readInt32(bytes, at);
     at += 4;
     if (length === HEADER_READ_AS_LENGTH) {
-      // If several streams are concatenated, each starts with the header again. Skip the rest of
-      // the header.
+      // If several streams are concatenated, each has its own header. Skip the rest of that header.
       at += 12;
       continue;
     }

@@ -47,8 +47,8 @@ export function lz4FrameBytes(b: Uint8Array, precision: SizePrecision = "exact")
 }
 
 /**
- * Returns the decompressed size of an lz4 block. The block is a list of sequences, each of which
- * has literals and then a match that repeats earlier output.
+ * Returns the decompressed size of an lz4 block. The block is a list of sequences, each consisting
+ * of literals followed by a match that repeats earlier output.
  */
 function lz4BlockBytes(b: Uint8Array, from: number, end: number): number {
   let at = from;
@@ -76,7 +76,10 @@ function lz4BlockBytes(b: Uint8Array, from: number, end: number): number {
   return total;
 }
 
-/** Returns the decompressed size of a raw snappy block, which starts with this size as a varint. */
+/**
+ * Returns the decompressed size of a raw snappy block. The size is stored as a varint at the start
+ * of the block.
+ */
 export function snappyBlockBytes(b: Uint8Array): number {
   let value = 0;
   for (let i = 0; i < 5 && i < b.length; i++) {
@@ -106,10 +109,10 @@ export function zstdFrameBytes(b: Uint8Array): number {
 const MAX_ZSTD_BLOCK_BYTES = 131072;
 
 /**
- * Returns the decompressed size of the records in a batch without decompressing them. The size is
- * exact for gzip and snappy. It is an estimate for lz4 and for zstd frames that do not contain
- * their size. If `isUpperBound` is true, the result for lz4 is an upper bound. Returns 0 for
- * damaged data, because decompressing it fails early.
+ * Returns the decompressed size of a batch's records without decompressing them. The size is exact
+ * for gzip and snappy. It is an estimate for zstd frames that omit their size, and for lz4. If
+ * `isUpperBound` is true, the result for lz4 is an upper bound. Returns 0 for corrupt data, because
+ * decompressing it fails early.
  */
 export function decompressedBytes(codec: number, b: Uint8Array, isUpperBound = false): number {
   try {
@@ -123,7 +126,7 @@ export function decompressedBytes(codec: number, b: Uint8Array, isUpperBound = f
   }
 }
 
-/** Returns the decompressed size of a gzip member, which is stored in the member's trailer. */
+/** Returns the decompressed size of a gzip member, as stored in its trailer. */
 function gzipBytes(b: Uint8Array): number {
   const at = b.length - 4;
   return (b[at] | (b[at + 1] << 8) | (b[at + 2] << 16) | (b[at + 3] << 24)) >>> 0;

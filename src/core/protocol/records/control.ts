@@ -21,14 +21,14 @@ export function controlKey(type: number): Uint8Array {
   return key;
 }
 
-/** Returns the type in the key of a control record, or −1 for other keys. */
+/** Returns the type stored in a control record's key, or −1 if `key` is not such a key. */
 export function controlTypeOf(key: Uint8Array | null): number {
   return key === null || key.length < 4 || readInt16(key, 0) < 0 ? -1 : readInt16(key, 2);
 }
 
 /**
- * Builds the control batch that ends a producer's transaction. The value of its record is an int16
- * version 0, followed by the coordinator epoch as int32.
+ * Builds the control batch that ends a producer's transaction. The record's value is an int16
+ * version (0), followed by an int32 coordinator epoch.
  */
 export function buildEndTransactionMarker(
   options: {

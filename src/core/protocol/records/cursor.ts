@@ -38,7 +38,7 @@ export class RecordCursor {
    * batch.
    */
   flaw: string | null;
-  /** Whether decompressing the records failed. If not, `flaw` is about the records themselves. */
+  /** Whether decompression failed. If false, any `flaw` refers to the records themselves. */
   isCompressionInvalid: boolean;
   /** Whether the decompressed records exceed the size limit. */
   isTooLarge: boolean;
@@ -90,8 +90,8 @@ export class RecordCursor {
   }
 
   /**
-   * Prepares the cursor to read the batch at `at`, and decompresses its records if needed. Sets
-   * `flaw` if that fails.
+   * Prepares the cursor to read the batch at `at`, decompressing its records if needed. Sets `flaw`
+   * on failure.
    */
   reset(batch: Uint8Array, at: number): void {
     this.flaw = null;
@@ -192,8 +192,8 @@ export class RecordCursor {
   }
 
   /**
-   * Exact timestamp as text, if it is outside the range of safe integers, such as a time in ns.
-   * Null if `timestamp` is exact.
+   * Exact timestamp as a string, for values outside the safe integer range, such as times in ns;
+   * null if `timestamp` is already exact.
    */
   get exactTimestamp(): string | null {
     if (Number.isSafeInteger(this.timestamp)) return null;
@@ -201,7 +201,7 @@ export class RecordCursor {
     if (this.logAppendTime >= 0) return view.getBigInt64(35).toString();
     let at = this.start;
     while (this.bytes[at] >= 0x80) at++;
-    // Skip the last byte of the record's length, and the attributes.
+    // Skip the last byte of the record's length and the attributes byte.
     at += 2;
     let delta = 0n;
     for (let shift = 0n; ; shift += 7n) {
@@ -246,8 +246,8 @@ export class RecordCursor {
   }
 
   /**
-   * Reads a varint. May read past the end of the array, where missing bytes are read as 0. The
-   * caller must check afterwards that the position is within the limit.
+   * Reads a varint. May read past the end of the array, in which case the missing bytes count as 0.
+   * The caller must check afterwards that the position is within the limit.
    */
   private varint(): number {
     const b = this.bytes;

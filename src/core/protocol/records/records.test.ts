@@ -119,7 +119,7 @@ test("a batch truncated at any position is reported as invalid", () => {
   }
 });
 
-test("reading records with damaged bytes never throws", () => {
+test("reading corrupt records never throws", () => {
   const cursor = new RecordCursor(PORTS.compression);
   let seed = 1;
   for (let round = 0; round < 3000; round++) {
@@ -135,7 +135,7 @@ test("reading records with damaged bytes never throws", () => {
   }
 });
 
-test("snappy records are read in both framings and written in Java's framing", () => {
+test("snappy records are read in either framing but always written in Java's framing", () => {
   const plain = text("some text ".repeat(9000));
   const framed = compressRecords(PORTS.compression, 2, plain);
   assert.deepEqual([...framed.subarray(0, 8)], [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
@@ -183,7 +183,7 @@ test("timestamps in nanoseconds, including Go's zero time, are kept unless the t
   }
 });
 
-test("a valid batch gets its offsets and epoch, and otherwise stays unchanged", () => {
+test("a valid batch is assigned offsets and a leader epoch but is otherwise unchanged", () => {
   const bytes = buildTestBatch();
   const before = bytes.slice();
   const result = validate(bytes);
@@ -207,7 +207,7 @@ test("a wrong maximum timestamp is corrected, and the CRC is updated", () => {
   assert.equal(batch.crc(result.bytes, 0), batch.computeCrc(PORTS.digest, result.bytes, 0));
 });
 
-test("LogAppendTime sets the broker's time for all records", () => {
+test("LogAppendTime gives all records the broker's timestamp", () => {
   const result = validate(buildTestBatch(), { messageTimestampType: "LogAppendTime" });
   assert.equal(result.logAppendTime, NOW);
   assert.ok(batch.isLogAppendTime(result.bytes, 0));
@@ -384,7 +384,7 @@ test("invalid batches from producers get the same errors as in Apache Kafka", ()
   );
 });
 
-test("on a topic with CreateTime, a producer's LogAppendTime flag is cleared, as in Apache Kafka", () => {
+test("a producer's LogAppendTime flag is cleared on a CreateTime topic, as in Apache Kafka", () => {
   const result = validate(buildTestBatch({ logAppendTime: true }));
   assert.equal(result.error, 0);
   assert.ok(!batch.isLogAppendTime(result.bytes, 0));

@@ -26,7 +26,7 @@ import { compressRecords } from "./compression.js";
 import { RecordCursor } from "./cursor.js";
 import { varintSize, varlongSize, writeVarint, writeVarlong } from "./varint.js";
 
-/** The reason why a record was rejected, which rejects the whole batch. */
+/** The reason why a record is invalid. One invalid record causes the whole batch to be rejected. */
 export interface RecordError {
   readonly batchIndex: number;
   readonly message: string | null;
@@ -60,19 +60,19 @@ const MIN_LENGTH = 14;
 const MAX_RECORD_ERRORS = 1000;
 
 /**
- * Validates a batch from a producer or coordinator, and completes it before the leader appends it
+ * Validates a batch from a producer or coordinator and completes it before the leader appends it
  * (Kafka: ProduceRequest.validateRecords, UnifiedLog.analyzeAndValidateRecords and LogValidator).
  * There must be exactly one valid batch with magic 2. Its timestamps must be in the allowed range,
- * and its records must have keys if the topic is compacted. Offset, leader epoch and timestamp are
- * then written in place. The batch is rebuilt only if the topic requires another codec or the
- * client has numbered its records wrongly. The fields contain the result until the next call.
+ * and its records must have keys if the topic is compacted. The offset, leader epoch and timestamp
+ * are then written in place. The batch is rebuilt only if the topic requires another codec or the
+ * client's offset deltas are wrong. The validator's fields hold the result until the next call.
  */
 export class BatchValidator {
-  /** Error code of the validation. If the code is 0, `bytes` is the batch to append. */
+  /** Error code from the validation. If it is 0, `bytes` is the batch to append. */
   error: number;
   message: string | null;
   recordErrors: readonly RecordError[];
-  /** The validated batch, without any bytes that follow it. */
+  /** The validated batch, without any trailing bytes. */
   bytes: Uint8Array;
   recordCount: number;
   /** Latest timestamp of the records; −1 if they have none. */
@@ -99,9 +99,9 @@ export class BatchValidator {
 
   /**
    * Checks everything that does not depend on the batch's position in the log. Must be followed by
-   * `complete`. Rejects control records if `fromClient` is true. `skippedMs` is the time by which
-   * the client's clock may be behind, or ahead if negative. Returns whether the batch may be
-   * appended.
+   * `complete`. Rejects control records if `fromClient` is true. `skippedMs` is how far the
+   * client's clock may be behind; a negative value means that it may be ahead. Returns whether the
+   * batch may be appended.
    */
   check(
     records: Uint8Array,
@@ -254,8 +254,8 @@ export class BatchValidator {
     // A client may use real time or cluster time. Cluster time is behind if the cluster started
     // from an old snapshot.
     const latest = now - Math.min(skippedMs, 0) + limitOrInfinity(rules.messageTimestampAfterMaxMs);
-    // Apache Kafka treats a timestamp as a future timestamp if its difference from the current time
-    // exceeds 64 bits.
+    // Apache Kafka treats a timestamp as being in the future if its difference from the current
+    // time overflows 64 bits.
     const lowest = Number.isFinite(latest) ? now - 2 ** 63 : Number.NEGATIVE_INFINITY;
     const earliest = Math.max(
       lowest,
@@ -364,8 +364,8 @@ export class BatchValidator {
 }
 
 /**
- * Returns a limit in ms. Limits above the range of safe integers mean no limit, because timestamps
- * in ns are that large.
+ * Returns `ms`, or Infinity if it reaches the largest safe integer. Such a value must mean no
+ * limit, because timestamps in ns are that large.
  */
 function limitOrInfinity(ms: number): number {
   return ms >= Number.MAX_SAFE_INTEGER ? Number.POSITIVE_INFINITY : ms;

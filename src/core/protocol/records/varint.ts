@@ -1,6 +1,6 @@
 /**
- * Functions for the zigzag varints in records. Functions that write return the position after the
- * written bytes.
+ * Functions for the zigzag varints in records. Each write function returns the position after the
+ * bytes that it wrote.
  */
 
 export function varintSize(value: number): number {

@@ -20,8 +20,8 @@ import { ShareRecords } from "../share-records.js";
 import { TransactionRecords } from "../transaction-records.js";
 
 /**
- * The schemas in one of Kafka's jars. Also specifies where the jar contains their JSON files and
- * generated classes.
+ * The schemas in one of Kafka's jars, and the locations of their JSON files and generated classes
+ * within the jar.
  */
 export interface JarSchemas {
   readonly artifact: string;
