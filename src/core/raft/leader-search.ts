@@ -8,8 +8,8 @@ import type { Follower } from "./states/follower.js";
 import type { Voter } from "./voter-set.js";
 
 /**
- * While its leader is silent, an observer sends the leader only every 16th fetch. The other fetches
- * go to nodes that may know a new leader.
+ * An observer sends only every 16th fetch to a silent leader. The other fetches go to nodes that
+ * may know of a new leader.
  */
 const SILENT_LEADER_INTERVAL = 16;
 
@@ -23,8 +23,8 @@ export interface LeaderSearchOwner {
 }
 
 /**
- * Chooses the node for the next fetch. This is the leader if possible. Otherwise, the search cycles
- * through the nodes that may know a new leader.
+ * Chooses the node for the next fetch: the leader if possible, otherwise each of the nodes that may
+ * know of a new leader in turn.
  */
 export class LeaderSearch {
   private readonly node: LeaderSearchOwner;

@@ -11,10 +11,10 @@
 export const FETCH_WAIT_MS = 250;
 /** Time without a fetch response after which a voter starts an election, in ms. */
 export const LEADER_RESPONSE_MS = 750;
-/** Time in which a broker must fetch the metadata log again before it is probed, in ms. */
+/** Time without a fetch of the metadata log after which a broker is probed, in ms. */
 export const NEXT_FETCH_MS = 100;
 /**
- * Time in which a broker must respond to a liveness probe before it is fenced, in ms. A broker that
+ * Time that a broker has to respond to a liveness probe before it is fenced, in ms. A broker that
  * has just started, or is waiting for the CPU, may need half a second.
  */
 export const RESPONSE_MS = 1200;

@@ -5,8 +5,8 @@ import type { ControlRecordReader, ControlRecordSink } from "./control-records.j
 
 export interface LogScanListener {
   /**
-   * Called when the scan has ended. `error` is the reason if the log cannot be read, and null if it
-   * was read completely.
+   * Called when the scan has ended. `error` says why the log cannot be read, or is null if the
+   * whole log was read.
    */
   onLogScanned(error: string | null): void;
 }

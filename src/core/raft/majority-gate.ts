@@ -5,8 +5,8 @@ import type { Quorum } from "./quorum.js";
 export type GateTask = (isLeading: boolean) => void;
 
 /**
- * Holds back responses that only a leader may send, while no majority of the voters fetches from
- * this node. In that case, another node may already lead, and brokers that can still reach this
+ * Holds back leader-only responses until a majority of the voters is fetching from this node.
+ * Without a majority, another node may already be the leader, yet brokers that can still reach this
  * node, such as the broker in the same process, would trust the responses.
  */
 export class MajorityGate {

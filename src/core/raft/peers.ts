@@ -17,7 +17,7 @@ export interface PeersListener {
 /** Kinds of requests to a peer. At most one request of each kind is in flight. */
 export type RequestKind = "vote" | "begin" | "end" | "fetch" | "update" | "join";
 
-/** Another controller at one endpoint, with the connection to it. */
+/** A controller at a given endpoint, and this node's connection to it. */
 export class Peer implements PeerLinkListener {
   readonly endpoint: HostPort;
   readonly link: PeerLink;

@@ -6,20 +6,20 @@ import type { RaftListener } from "./raft-listener.js";
 import type { Leader } from "./states/leader.js";
 
 /**
- * Shortest silence that counts as lost contact, in ms. This is longer than two consecutive fetches
- * take, including their wait at the leader.
+ * Shortest silence that counts as lost contact, in ms. It exceeds the duration of two consecutive
+ * fetches, including their wait at the leader.
  */
 const SILENCE_MS = 1250;
 /**
- * Time for which a voter counts as down after it refused a connection, in ms. Connections to such a
- * voter are attempted more often than this.
+ * How long a voter counts as down after refusing a connection, in ms. The connection is retried at
+ * shorter intervals.
  */
 const VOTER_DOWN_MS = 5000;
 
 /**
- * Measures the time since this node was last known to be in contact with the quorum's leader. For a
- * follower, this is when it sent its last successful fetch. For a leader, it is its last contact
- * with a majority. The result is real time, including pauses of this process.
+ * Measures the time since this node's last known contact with the quorum leader. A follower counts
+ * from when it sent its last successful fetch, and a leader from its last contact with a majority.
+ * The result is real time, including pauses of this process.
  */
 export class QuorumContact {
   private readonly clock: Clock;
@@ -27,7 +27,7 @@ export class QuorumContact {
   private readonly fetchContacts: FetchContacts;
   private readonly listener: RaftListener;
   private contactAt: Moment;
-  /** Voters whose processes are down, with the time at which this was last observed. */
+  /** Voters whose processes are down, with the time when each was last found to be down. */
   private readonly downVoters: Map<number, Moment>;
 
   constructor(clock: Clock, quorum: Quorum, fetchContacts: FetchContacts, listener: RaftListener) {

@@ -5,7 +5,7 @@ import type { RaftRequest } from "./raft-request.js";
 import type { VoterHistory } from "./voter-history.js";
 import type { RaftEndpoint, Voter } from "./voter-set.js";
 
-/** An entry in the `nodeEndpoints` of a response, which contains the leader's address. */
+/** An entry in a response's `nodeEndpoints`. It contains the leader's address. */
 export interface NodeEndpoint {
   readonly nodeId: number;
   readonly host: string;
@@ -34,7 +34,7 @@ export class QuorumPeers {
     return this.peers.at(endpoint);
   }
 
-  /** Returns the connection to a node with these endpoints, or null if there are no endpoints. */
+  /** Returns the connection to the node at `endpoints`, or null if the list is empty. */
   peerFor(endpoints: readonly RaftEndpoint[]): Peer | null {
     const endpoint = this.endpointOf(endpoints);
     return endpoint === null ? null : this.peers.at(endpoint);

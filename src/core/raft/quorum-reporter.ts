@@ -29,7 +29,7 @@ export class QuorumReporter implements DeliveryOwner {
   /** Leader and epoch last reported to the listener. */
   private reportedLeaderId: number | null;
   private reportedEpoch: number;
-  /** Latest epoch for which the listener was notified that this node leads; −1 if there is none. */
+  /** Latest epoch in which the listener was notified of this node's leadership; −1 if none. */
   private leadingEpoch: number;
   /** Leader state of this node at the time of the last report; null if it was not the leader. */
   private reportedLeaderState: Leader | null;
@@ -68,8 +68,8 @@ export class QuorumReporter implements DeliveryOwner {
   }
 
   /**
-   * Notifies the listener of changes in this order: this node has resigned, there is another
-   * leader, records were committed, this node leads.
+   * Notifies the listener of changes, in this order: this node's resignation, a new leader,
+   * committed records, this node's leadership.
    */
   notifyListener(): void {
     const { owner } = this;

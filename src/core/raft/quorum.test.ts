@@ -137,7 +137,7 @@ test("a single voter elects itself", () => {
   `);
 });
 
-test("a voter grants one vote per epoch, only to an up-to-date candidate, and only while no leader is known", () => {
+test("a voter grants at most one vote per epoch, and only if the candidate is up to date and no leader is known", () => {
   new Script(1, 3).run(`
     epoch 3             -> changed: unattached 3
     vote-for 2 short    -> false: unattached 3
@@ -185,7 +185,7 @@ test("voters that lose their leader stagger their elections and retry shortly af
   `);
 });
 
-test("of two competing candidates, the candidate with the lower id or the longer log continues", () => {
+test("when two candidates compete, the one with the lower id or the longer log continues", () => {
   new Script(1, 3).run(`
     leader 3 5          -> changed: follower 5 leader 3
     no-leader           -> follower 5 leader 3
@@ -215,7 +215,7 @@ test("a voter waits one second for the candidate it voted for, unless the candid
   `);
 });
 
-test("the leader counts as silent only while a fetch has no response", () => {
+test("the leader counts as silent only while a fetch is unanswered", () => {
   const nothing = { epoch: 0, leaderId: null, voted: null };
   new Script(2, 3, nothing, WITH_RESPONSE_TIMEOUT).run(`
     leader 1 5      -> changed: follower 5 leader 1
@@ -235,7 +235,7 @@ test("the leader counts as silent only while a fetch has no response", () => {
   `);
 });
 
-test("for ten minutes after a late response, a leader gets more time to respond", () => {
+test("a late response extends the leader's response timeout for ten minutes", () => {
   const nothing = { epoch: 0, leaderId: null, voted: null };
   new Script(2, 3, nothing, WITH_RESPONSE_TIMEOUT).run(`
     leader 1 5      -> changed: follower 5 leader 1
@@ -263,7 +263,7 @@ test("a quorum leader that can send but not receive is replaced", () => {
   `);
 });
 
-test("a configured controller.quorum.fetch.timeout.ms is respected exactly", () => {
+test("an explicit controller.quorum.fetch.timeout.ms is used unchanged", () => {
   new Script(2, 3).run(`
     leader 1 5  -> changed: follower 5 leader 1
     at 1999     -> follower 5 leader 1
@@ -273,7 +273,7 @@ test("a configured controller.quorum.fetch.timeout.ms is respected exactly", () 
   `);
 });
 
-test("a leader without fetches from a majority resigns, and then neither votes nor leads in the same epoch", () => {
+test("a leader resigns for the rest of its epoch if a majority stops fetching", () => {
   new Script(1, 3).run(`
     no-leader       -> unattached 0
     at 0            -> prospective 0
@@ -289,7 +289,7 @@ test("a leader without fetches from a majority resigns, and then neither votes n
   `);
 });
 
-test("a former leader or candidate does not continue in its epoch after a restart", () => {
+test("a restarted leader or candidate does not resume its role in the same epoch", () => {
   const voted = { id: 1, directoryId: ZERO_UUID };
   new Script(1, 3, { epoch: 7, leaderId: 1, voted }).run(`
     vote-for 2    -> false: resigned 7 leader 1 voted 1
@@ -342,7 +342,7 @@ test("an observer never starts an election", () => {
   `);
 });
 
-test("an election that the other voters reject ends without waiting for the silent leader's vote", () => {
+test("an election ends as soon as the other voters reject it, without waiting for the silent leader", () => {
   new Script(3, 3).run(`
     leader 1 5       -> changed: follower 5 leader 1
     fetched          -> follower 5 leader 1

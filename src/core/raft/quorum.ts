@@ -14,7 +14,7 @@ import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voter-set.js";
 
 export type QuorumMember = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
 
-/** Timeouts of elections, in ms. */
+/** Election timeouts, in ms. */
 export interface QuorumTimes {
   /**
    * Election timeout (`controller.quorum.election.timeout.ms`). The actual timeout is random,
@@ -27,9 +27,9 @@ export interface QuorumTimes {
    */
   readonly fetchTimeoutMs: number;
   /**
-   * Time without a response to a fetch after which a voter starts an election, counted only while a
-   * fetch is in flight. It replaces `fetchTimeoutMs` unless the fetch timeout is configured
-   * explicitly, in which case it is null.
+   * Time without a fetch response after which a voter starts an election. It counts only while a
+   * fetch is in flight, and takes the place of `fetchTimeoutMs`. Null if the fetch timeout is
+   * configured explicitly.
    */
   readonly responseTimeoutMs: number | null;
   /**
@@ -42,12 +42,12 @@ export interface QuorumTimes {
 /** Highest epoch that is accepted from other nodes. The limit leaves room for future elections. */
 export const MAX_EPOCH = 2_147_000_000;
 
-/** Result of comparing a report about the leader with the state of this replica. */
+/** Result of comparing another node's report about the leader with this replica's state. */
 export type Observation = "older" | "known" | "changed" | "conflict";
 
 /**
- * Time in ms that a replica gives a candidate to win and announce itself after granting the
- * candidate a pre-vote (`PRE_VOTE_RESERVATION_MS`) or a vote (`VOTE_RESERVATION_MS`).
+ * How long a candidate has to win and announce itself after this replica grants it a pre-vote
+ * (`PRE_VOTE_RESERVATION_MS`) or a vote (`VOTE_RESERVATION_MS`), in ms.
  */
 const PRE_VOTE_RESERVATION_MS = 250;
 const VOTE_RESERVATION_MS = 1000;
@@ -63,10 +63,10 @@ const FORMER_LEADER_MS = 250;
 const EARLY_PRE_VOTE_MS = 250;
 
 /**
- * The state machine for elections as one replica sees them (Kafka: QuorumState). It has six states
- * and does no I/O. The caller must make `election()` durable before it sends anything that depends
- * on it. Times are measured by `AwakeClock`. Longer than 500 lines so that all changes of state can
- * be compared in one place.
+ * One replica's election state machine (Kafka: QuorumState). It has six states and does no I/O. The
+ * caller must make `election()` durable before sending anything that depends on it. Times are
+ * measured by `AwakeClock`. Longer than 500 lines so that all state transitions can be compared in
+ * one place.
  */
 export class Quorum {
   readonly local: ReplicaKey;
@@ -131,9 +131,9 @@ export class Quorum {
   }
 
   /**
-   * Continues from the state that was stored before a restart. A former leader starts as resigned.
-   * Records that it appended in its epoch may be lost, and must not be replaced by other records in
-   * the same epoch. For the same reason, a former candidate, which may have been elected, keeps its
+   * Resumes from the state that was stored before a restart. A former leader starts as resigned,
+   * because records that it appended may be lost and must not be replaced by other records in the
+   * same epoch. For the same reason, a former candidate, which may have been elected, keeps its
    * vote but does not continue its election.
    */
   initialize(stored: ElectionState, logEpoch: number, nowMs: number): void {
@@ -174,8 +174,8 @@ export class Quorum {
   }
 
   /**
-   * Makes the state changes that are due. A candidate that has won remains a candidate until the
-   * caller makes it the leader.
+   * Performs the state transitions that are due. A candidate that has won remains a candidate until
+   * the caller makes it the leader.
    */
   tick(nowMs: number): void {
     const { state } = this;
@@ -210,8 +210,8 @@ export class Quorum {
   }
 
   /**
-   * Called when there seems to be no leader. Either the connection to the leader broke, or a
-   * majority is connected after startup and none of these voters knows a leader.
+   * Called when there seems to be no leader: either the connection to the leader broke, or a
+   * majority of the voters is connected after startup and none of them knows of a leader.
    */
   onNoLeader(nowMs: number): void {
     const { state } = this;
@@ -285,8 +285,8 @@ export class Quorum {
   }
 
   /**
-   * Applies another node's report about the leader of `epoch`. `leaderId` is null if that node
-   * knows no leader.
+   * Applies another node's report about the leader of `epoch`. `leaderId` is null if that node does
+   * not know the leader.
    */
   observe(leaderId: number | null, epoch: number, endpoints: readonly RaftEndpoint[], nowMs: number): Observation {
     const { state } = this;
@@ -319,8 +319,8 @@ export class Quorum {
   }
 
   /**
-   * Returns whether the candidate gets the vote or pre-vote. A granted vote is recorded. `isLonger`
-   * is true if the candidate's log is longer than ours, `isUpToDate` if it is at least as long.
+   * Returns whether the candidate gets the vote or pre-vote, and records a granted vote. `isLonger`
+   * is true if the candidate's log is longer than ours, and `isUpToDate` if it is at least as long.
    */
   vote(candidate: ReplicaKey, isUpToDate: boolean, isLonger: boolean, isPreVote: boolean, nowMs: number): boolean {
     if (isPreVote) return this.preVote(candidate, isUpToDate, isLonger, nowMs);
@@ -376,7 +376,7 @@ export class Quorum {
   }
 
   /**
-   * Schedules an election by this replica. The candidate that requested a vote has a shorter log,
+   * Schedules this replica's own election. The candidate that requested a vote has a shorter log,
    * so it cannot win our vote, but it may vote for us.
    */
   private scheduleOwnElection(nowMs: number): void {

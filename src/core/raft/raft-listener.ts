@@ -20,8 +20,8 @@ export interface RaftSnapshot {
 }
 
 /**
- * Receives the events of the quorum. Commits and snapshots are delivered in log order, each exactly
- * once, and never while the listener is calling `RaftNode`.
+ * Receives quorum events. Commits and snapshots are delivered in log order, each exactly once, and
+ * never while the listener is calling `RaftNode`.
  */
 export interface RaftListener {
   onCommit(batch: CommittedRecords): void;

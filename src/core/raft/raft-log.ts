@@ -25,8 +25,8 @@ export interface RaftLogOwner {
 }
 
 /**
- * Result of comparing a replica's log with the local log. If the replica's log is not a prefix of
- * the local log, the result says what the replica must do (Kafka: ValidOffsetAndEpoch).
+ * Result of comparing a replica's log with the local log (Kafka: ValidOffsetAndEpoch). If the
+ * replica's log is not a prefix of the local log, the result says what the replica must do.
  */
 export type ValidOffsetAndEpoch =
   | { readonly kind: "valid" }
@@ -37,7 +37,7 @@ const VALID: ValidOffsetAndEpoch = { kind: "valid" };
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
- * The metadata log and its snapshots, with the voters and versions that its control records set
+ * The metadata log and its snapshots, along with the voters and versions set by its control records
  * (Kafka: RaftLog).
  */
 export class RaftLog implements ControlRecordSink {
@@ -64,12 +64,12 @@ export class RaftLog implements ControlRecordSink {
     return this.log.logStartOffset;
   }
 
-  /** End offset of the log (exclusive), including batches that are not written to disk yet. */
+  /** End offset of the log (exclusive), including batches not yet written to disk. */
   get endOffset(): number {
     return this.log.appendEndOffset;
   }
 
-  /** End offset (exclusive) of the batches that survive a power failure. */
+  /** End offset (exclusive) of the batches that would survive a power failure. */
   get flushedOffset(): number {
     return this.log.flushedOffset;
   }
@@ -92,7 +92,7 @@ export class RaftLog implements ControlRecordSink {
     new LogScanner(this.log, offset, this.control, this, listener).start();
   }
 
-  /** Starts a read. Returns true if it has already completed. */
+  /** Starts a read. Returns whether it completed immediately. */
   read(read: LogRead): boolean {
     return this.log.read(read);
   }
@@ -115,7 +115,7 @@ export class RaftLog implements ControlRecordSink {
   }
 
   /**
-   * Appends control records as one batch. Returns the offset of the last record; −1 if the log
+   * Appends control records as one batch. Returns the offset of the last record, or −1 if the log
    * failed.
    */
   appendControl(records: readonly RecordInput[], epoch: number): number {
@@ -134,9 +134,7 @@ export class RaftLog implements ControlRecordSink {
     return true;
   }
 
-  /**
-   * Appends batches from the leader. Returns the reason if they cannot be appended, otherwise null.
-   */
+  /** Appends batches from the leader. Returns why they cannot be appended, or null on success. */
   appendAsFollower(records: Uint8Array, epoch: number): string | null {
     const result = this.log.appendAsFollower(records, epoch);
     if (result.error !== 0) return result.message ?? errorName(result.error);
@@ -196,8 +194,8 @@ export class RaftLog implements ControlRecordSink {
   }
 
   /**
-   * Compares this log with the log of a replica that fetches from `offset` and whose last batch has
-   * `epoch`.
+   * Compares this log with a replica's log, given the replica's fetch `offset` and the `epoch` of
+   * its last batch.
    */
   validateOffsetAndEpoch(offset: number, epoch: number): ValidOffsetAndEpoch {
     const { latest, earliest } = this.snapshots;

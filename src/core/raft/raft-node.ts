@@ -59,7 +59,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly election: DurableElection;
   readonly voterChanges: VoterChanges;
   readonly fetches: FetchService;
-  /** Gate that holds back responses that only a leader in contact with a majority may send. */
+  /** Holds back leader-only responses until a majority of the voters is in contact. */
   readonly gate: MajorityGate;
   readonly contact: QuorumContact;
   readonly localVoter: Voter;
@@ -136,7 +136,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     return this.quorum.isLeader;
   }
 
-  /** Current leader; null if none is known, or if the leader has resigned. */
+  /** Current leader; null if it is unknown or has resigned. */
   get leaderId(): number | null {
     const { state } = this.quorum;
     return state.name === "resigned" ? null : state.leaderId;
@@ -412,8 +412,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   // ---- The log
 
   /**
-   * Appends the records as one batch. Returns the offset of the last record; null if this node does
-   * not lead in `epoch`, or if the batch exceeds 8 MiB.
+   * Appends the records as one batch. Returns the offset of the last record, or null if this node
+   * is not the leader of `epoch` or the batch exceeds 8 MiB.
    */
   propose(
     records: readonly MetadataRecord[],

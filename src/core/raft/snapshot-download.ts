@@ -26,8 +26,7 @@ export interface SnapshotDownloadOwner {
 export class SnapshotDownload implements DiskCompletion {
   readonly id: SnapshotId;
   /**
-   * State of the quorum in which the download started. When the state changes, the download is
-   * abandoned.
+   * Quorum state in which the download started. The download is abandoned when the state changes.
    */
   readonly round: QuorumMember;
   /** Number of bytes received. */

@@ -39,9 +39,9 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   }
 
   /**
-   * Returns the newest intact snapshot that reaches the start of the log. If the log ends before
-   * that snapshot, clears the log, because the snapshot covers all its records. Returns null if
-   * there is no snapshot and the log is complete. Throws StorageError and DiskError.
+   * Returns the newest intact snapshot that leaves no gap before the start of the log. Clears the
+   * log if it ends before that snapshot, because the snapshot covers all its records. Returns null
+   * if there is no snapshot and the log is complete. Throws StorageError and DiskError.
    */
   loadNewest(): SnapshotContent | null {
     const { log, store } = this;
@@ -140,9 +140,9 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   }
 
   /**
-   * Removes the oldest snapshots until `metadata.max.retention.bytes` and
-   * `metadata.max.retention.ms` are met, but always keeps the latest snapshot. Then removes the log
-   * below the oldest remaining snapshot.
+   * Removes the oldest snapshots to enforce `metadata.max.retention.bytes` and
+   * `metadata.max.retention.ms`, but always keeps the latest snapshot. Then deletes the part of the
+   * log below the oldest remaining snapshot.
    */
   private removeOldSnapshots(): void {
     const bytesMax = this.config.number("metadata.max.retention.bytes");

@@ -17,7 +17,7 @@ import { ControlRecordReader, type ControlRecordSink } from "./control-records.j
 import type { SnapshotId, StoredSnapshot } from "./snapshot-store.js";
 import type { VoterSet } from "./voter-set.js";
 
-/** The content of an intact snapshot, which has a header, a footer and valid CRCs. */
+/** The content of an intact snapshot, meaning one with a header, a footer and valid CRCs. */
 export class SnapshotContent implements ControlRecordSink {
   readonly id: SnapshotId;
   readonly lastContainedLogTimestamp: number;

@@ -1,6 +1,6 @@
 import { type Disk, type DiskCompletion, DiskError, type Ports } from "../ports/index.js";
 
-/** Identifies a snapshot by its end. `offset` is exclusive. */
+/** Identifies a snapshot by its end offset (exclusive) and epoch. */
 export interface SnapshotId {
   readonly offset: number;
   readonly epoch: number;

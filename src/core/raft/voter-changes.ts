@@ -19,7 +19,7 @@ type AddRequest = RaftRequest<typeof Apis.AddRaftVoter>;
 type RemoveRequest = RaftRequest<typeof Apis.RemoveRaftVoter>;
 type UpdateRequest = RaftRequest<typeof Apis.UpdateRaftVoter>;
 
-/** The change to the set of voters that is in progress. There is at most one. */
+/** A voter change in progress. There is at most one at a time. */
 interface PendingChange {
   readonly request: AddRequest | RemoveRequest;
   readonly leader: Leader;
@@ -47,10 +47,9 @@ export interface VoterChangesOwner {
 }
 
 /**
- * Handles changes to the set of voters on the leader (KIP-853; Kafka: AddVoterHandler,
- * RemoveVoterHandler, UpdateVoterHandler). Changes are made one at a time. Each change waits until
- * the previous change and a record of the current epoch are committed, so that the majorities of
- * successive sets of voters overlap.
+ * Handles voter changes on the leader, one at a time (KIP-853; Kafka: AddVoterHandler,
+ * RemoveVoterHandler, UpdateVoterHandler). Each change waits until the previous change and a record
+ * of the current epoch are committed, so that the majorities of successive voter sets overlap.
  */
 export class VoterChanges {
   private readonly node: VoterChangesOwner;
@@ -311,7 +310,7 @@ export class VoterChanges {
   }
 
   /**
-   * Returns this node's state as the leader. If it does not lead or the request is for another
+   * Returns this node's leader state. If this node is not the leader or the request is for another
    * cluster, responds with an error and returns null.
    */
   private leaderFor(request: AddRequest | RemoveRequest): Leader | null {
@@ -330,7 +329,7 @@ export class VoterChanges {
     this.node.election.reply(request as AddRequest, { errorCode, errorMessage });
   }
 
-  /** Returns the error if no change can start now, otherwise null. */
+  /** Returns the error that prevents a change from starting now, or null if there is none. */
   private changeError(leader: Leader): Rejection | null {
     const { history } = this.node.raftLog;
     if (this.isBusy()) return [ErrorCode.REQUEST_TIMED_OUT, "Another change to the voters is in progress."];

@@ -3,7 +3,7 @@ import type { HostPort } from "../config/node-config.js";
 import type { VotersRecord } from "../protocol/raft/voters.js";
 
 export interface RaftEndpoint extends HostPort {
-  /** Name of the listener in upper case. */
+  /** Name of the listener, in upper case. */
   readonly name: string;
 }
 

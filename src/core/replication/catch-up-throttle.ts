@@ -1,7 +1,7 @@
 /**
- * Initial fetch limits in bytes, while producers write to in-sync partitions. The partitions that
- * are catching up share `CATCH_UP_BYTES`, but each of them gets at least `MIN_PARTITION_BYTES`.
- * `RESPONSE_BYTES` limits the whole response.
+ * Initial fetch limits in bytes. They apply while producers write to in-sync partitions. The
+ * partitions that are catching up share `CATCH_UP_BYTES`, but each of them gets at least
+ * `MIN_PARTITION_BYTES`. `RESPONSE_BYTES` limits the whole response.
  */
 const CATCH_UP_BYTES = 256 * 1024;
 const MIN_PARTITION_BYTES = 64 * 1024;
@@ -14,15 +14,15 @@ const DOUBLING_MS = 10_000;
 const BUSY_MS = 1000;
 
 /**
- * Limits how much a follower fetches while some of its partitions are catching up. Producers to
- * in-sync partitions wait for the follower's next fetch, which is only sent after the last response
- * has been received and written. Therefore, responses are small while producers wait, and large
- * otherwise.
+ * Limits how much a follower fetches while some of its partitions are catching up. Producers that
+ * write to in-sync partitions wait for the follower's next fetch, which is sent only after the
+ * previous response has been received and written. Responses are therefore kept small while
+ * producers are waiting, and are large otherwise.
  */
 export class CatchUpThrottle {
   /** Maximum bytes to fetch for each partition that is catching up. */
   partitionBytes: number;
-  /** Maximum bytes of a fetch response. */
+  /** Maximum size of a fetch response, in bytes. */
   responseBytes: number;
   private busyUntilMs: number;
   /** Start of the current catch-up, in monotonic ms; −1 if no partition is catching up. */

@@ -22,7 +22,7 @@ const APPEND_OPTIONS: AppendOptions = {
 interface CoordinatorAccessOwner {
   partition(topic: string, index: number): Partition | null;
   partitionsOf(topic: string): readonly (Partition | undefined)[];
-  /** Calls `deliver` at the end of this event-loop turn. */
+  /** Calls `deliver` at the end of this event loop turn. */
   atTurnEnd(): void;
 }
 
@@ -36,7 +36,7 @@ interface Notice {
 
 /**
  * Gives the coordinators access to their logs. Observers are called at the end of a turn, in the
- * order of the events.
+ * order in which the events occurred.
  */
 export class CoordinatorAccess implements CoordinatorPort {
   private readonly manager: CoordinatorAccessOwner;

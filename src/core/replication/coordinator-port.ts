@@ -3,8 +3,9 @@ import type { BatchGuard } from "../storage/verification-guard.js";
 
 /**
  * Reports changes in the partitions of an internal topic to its coordinator (groups, transactions,
- * shares). Calls come at the end of a turn, and never within a call from the coordinator. For each
- * partition the order is: `onLeading`, any number of `onHighWatermark`, `onStoppedLeading`.
+ * shares). Its methods are called at the end of a turn, never during a call from the coordinator.
+ * For each partition, the order is `onLeading`, any number of `onHighWatermark` calls, then
+ * `onStoppedLeading`.
  */
 export interface CoordinatorObserver {
   /**
@@ -14,8 +15,8 @@ export interface CoordinatorObserver {
    */
   onLeading(partition: number, leaderEpoch: number, log: Log): void;
   /**
-   * Called when this broker no longer leads the partition, because another broker does, the topic
-   * was deleted or the log failed. Records that were not committed yet may or may not survive.
+   * Called when this broker no longer leads the partition, because leadership moved, the topic was
+   * deleted or the log failed. Uncommitted records may or may not survive.
    */
   onStoppedLeading(partition: number): void;
   /** Called when all records below `offset` are committed. */
@@ -47,17 +48,17 @@ export interface TransactionOptions {
   readonly guard?: BatchGuard;
 }
 
-/** Access to replicated logs for a coordinator. See `ReplicaManager.coordinatorPort`. */
+/** A coordinator's access to replicated logs. See `ReplicaManager.coordinatorPort`. */
 export interface CoordinatorPort {
   /**
-   * Registers the only observer of a topic. Partitions that this broker already leads are reported
-   * to the observer at the end of this turn.
+   * Registers a topic's sole observer. Partitions that this broker already leads are reported to
+   * the observer at the end of this turn.
    */
   observe(topic: string, observer: CoordinatorObserver): void;
   /**
    * Appends a batch to a partition that this broker leads in `leaderEpoch`. The batch is committed
-   * like one with acks=all. Offsets are written into `records`, which then belongs to the log.
-   * Never calls the observer before it returns.
+   * as with acks=all. The log writes offsets into `records` and takes ownership of the buffer. The
+   * observer is never called during this call.
    */
   append(
     topic: string,
@@ -81,8 +82,6 @@ export interface CoordinatorPort {
   log(topic: string, partition: number): Log | null;
   /** Returns the high watermark, or 0 if this broker has no replica. */
   highWatermark(topic: string, partition: number): number;
-  /**
-   * Returns the leader epoch in which this broker leads the partition, or −1 if it does not lead.
-   */
+  /** Returns the partition's leader epoch, or −1 if this broker is not the leader. */
   leaderEpoch(topic: string, partition: number): number;
 }

@@ -21,8 +21,8 @@ interface AssignmentsOwner extends ReplicaContext {
 }
 
 /**
- * Reports the log directory of each replica to the controller if the metadata names another
- * directory (KIP-858). Sends one request at a time.
+ * Reports a replica's log directory to the controller if it differs from the directory in the
+ * metadata (KIP-858). Sends one request at a time.
  */
 export class DirectoryAssignments implements TurnTask, TimerTask, CallHandler<AssignReplicasToDirs> {
   private readonly manager: AssignmentsOwner;

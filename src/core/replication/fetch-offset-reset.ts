@@ -10,10 +10,10 @@ const EARLIEST = -2;
 const VERSION = 7;
 
 /**
- * Resets a follower whose fetch offset is outside the leader's log (OFFSET_OUT_OF_RANGE). Requests
- * the start and end of that log. If the follower's log ends above the leader's, which is possible
- * after an unclean election, it is truncated. If it ends below the leader's log start offset, its
- * records are deleted and fetching resumes at that offset.
+ * Resets a follower whose fetch offset is outside the leader's log (OFFSET_OUT_OF_RANGE), after
+ * requesting the start and end of that log. If the follower's log ends above the leader's, which is
+ * possible after an unclean election, it is truncated. If it ends below the leader's log start
+ * offset, its records are deleted and fetching resumes at that offset.
  */
 export class FetchOffsetReset implements CallHandler<ListOffsets> {
   private readonly fetcher: ReplicaFetcher;

@@ -23,7 +23,7 @@ test("consumers get records as soon as they are committed", () => {
   assert.equal(waiting.only.highWatermark, 1);
 });
 
-test("a follower's waiting fetch returns all records that were appended in a turn, from memory", () => {
+test("a follower's waiting fetch reads all records appended in a turn from memory", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   const waiting = replicas.replicaFetch(2, 0, { maxWaitMs: 500 });
@@ -37,7 +37,7 @@ test("a follower's waiting fetch returns all records that were appended in a tur
   ]);
 });
 
-test("a fetch without new data ends after its maximum wait", () => {
+test("a fetch without new data returns after its maximum wait time", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   const waiting = replicas.consumerFetch(0, { maxWaitMs: 500 });
@@ -89,7 +89,7 @@ test("a fetch returns only the first batch if that batch exceeds the size limit"
   assert.deepEqual(offsetsOf(fetch.only), [[0, 0]]);
 });
 
-test("a fetch with a wrong leader epoch fails with an error that shows whether the epoch is too old or too new", () => {
+test("a fetch with a wrong leader epoch gets different errors for older and newer epochs", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1, leaderEpoch: 5 });
   const old = replicas.replicaFetch(2, 0, { epoch: 4 });
@@ -99,7 +99,7 @@ test("a fetch with a wrong leader epoch fails with an error that shows whether t
   assert.equal(replicas.replicaFetch(7, 0).only.errorCode, ErrorCode.UNKNOWN_LEADER_EPOCH, "no replica yet");
 });
 
-test("a follower that diverges from its leader, or is ahead of it, learns where to truncate", () => {
+test("a follower that has diverged or is ahead of its leader learns where to truncate", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, leaderEpoch: 3 });
   replicas.append(1);
@@ -148,7 +148,7 @@ test("a diverging follower truncates its log to the end of the common epoch", ()
   assert.equal(log.latestEpoch, 1);
 });
 
-test("a damaged log keeps its later records until they are refetched from the first damaged offset", () => {
+test("a damaged log is not truncated until records are refetched from the first damaged offset", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, leaderEpoch: 1 });
   const { log } = partition;
@@ -185,7 +185,7 @@ test("a broker with a damaged log finishes starting only once the controller kno
   assert.equal(replicas.started, 1);
 });
 
-test("DeleteRecords moves the log start offset, and earlier records can no longer be fetched", () => {
+test("DeleteRecords advances the log start offset, so earlier records can no longer be fetched", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, replicas: [1] });
   for (let i = 0; i < 3; i++) replicas.append(1);
@@ -229,7 +229,7 @@ test("a batch that does not fit into a fetch is returned once its partition is l
   assert.equal(turned.hasOmittedBatch, false);
 });
 
-test("DeleteRecords is rejected if the topic's cleanup policy is only compact", () => {
+test("DeleteRecords is rejected for a compact-only topic", () => {
   const replicas = new TestReplicas({ minInsyncReplicas: 1 });
   const partition = replicas.create({ leader: 1, replicas: [1] });
   for (let i = 0; i < 4; i++) replicas.append(1);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Connection, Network } from "../ports/index.js";
 import { registration, TestReplicas } from "./replica-manager.test.support.js";
 
-test("a silent follower gets a liveness probe, even if it has returned with a different address", () => {
+test("a silent follower is probed even if it has restarted at a different address", () => {
   const probedPorts: number[] = [];
   const network = {
     connect: (_host: string, port: number) => {

@@ -26,22 +26,21 @@ const PROBE_TIMEOUT_MS = 800;
 const CHECK_INTERVAL_MS = 250;
 
 /**
- * Number of overdue followers at which this broker also probes all other brokers, because it may be
- * isolated itself.
+ * Number of overdue followers at which this broker suspects that it is isolated and probes all
+ * other brokers too.
  */
 const MIN_OVERDUE_FOLLOWERS = 2;
 
 /**
- * Tracks which followers this broker can still reach, and whether it may act as leader. If a
- * follower is silent only to this broker, no other node notices. Therefore this broker requests
- * that the controller remove the follower from the ISRs of the partitions that this broker leads. A
- * follower that is merely slow still responds to the probe, and may lag for
- * `replica.lag.time.max.ms`. If the user has set that config, the value is used unchanged and no
- * probes are sent. Silent followers are also reported to the controller, because a broker that
- * reaches the controller but few other brokers is itself isolated. A leader that reaches neither a
- * controller nor enough followers may have been replaced. It cannot commit anything, but its record
- * of producer sequences may be outdated, so it sends clients to other brokers until a controller
- * responds.
+ * Tracks which followers this broker can still reach, and whether it may act as leader. If only
+ * this broker has lost contact with a follower, no other node notices, so this broker requests that
+ * the controller remove the follower from the ISRs of the partitions that it leads. A follower that
+ * is merely slow still responds to liveness probes, and may lag for `replica.lag.time.max.ms`. If
+ * the user has set that config, the value is used unchanged and no probes are sent. Silent
+ * followers are also reported to the controller, because a broker that reaches the controller but
+ * few other brokers is itself isolated. A leader that reaches neither a controller nor enough
+ * followers may have been replaced. It cannot commit anything, but its producer sequences may be
+ * outdated, so it redirects clients to other brokers until a controller responds.
  */
 export class FollowerContacts implements TimerTask, TurnTask {
   private readonly manager: ContactsOwner;
@@ -131,8 +130,8 @@ export class FollowerContacts implements TimerTask, TurnTask {
   }
 
   /**
-   * Checks the followers at the end of the turn, when all requests that are ready in the sockets
-   * have been read.
+   * Schedules a check of the followers for the end of the turn, when all pending requests have been
+   * read from the sockets.
    */
   onTimer(): void {
     this.timer = null;
@@ -161,7 +160,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
       for (const partition of this.manager.partitions()) {
         if (!partition.isLeader) continue;
         if (isIsolated && this.mustStepDown(partition)) {
-          // Another broker may already lead, so waiting clients must look for the new leader.
+          // Another broker may already be the leader, so waiting clients must look for it.
           partition.failAppends(ErrorCode.NOT_LEADER_OR_FOLLOWER);
         }
         if (silent.length > 0) removeSilent(partition, silent);
@@ -189,7 +188,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
     return true;
   }
 
-  /** Checks a follower, and returns when to check it again. */
+  /** Checks a follower. Returns the time of the next check. */
   private checkFollower(brokerId: number, follower: Follower, now: number, isSuspicious: boolean): number {
     if (now < follower.contactMs + OVERDUE_MS) {
       if (follower.probe !== null && follower.probe.sentMs !== null) follower.probe.confirmAlive(now);
@@ -267,7 +266,7 @@ class Follower {
     return this.isSilent && (this.probe === null || this.probe.respondedMs < this.silentMs);
   }
 
-  /** Ends the probe of a broker that is not expected to fetch, and resets its timeout. */
+  /** Ends the probe and resets the timeout, because the broker is not expected to fetch. */
   endProbe(nowMs: number): void {
     this.probe?.close();
     this.contactMs = nowMs;

@@ -3,8 +3,8 @@ import type { Log } from "../storage/log.js";
 import type { Partition } from "./partition.js";
 
 /**
- * Returns the offset from which a follower fetches next. This is its log end offset or, until a
- * damaged log has been truncated, the offset of the damage.
+ * Returns a follower's next fetch offset. This is the log end offset, or the first damaged offset
+ * if the log is damaged and has not been truncated yet.
  */
 export function nextFetchOffset(partition: Partition, log: Log): number {
   const { damage } = log;

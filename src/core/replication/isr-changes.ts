@@ -18,7 +18,7 @@ function canPropose({ proposal, recoveryState }: Partition): boolean {
   return proposal === null && recoveryState !== RECOVERING;
 }
 
-/** Proposes adding a follower to the ISR if the follower has caught up. */
+/** Proposes adding a follower to the ISR if it has caught up. */
 export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log): void {
   if (replica.inMaximalIsr || !canPropose(partition)) return;
   if (replica.endOffset < log.highWatermark || replica.endOffset < partition.epochStartOffset) return;
@@ -29,7 +29,7 @@ export function expandIsr(partition: Partition, replica: RemoteReplica, log: Log
 
 /**
  * Returns whether a follower is about to join the ISR. The high watermark waits for such a
- * follower, which otherwise could never catch up with it and join.
+ * follower, because otherwise the follower might never reach it.
  */
 export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log: Log): boolean {
   const { manager, recoveryState } = partition;
@@ -41,7 +41,7 @@ export function isAboutToJoin(partition: Partition, replica: RemoteReplica, log:
   );
 }
 
-/** Proposes removing followers that have lagged for `replica.lag.time.max.ms` from the ISR. */
+/** Proposes an ISR without the followers that have lagged for `replica.lag.time.max.ms`. */
 export function shrinkIsr(partition: Partition, nowMs: number): void {
   const { log, isr, replicas } = partition;
   if (!partition.isLeader || log === null || !canPropose(partition)) return;

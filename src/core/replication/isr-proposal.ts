@@ -8,10 +8,7 @@ import type { Partition } from "./partition.js";
 export class IsrProposal {
   readonly partition: Partition;
   readonly leaderEpoch: number;
-  /**
-   * Partition epoch on which the change is based. The controller rejects the change if it is
-   * outdated.
-   */
+  /** Partition epoch on which the change is based. The controller rejects an outdated epoch. */
   readonly partitionEpoch: number;
   readonly isr: readonly number[];
   /**

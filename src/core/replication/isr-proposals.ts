@@ -81,8 +81,8 @@ export class IsrProposals implements TurnTask, TimerTask, CallHandler<AlterParti
       partitions.push({
         partitionIndex: partition.index,
         leaderEpoch: proposal.leaderEpoch,
-        // Broker epoch of the follower's last fetch. A broker that has restarted since then must
-        // catch up again before it may join the ISR.
+        // Send the broker epoch of the follower's last fetch, because a broker that has restarted
+        // since then must catch up again before it may join the ISR.
         newIsrWithEpochs: proposal.isr.map((brokerId) => ({
           brokerId,
           brokerEpoch:

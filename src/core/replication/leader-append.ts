@@ -14,7 +14,7 @@ export interface BatchToAppend extends SentBatch {
   readonly checked: CheckedBatch | null;
 }
 
-/** Options of an append. */
+/** Options for an append. */
 export interface AppendOptions {
   /** The producer's `acks` setting: −1 (all), 0 or 1. */
   readonly acks: number;
@@ -23,10 +23,7 @@ export interface AppendOptions {
   readonly requestVersion: number;
   /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion: number;
-  /**
-   * Batches that were rejected on the same connection; null if the append comes from the broker
-   * itself.
-   */
+  /** Batches rejected on the same connection; null for the broker's own appends. */
   readonly rejectedBatches: RejectedBatches | null;
 }
 
@@ -83,8 +80,8 @@ export function appendAsLeader(partition: Partition, batch: BatchToAppend, optio
   const { message, recordErrors, firstOffset: baseOffset, logAppendTime } = result;
   const { logStartOffset } = log;
   if (result.error !== 0) {
-    // Another broker may already lead and have the missing batches, so the producer must look for
-    // the new leader.
+    // Another broker may already be the leader and have the missing batches, so the producer must
+    // look for the new leader.
     const mayHaveNewLeader = isIsolated && result.error === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
     // This broker did not lead the partition when it should have verified the transaction.
     // NOT_LEADER_OR_FOLLOWER makes the producer resend the batch, which is then verified.

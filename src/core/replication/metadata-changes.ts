@@ -28,7 +28,7 @@ const SLICE_MS = 8;
 const CHECK_EVERY = 16;
 
 /**
- * Applies metadata changes to partitions and their logs, in order. Large changes are spread over
+ * Applies metadata changes in order to partitions and their logs. Large changes are spread over
  * several turns.
  */
 export class MetadataChanges implements TimerTask {
@@ -141,8 +141,8 @@ export class MetadataChanges implements TimerTask {
   }
 
   /**
-   * Returns the existing log or a new one, or null if its directory is offline or the log cannot be
-   * created.
+   * Opens or creates the partition's log. Returns null if its directory is offline or the log
+   * cannot be created.
    */
   private openLog({ topic, topicId, index }: Partition, image: PartitionImage): Log | null {
     const { logs, topics } = this.manager.options;

@@ -8,7 +8,7 @@ export interface AppendWait {
   onAppendDone(error: number): void;
 }
 
-/** Appended batches that wait until an offset is written or committed, ordered by that offset. */
+/** Appended batches that wait until an offset is written or committed, sorted by that offset. */
 export class AppendWaits {
   private readonly waits: AppendWait[];
 
@@ -51,7 +51,10 @@ export class AppendWaits {
   }
 }
 
-/** A DeleteRecords request that waits until all live replicas start at or above `offset`. */
+/**
+ * A DeleteRecords request that waits until the logs of all live replicas start at or above
+ * `offset`.
+ */
 export interface DeleteWait {
   readonly offset: number;
   finish(error: number): void;
@@ -85,11 +88,13 @@ export interface FetcherPart {
 /** The part of `ReplicaFetcher` that a partition uses. */
 export interface LeaderFetcher {
   readonly brokerId: number;
-  /** Whether the last connection was refused, which means that the leader's process has ended. */
+  /**
+   * Whether the last connection attempt was refused, meaning that the leader's process has ended.
+   */
   readonly isRefused: boolean;
-  /** Marks a partition that the next fetch must include. */
+  /** Marks a partition for inclusion in the next fetch. */
   markStale(part: FetcherPart): void;
-  /** Called when the partition's log has been written, or synced with `ack.after=fsync`. */
+  /** Called when the partition's log has been written (or synced, if `ack.after=fsync`). */
   onWritten(part: FetcherPart): void;
   unfollow(part: FetcherPart): void;
 }

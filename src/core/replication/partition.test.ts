@@ -5,7 +5,7 @@ import { ErrorCode } from "../protocol/errors.js";
 import { removeSilent } from "./isr-changes.js";
 import { registration, TestReplicas, TOPIC } from "./replica-manager.test.support.js";
 
-test("acks=all is acknowledged once every member of the ISR has the record", () => {
+test("an append with acks=all is acknowledged once every ISR member has the record", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   const append = replicas.append(-1);
@@ -37,7 +37,7 @@ test("the high watermark waits for the leader's own write", () => {
   assert.equal(append.isCompleted, true);
 });
 
-test("with ack.after=fsync, a committed record is synced on the leader", () => {
+test("with ack.after=fsync, the leader syncs a record before committing it", () => {
   const replicas = new TestReplicas({ flushAfterWrite: true });
   const partition = replicas.create({ leader: 1 });
   replicas.append(-1);
@@ -60,7 +60,7 @@ test("an append completes after the leader's write with acks=1, and immediately 
   assert.equal(one.only.baseOffset, 1);
 });
 
-test("with too few in-sync replicas, acks=all is rejected and the high watermark does not move", () => {
+test("with too few in-sync replicas, acks=all appends are rejected and the high watermark does not advance", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, isr: [1] });
   const rejected = replicas.append(-1);
@@ -104,7 +104,7 @@ test("when the leader changes, waiting clients get NOT_LEADER_OR_FOLLOWER", () =
   assert.equal(replicas.append(-1).only.error, ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });
 
-test("a retry of a batch waits for the high watermark like the first attempt", () => {
+test("a retried batch waits for the high watermark, just like the first attempt", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0 };
@@ -120,7 +120,7 @@ test("a retry of a batch waits for the high watermark like the first attempt", (
   assert.equal(replicas.manager.partition(TOPIC, 0)?.log?.appendEndOffset, 1);
 });
 
-test("a follower that caught up is proposed for the ISR, and the high watermark waits for it immediately", () => {
+test("the high watermark waits for a caught-up follower as soon as it is proposed for the ISR", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, isr: [1, 2] });
   replicas.append(-1);
@@ -255,7 +255,7 @@ test("the high watermark does not wait for a follower that has just restarted", 
   assert.equal(partition.highWatermark, 11);
 });
 
-test("an ISR change is dropped after a final rejection, and retried after a temporary rejection", () => {
+test("an ISR change is retried only if the controller's error is retriable", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, isr: [1, 2] });
   replicas.replicaFetch(3, 0);
@@ -280,7 +280,7 @@ test("metadata that repeats the controller's response does not cancel a newer IS
   assert.deepEqual([...partition.maximalIsr], [1, 2, 3]);
 });
 
-test("a leader whose write failed stops leading, and the producer gets KAFKA_STORAGE_ERROR", () => {
+test("a failed write makes the leader step down and return KAFKA_STORAGE_ERROR", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1 });
   const append = replicas.append(-1);

@@ -39,11 +39,11 @@ export interface PartitionOwner extends ReplicaContext {
 }
 
 /**
- * A partition with a replica on this broker (Kafka: Partition). The replica is either the leader or
- * a follower. It is neither if there is no leader, if its directory is offline, or if it was
- * elected although its log is damaged. On the leader, the high watermark is at most the leader's
- * written end (synced with `ack.after=fsync`) and the reported end of each follower in the maximal
- * ISR. Followers may be ahead of the leader's written end.
+ * A partition with a replica on this broker (Kafka: Partition). The replica is normally the leader
+ * or a follower. It is neither if there is no leader, if its directory is offline, or if it was
+ * elected although its log is damaged. On the leader, the high watermark never exceeds
+ * `localEndOffset` or the reported end offset of any follower in the maximal ISR. Followers may be
+ * ahead of the leader's `localEndOffset`.
  */
 export class Partition implements LogListener {
   readonly topic: string;
@@ -73,19 +73,19 @@ export class Partition implements LogListener {
   /** `min.insync.replicas` of the topic. */
   minInsyncReplicas: number;
 
-  /** Damage that caused the log to be truncated, kept until the data is refetched; null if none. */
+  /** Damage that forced the log's truncation, kept until the data is refetched; null if none. */
   truncatedDamage: LogDamage | null;
   /** The partition's entry in the fetcher; null if this broker does not follow a leader. */
   fetchState: FetcherPart | null;
   /** Batches with acks=all that are not committed yet. */
   readonly commitWaits: AppendWaits;
-  /** Batches with acks=1 that the leader has not written yet (synced with `ack.after=fsync`). */
+  /** Batches with acks=1 that the leader has yet to write (or sync, if `ack.after=fsync`). */
   readonly writeWaits: AppendWaits;
   readonly deleteWaits: DeleteWait[];
-  /** Waiting fetches from followers without a fetch session, and from all consumers. */
+  /** Waiting fetches from consumers, and from followers without a fetch session. */
   readonly followerFetches: WaitingFetch[];
   readonly consumerFetches: WaitingFetch[];
-  /** Entries in the followers' fetch sessions, which are updated even while no fetch waits. */
+  /** Entries in the followers' fetch sessions, updated even while no fetch is waiting. */
   readonly followerParts: FollowerPart[];
   /** Whether the coordinator will be notified of the high watermark at the end of this turn. */
   hasPendingNotice: boolean;
@@ -125,7 +125,7 @@ export class Partition implements LogListener {
     return this.log?.highWatermark ?? 0;
   }
 
-  /** The current ISR, plus the additions of a pending proposal. */
+  /** The current ISR, plus any replicas that a pending proposal adds. */
   get maximalIsr(): readonly number[] {
     return this.proposal?.maximalIsr ?? this.isr;
   }
@@ -135,14 +135,14 @@ export class Partition implements LogListener {
     return Math.min(this.minInsyncReplicas, this.image.replicas.length);
   }
 
-  /** End offset of the records that this replica has written, or synced with `ack.after=fsync`. */
+  /** End offset of the records that this replica has written (or synced, if `ack.after=fsync`). */
   get localEndOffset(): number {
     const log = this.log;
     if (log === null) return 0;
     return log.flushAfterWrite ? log.flushedOffset : log.logEndOffset;
   }
 
-  /** Whether the log can be read and appended to. */
+  /** Whether the log is available for reads and appends. */
   get isUsable(): boolean {
     return this.log !== null && this.log.failure === null;
   }
@@ -152,7 +152,7 @@ export class Partition implements LogListener {
     return null;
   }
 
-  /** Applies the partition's state in the metadata, unless it is older than the known state. */
+  /** Applies the partition's state from the metadata, unless it is older than the known state. */
   update(image: PartitionImage): void {
     if (image.leaderEpoch < this.leaderEpoch) return;
     if (image.leaderEpoch === this.leaderEpoch && image.partitionEpoch < this.partitionEpoch) return;
@@ -226,7 +226,7 @@ export class Partition implements LogListener {
     this.writeWaits.fail(error);
   }
 
-  /** Stops all use of the replica, because this broker no longer has it. */
+  /** Stops all use of the replica, because this broker no longer hosts it. */
   remove(): void {
     this.isRemoved = true;
     this.stopLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -256,7 +256,7 @@ export class Partition implements LogListener {
   private markMaximalIsr(): void {
     const maximal = this.maximalIsr;
     for (const replica of this.replicas) replica.inMaximalIsr = maximal.includes(replica.brokerId);
-    // Every fetch of a follower outside the ISR checks whether it can join.
+    // Each fetch from a follower outside the ISR must check whether that follower can join.
     for (const part of this.followerParts) if (part.replica?.inMaximalIsr === false) part.markStale();
   }
 
@@ -352,8 +352,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Completes waiting fetches of followers even without data, so that the followers learn the new
-   * high watermark or log start offset in this turn.
+   * Completes waiting follower fetches even without data, so that the followers learn the new high
+   * watermark or log start offset in this turn.
    */
   completeFollowerFetches(): void {
     for (const fetch of this.followerFetches) fetch.forceComplete();
@@ -364,8 +364,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Adopts the leader's high watermark on a follower, limited to the follower's log end offset.
-   * Must only be called if the log matches the leader's.
+   * Adopts the leader's high watermark on a follower, capped at the follower's log end offset. Call
+   * this only if the log matches the leader's.
    */
   followHighWatermark(offset: number): void {
     const log = this.log as Log;
@@ -453,8 +453,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Called when `localEndOffset` has advanced, or when `holdfast.ack.after` or
-   * `min.insync.replicas` changed.
+   * Called when `localEndOffset` advances, or when `holdfast.ack.after` or `min.insync.replicas`
+   * changes.
    */
   onLocalEndMoved(): void {
     if (this.log === null) return;
@@ -467,8 +467,8 @@ export class Partition implements LogListener {
   }
 
   /**
-   * Takes the partition offline. It stops leading before any response is sent, because records that
-   * only followers have written must not be acknowledged.
+   * Takes the partition offline. This broker stops leading before any response is sent, because
+   * records that only followers have written must not be acknowledged.
    */
   onLogFailed(_log: Log, error: DiskError): void {
     this.manager.ports.logger.error("A partition is offline because its log failed.", {

@@ -2,8 +2,8 @@
 export class RemoteReplica {
   readonly brokerId: number;
   /**
-   * End offset of the records that the follower has written (synced with `ack.after=fsync`); −1 if
-   * it has not fetched in this leader epoch.
+   * End offset of the records that the follower has written (or synced, if `ack.after=fsync`); −1
+   * if it has not fetched in this leader epoch.
    */
   endOffset: number;
   logStartOffset: number;
@@ -63,8 +63,8 @@ export class RemoteReplica {
   }
 
   /**
-   * Updates `lastCaughtUpMs` of a follower that last fetched at `fetchedMs`, if it has all records
-   * below `leaderEnd`. The leader's end offset must not have changed since that fetch.
+   * Updates `lastCaughtUpMs` if the follower has all records below `leaderEnd`. `fetchedMs` is the
+   * time of its last fetch. The leader's end offset must not have changed since then.
    */
   updateCaughtUp(leaderEnd: number, fetchedMs: number): void {
     if (this.endOffset === leaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);

@@ -13,8 +13,8 @@ export interface ReplicaContext {
   /** The last published metadata image. Partitions may not have applied all of it yet. */
   readonly image: MetadataImage;
   /**
-   * Returns the monotonic time, excluding stalls of the event loop, because requests that arrived
-   * during a stall may still be in the sockets.
+   * Returns the monotonic time. Event loop stalls are excluded, because requests that arrived
+   * during a stall may still be unread in the sockets.
    */
   activeMs(): number;
 }

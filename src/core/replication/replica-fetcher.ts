@@ -38,13 +38,12 @@ export class PartitionFetchState {
   sentLeaderEpoch: number;
   sentLastEpoch: number;
   sentLogStart: number;
-  /** Time until which fetching the partition is paused after an error, in monotonic ms. */
+  /** End of the partition's backoff after an error, in monotonic ms. */
   pausedUntilMs: number;
   errors: number;
   /**
-   * Whether appended data is not written yet (synced with `ack.after=fsync`). Until the data is
-   * written, the partition is not fetched, because the fetch offset would report the data as
-   * written.
+   * Whether appended data is still being written (or synced, if `ack.after=fsync`). Meanwhile, the
+   * partition is not fetched, because the fetch offset would report the data as written.
    */
   isWriting: boolean;
   /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
@@ -75,8 +74,8 @@ const BACKOFF_MS = 20;
  */
 const PAUSE_MS = 2;
 /**
- * Maximum wait of a fetch that omits partitions because they are being written or reset, in ms. The
- * wait is short, so that the next fetch can include those partitions soon.
+ * Maximum wait time, in ms, for a fetch that omits partitions that are being written or reset. It
+ * is short, so that the next fetch can include those partitions soon.
  */
 const PARTIAL_FETCH_WAIT_MS = 20;
 /** How long a slow log may delay the fetches of the leader's other partitions, in ms. */
@@ -94,13 +93,15 @@ const SILENCE_MS = 1000;
  * Fetches from one leader (Kafka: ReplicaFetcherThread). Each fetch covers all partitions that this
  * broker replicates from that leader, and a fetch session lets requests list only changes. The next
  * fetch is sent only after the data of the previous fetch has been written (or synced), because the
- * fetch offsets tell the leader which records this replica has. Longer than 500 lines because the
- * session, the pauses and the connection decide together when the next fetch is sent.
+ * fetch offsets report to the leader which records this replica has. Longer than 500 lines because
+ * the session, the pauses and the connection jointly determine when the next fetch is sent.
  */
 export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   readonly brokerId: number;
   readonly link: PeerLink;
-  /** Whether the last connection was refused, which means that the leader's process has ended. */
+  /**
+   * Whether the last connection attempt was refused, meaning that the leader's process has ended.
+   */
   isRefused: boolean;
   /** The leader's broker epoch when this fetcher was created. */
   readonly leaderBrokerEpoch: number;
@@ -108,8 +109,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private readonly settings: FetcherSettings;
   private readonly byTopic: Map<string, Map<number, PartitionFetchState>>;
   /**
-   * Partitions whose state in the leader's session is outdated, or that could not be fetched. The
-   * next request only checks these.
+   * Partitions that are outdated in the leader's session or could not be fetched. The next request
+   * checks only these partitions.
    */
   private stale: Set<PartitionFetchState>;
   private count: number;
@@ -119,8 +120,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /** Partitions in the session that were removed since the last request. */
   private forgotten: PartitionFetchState[];
   /**
-   * Logs with records from the last responses. Their in-memory records still refer to the buffers
-   * of those responses.
+   * Logs that received records in recent responses. Their in-memory records still reference the
+   * response buffers.
    */
   private received: { readonly log: Log; readonly reads: number }[];
   private readonly catchUpThrottle: CatchUpThrottle;
@@ -130,7 +131,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private sentMs: number;
   /** Whether a partition was added after the current fetch was sent. */
   private hasUnfetchedPartition: boolean;
-  /** Whether the current fetch has new partitions. If so, the leader responds soon. */
+  /** Whether the current fetch includes new partitions. If so, the leader responds quickly. */
   private includesNewPartition: boolean;
   private isInterrupting: boolean;
   private isScheduled: boolean;
@@ -218,7 +219,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.scheduleFetch();
   }
 
-  /** Marks a partition that the next fetch must include. */
+  /** Marks a partition for inclusion in the next fetch. */
   markStale(fetchState: PartitionFetchState): void {
     if (fetchState.partition.fetchState === fetchState) this.stale.add(fetchState);
   }
@@ -259,7 +260,9 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     return partitions;
   }
 
-  /** Sends a fetch at the end of the turn, unless one is in progress or must wait. */
+  /**
+   * Schedules a fetch for the end of the turn, unless one is in progress or the fetcher must wait.
+   */
   scheduleFetch(): void {
     if (this.isScheduled || this.isClosed || (this.isInFlight && !this.hasUnfetchedPartition)) return;
     this.isScheduled = true;
@@ -273,7 +276,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (this.writingCount++ === 0) this.writeWaitUntilMs = this.manager.ports.clock.monotonicMs() + WRITE_WAIT_MS;
   }
 
-  /** Called by the partition when its log has been written, or synced with `ack.after=fsync`. */
+  /** Called by the partition when its log has been written (or synced, if `ack.after=fsync`). */
   onWritten(fetchState: PartitionFetchState): void {
     const { log } = fetchState.partition;
     if (!fetchState.isWriting || log === null || isUnwritten(log)) return;
@@ -366,8 +369,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     this.forgotten = [];
     if (this.stale.size === this.count) {
       if (dueMs !== Number.POSITIVE_INFINITY) this.wakeAt(dueMs, now);
-      // Without a partition to fetch, no request removes the forgotten partitions from the session.
-      // A new session starts when there is something to fetch.
+      // With nothing to fetch, no request is sent that could remove the forgotten partitions, so
+      // end the session. A new one starts when there is something to fetch.
       if (forgotten.size > 0) this.endSession();
       return;
     }
@@ -557,13 +560,13 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       if (log.appendEndOffset !== before) this.onAppended(partition, before, log.appendEndOffset);
       if (isUnwritten(log)) this.startWriting(fetchState);
     }
-    // Advance the log start offset first. The leader could not compare epochs of records that it
-    // has deleted, so these records may differ here and consumers must not read them.
+    // Advance the log start offset first. The leader could not compare the epochs of records that
+    // it has deleted, so the local copies may differ and consumers must not read them.
     if (data.logStartOffset > log.logStartOffset && data.logStartOffset <= log.appendEndOffset) {
       log.advanceStart(data.logStartOffset);
     }
-    // This step must follow the append, because only now does the log match the leader's log up to
-    // its own log end offset.
+    // This must come after the append, because only then is the whole log known to match the
+    // leader's.
     partition.followHighWatermark(data.highWatermark);
     const isCaughtUp = log.appendEndOffset >= data.highWatermark;
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);
@@ -609,7 +612,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   }
 }
 
-/** Returns whether appended data is not written yet, or not synced with `ack.after=fsync`. */
+/** Returns whether appended data is still being written (or synced, if `ack.after=fsync`). */
 function isUnwritten(log: Log): boolean {
   return (log.flushAfterWrite ? log.flushedOffset : log.logEndOffset) < log.appendEndOffset;
 }

@@ -3,12 +3,12 @@ import { type FetcherSettings, fetcherSettings } from "./fetcher-settings.js";
 import type { Partition } from "./partition.js";
 import { type FetcherOwner, ReplicaFetcher } from "./replica-fetcher.js";
 
-/** Assigns partitions to fetchers, one for each leader (Kafka: ReplicaFetcherManager). */
+/** Assigns partitions to fetchers, with one fetcher per leader (Kafka: ReplicaFetcherManager). */
 export class ReplicaFetchers {
   private readonly manager: FetcherOwner;
   private readonly settings: FetcherSettings;
   private readonly fetchers: Map<number, ReplicaFetcher>;
-  /** Partitions with a leader whose address is unknown. */
+  /** Partitions whose leader's address is unknown. */
   private readonly withoutFetcher: Set<Partition>;
 
   constructor(manager: FetcherOwner) {
@@ -72,7 +72,7 @@ export class ReplicaFetchers {
     return fetcher;
   }
 
-  /** Closes fetchers without partitions. */
+  /** Closes fetchers that have no partitions. */
   closeIdle(): void {
     for (const [id, fetcher] of this.fetchers) {
       if (!fetcher.isEmpty) continue;

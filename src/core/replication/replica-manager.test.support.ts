@@ -49,7 +49,7 @@ class TestController implements ControllerRequests {
     return isrs;
   }
 
-  /** Responds to the oldest AlterPartition request with the same result for all its partitions. */
+  /** Responds to the oldest AlterPartition request, giving all its partitions the same result. */
   respond(result: { errorCode?: number; isr?: number[]; leaderEpoch?: number; partitionEpoch?: number }): void {
     const at = this.requests.findIndex(({ api }) => api === Apis.AlterPartition);
     const [{ body, handler }] = this.requests.splice(at, 1);

@@ -34,8 +34,8 @@ import type { ReplicationOptions } from "./replication-options.js";
 import { TopicStatsTable } from "./topic-stats.js";
 
 /**
- * Manages the replicas of this broker: creates, leads, follows and removes them as the metadata
- * requires, and serves clients and followers.
+ * Manages this broker's replicas. Creates and removes them and makes them leaders or followers as
+ * the metadata requires, and serves clients and followers.
  */
 export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTask {
   readonly ports: Ports;
@@ -101,7 +101,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   /**
    * Opens, creates and sets aside logs according to the image, then starts leading and following.
    * Call this method once, when the logs are loaded and the metadata contains this broker's
-   * registration. Before that, `onMetadata` does nothing. Afterwards, `hooks.onStarted` is called.
+   * registration. Until then, `onMetadata` does nothing. `hooks.onStarted` is called when startup
+   * is complete.
    */
   start(image: MetadataImage): void {
     this.isStarted = true;
@@ -110,7 +111,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.lagCheck.schedule();
   }
 
-  /** Applies small metadata changes immediately, and large ones over several turns, in order. */
+  /** Applies metadata changes in order: small ones immediately, large ones over several turns. */
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
     if (!this.isStarted || this.isStopped) return;
     this.image = image;
@@ -232,9 +233,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Returns the leader to report to clients, which is normally the one in the metadata. Without a
-   * controller, returns this broker if it serves reads for a dead leader, and `NO_LEADER` if this
-   * broker leads but may have been replaced.
+   * Returns the leader to report to clients, normally the one in the metadata. While no controller
+   * is available, returns this broker if it serves reads for a dead leader, or `NO_LEADER` if this
+   * broker is the leader but may have been replaced.
    */
   effectiveLeader(topicId: Uuid, image: PartitionImage): number {
     if (image.leader === this.nodeId ? !this.followers.isIsolated : this.options.hasController()) return image.leader;
@@ -246,8 +247,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Returns whether this in-sync replica serves reads up to its own high watermark, because no
-   * controller can replace the dead leader.
+   * Returns whether this in-sync replica serves reads in place of a dead leader that no controller
+   * can replace. Such reads stop at the replica's own high watermark.
    */
   servesInsteadOfLeader(partition: Partition): boolean {
     const { fetchState } = partition;
@@ -260,8 +261,8 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   /**
-   * Returns the monotonic time, excluding stalls of the event loop, because requests that arrived
-   * during a stall may still be in the sockets.
+   * Returns the monotonic time. Event loop stalls are excluded, because requests that arrived
+   * during a stall may still be unread in the sockets.
    */
   activeMs(): number {
     return this.ports.clock.monotonicMs() - this.ports.loop.stalledMs();
@@ -275,7 +276,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
 
   // --- appends
 
-  /** Adds the partition's current leader to an error, if this broker knows it. */
+  /** Adds the partition's current leader, if known, to an error. */
   addCurrentLeader(part: {
     readonly topic: string;
     readonly topicId: Uuid;
@@ -292,7 +293,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   // --- fetches
 
   /**
-   * Starts a fetch. `operation.onFetched` is called when it is complete, within this call or in a
+   * Starts a fetch. `operation.onFetched` is called on completion, either during this call or in a
    * later turn.
    */
   fetch(operation: FetchOperation): void {

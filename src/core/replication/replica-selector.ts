@@ -11,10 +11,9 @@ export interface RackSelection {
 const RACK_AWARE = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
 /**
- * Returns the preferred replica for a consumer in this rack (KIP-392; Kafka's
- * RackAwareReplicaSelector), or −1 for the leader. The preferred replica is the follower in the
- * consumer's rack whose log contains `offset` and has the highest end offset. Only used if
- * `replica.selector.class` is set.
+ * Returns the preferred replica for a consumer in rack `rackId`, or −1 for the leader (KIP-392;
+ * Kafka: RackAwareReplicaSelector). Of the followers in that rack whose logs contain `offset`, the
+ * one with the highest end offset is preferred. Only used if `replica.selector.class` is set.
  */
 export function preferredReplica(manager: RackSelection, partition: Partition, rackId: string, offset: number): number {
   if (!manager.isRackAware || manager.rack === rackId) return -1;

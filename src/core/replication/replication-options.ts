@@ -23,9 +23,9 @@ export interface ControllerRequests {
   ): void;
 }
 
-/** The configs of topics, with defaults from the cluster and the node. */
+/** Topic configs, with defaults from the cluster and the node. */
 export interface TopicConfigs {
-  /** Returns the effective configs of a topic, which need not be in the image. */
+  /** Returns a topic's effective configs. The topic need not be in the image. */
   valuesOf(topic: string, image: MetadataImage): Pick<TopicSettings, "log" | "minInsyncReplicas">;
 }
 
@@ -40,8 +40,8 @@ export interface ReplicationHooks {
   onSilentBrokers?(): void;
   /**
    * Called when all partitions have applied the image from `ReplicaManager.start` and the
-   * controller knows about damaged logs. The broker must not be unfenced earlier, because it could
-   * be elected based on ISR and ELR memberships that it must give up.
+   * controller knows about any damaged logs. The broker must not be unfenced earlier, because it
+   * could be elected on the basis of an ISR or ELR membership that it has to give up.
    */
   onStarted?(): void;
 }
@@ -54,8 +54,8 @@ export interface ReplicationOptions {
   readonly topics: TopicConfigs;
   readonly hooks: ReplicationHooks;
   /**
-   * Returns whether an active controller is known. Without one, in-sync replicas serve reads for
-   * dead leaders.
+   * Returns whether an active controller is known. Without one, in-sync replicas serve reads in
+   * place of dead leaders.
    */
   hasController(): boolean;
   /**

@@ -1,13 +1,12 @@
 /**
- * Traffic that this broker has served as the leader of a topic's partitions since it started
- * (Kafka: BrokerTopicMetrics). The counters are plain fields, because they are updated on the hot
- * path.
+ * Traffic that this broker has served since startup as the leader of a topic's partitions (Kafka:
+ * BrokerTopicMetrics). The counters are plain fields, because they are updated on the hot path.
  */
 export class TopicStats {
   readonly topic: string;
   recordsIn: number;
   bytesIn: number;
-  /** Bytes sent to consumers, excluding followers. */
+  /** Bytes sent to consumers. Replication traffic is not counted. */
   bytesOut: number;
   /** Appends to partitions, and how many of them failed. */
   produceRequests: number;

@@ -6,16 +6,16 @@ import type { KafkaPrincipal } from "./principal.js";
 export interface Authentication {
   /** Principal of the client; `ANONYMOUS` until `isComplete`. */
   readonly principal: KafkaPrincipal;
-  /** Whether the client has authenticated. Stays true while the client authenticates again. */
+  /** Whether the client has authenticated. Stays true during reauthentication. */
   readonly isComplete: boolean;
   /** Time by which the client must have authenticated, in ms on the monotonic clock. */
   readonly deadlineMs: number;
   /**
-   * Returns whether the client may use the API now. Until it has authenticated, only a few APIs are
-   * allowed.
+   * Returns whether the client may use the API now. Only a few APIs are allowed before
+   * authentication.
    */
   allows(apiKey: number, nowMs: number): boolean;
-  /** Handles SaslHandshake, with which the client selects a SASL mechanism. */
+  /** Handles SaslHandshake, in which the client selects a SASL mechanism. */
   handshake(mechanism: string, nowMs: number): HandshakeResult;
   /** Handles the client's next token in the SASL exchange. */
   authenticate(token: Uint8Array, nowMs: number): AuthenticateResult;
@@ -33,9 +33,9 @@ export interface AuthenticateResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly token: Uint8Array;
-  /** Whether this response completes the authentication, so that no further token follows. */
+  /** Whether this response completes authentication. If so, no further token follows. */
   readonly isLast: boolean;
-  /** Time until the client must authenticate again, in ms; 0 if there is no limit. */
+  /** Time until the client must reauthenticate, in ms; 0 if there is no limit. */
   readonly sessionMs: number;
   /** Reason why the connection must be closed; null if it stays open. */
   readonly failure: string | null;

@@ -26,7 +26,7 @@ export interface Authenticator {
 const SALT_KEY_BYTES = 16;
 const ANONYMOUS_AUTHENTICATION = new FixedAuthentication(ANONYMOUS);
 
-/** Creates the authenticator of a listener from its configs, which must be valid. */
+/** Creates a listener's authenticator from its configs, which must be valid. */
 export function createAuthenticator(
   { name, securityProtocol }: Pick<ListenerConfig, "name" | "securityProtocol">,
   ports: Ports,

@@ -6,7 +6,7 @@ const { all, read, write, delete: remove, alter, describe, describeConfigs, alte
 /** Bit mask of all operations that ACLs can allow. Each operation's bit is `1 << operation`. */
 export const EVERY_OPERATION = 0xfff8;
 const DESCRIBE = 1 << describe;
-/** Operations that an allowed operation implies. A denied operation implies none. */
+/** Operations implied by each allowed operation. Denying an operation implies nothing. */
 const IMPLIED: ReadonlyMap<number, number> = new Map<number, number>([
   [read, DESCRIBE],
   [write, DESCRIBE],
@@ -74,7 +74,7 @@ class TypeIndex {
     this.prefixLengths = [...new Set(Array.from(this.prefixed.keys(), ({ length }) => length))];
   }
 
-  /** Returns the lists of all ACLs that apply to the resource with this name. */
+  /** Returns all lists of ACLs that apply to the resource with this name. */
   matching(name: string): (readonly AclEntry[])[] {
     const found: (readonly AclEntry[])[] = [];
     const add = (entries: readonly AclEntry[] | undefined): void => {
@@ -89,7 +89,7 @@ class TypeIndex {
 
 const NO_ENTRIES: ReadonlyMap<string, readonly AclEntry[]> = new Map();
 
-/** All ACLs by the type and name of their resources. */
+/** All ACLs, indexed by resource type and name. */
 export class AclIndex {
   private readonly types: Map<number, TypeIndex>;
 
@@ -110,7 +110,7 @@ export class AclIndex {
     this.types.get(acl.resourceType)?.remove(acl);
   }
 
-  /** Returns the lists of all ACLs that apply to the resource. */
+  /** Returns all lists of ACLs that apply to the resource. */
   matching(resourceType: number, name: string): readonly (readonly AclEntry[])[] {
     return this.types.get(resourceType)?.matching(name) ?? [];
   }

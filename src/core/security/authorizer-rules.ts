@@ -39,19 +39,16 @@ export interface Right {
 
 /** Conditions that limit a rule to some requests of an API. */
 interface Conditions {
-  /**
-   * Name of the request's field that contains the resource's name; undefined if the resource is the
-   * cluster.
-   */
+  /** Request field that contains the resource name; undefined if the resource is the cluster. */
   readonly field?: string;
-  /** First version of the request to which the rule applies. */
+  /** First request version to which the rule applies. */
   readonly minVersion?: number;
-  /** Last version of the request to which the rule applies. */
+  /** Last request version to which the rule applies. */
   readonly maxVersion?: number;
   readonly listener?: "broker" | "controller";
 }
 
-/** An authorization rule of an API. The client needs one of `rights`. */
+/** An authorization rule for an API. The client needs at least one of `rights`. */
 export interface Rule extends Conditions {
   readonly rights: readonly Right[];
   /**

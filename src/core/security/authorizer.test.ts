@@ -59,9 +59,9 @@ test("a deny ACL takes precedence over allow ACLs, but does not deny implied ope
   assert.equal(authorizer.allows(alice, read, topic, "payments"), true);
 });
 
-// In Apache Kafka 4.3.1, an ACL for all names does not apply to names that begin with "*". Groups
-// and transactional ids may have such names, so clients can evade a denial.
-test("a deny ACL for all names also applies to names that begin with an asterisk", () => {
+// In Apache Kafka 4.3.1, a wildcard ACL does not apply to names that begin with "*". Groups and
+// transactional ids may have such names, so clients can evade a deny ACL.
+test("a wildcard deny ACL also applies to names that begin with an asterisk", () => {
   const authorizer = authorizerWith([
     acl({ resourceType: group, resourceName: "*", permissionType: AclPermission.deny }),
     acl({ resourceType: group, resourceName: "*x", patternType: AclPattern.prefixed }),
@@ -69,14 +69,14 @@ test("a deny ACL for all names also applies to names that begin with an asterisk
   assert.equal(authorizer.allows(client("alice"), read, group, "*xyz"), false);
 });
 
-test("with allow.everyone.if.no.acl.found, a resource that has an ACL is denied to clients that the ACL does not allow", () => {
+test("allow.everyone.if.no.acl.found does not apply to a resource that has an ACL", () => {
   const authorizer = authorizerWith([acl({})], { allowEveryoneIfNoAclFound: true });
   assert.equal(authorizer.allows(client("bob"), write, topic, "payments"), true);
   assert.equal(authorizer.allows(client("bob"), read, topic, "orders"), false);
   assert.equal(authorizer.allows(client("alice"), write, topic, "orders"), false);
 });
 
-test("a check for any topic succeeds if at least one allowed topic is not denied", () => {
+test("authorization by resource type succeeds unless deny ACLs override every allow ACL", () => {
   const deny = { permissionType: AclPermission.deny, operation: write };
   const mayWrite = (...acls: readonly Partial<Acl>[]): boolean =>
     authorizerWith(acls.map(acl)).allowsOnAny(client("alice"), write, topic);
@@ -116,7 +116,7 @@ test("until all ACLs are loaded, only super users are allowed", () => {
   assert.deepEqual([allowed("alice"), allowed("admin")], [true, true]);
 });
 
-test("decisions are correct for more resources than fit in the cache", () => {
+test("decisions stay correct when there are more resources than the cache can hold", () => {
   const authorizer = authorizerWith([acl({ resourceName: "t-7", patternType: AclPattern.prefixed })]);
   const alice = client("alice");
   for (let i = 0; i < 150_000; i++) {

@@ -29,8 +29,8 @@ export interface AuthorizerOptions {
   /** Value of `allow.everyone.if.no.acl.found`. */
   readonly allowEveryoneIfNoAclFound: boolean;
   /**
-   * Returns whether the image contains all committed ACLs. Until then, only super users are
-   * allowed, because a denial could be missing.
+   * Returns whether the image contains all committed ACLs. Until it does, only super users are
+   * allowed, because a deny ACL could be missing.
    */
   isComplete(image: MetadataImage): boolean;
 }
@@ -55,8 +55,8 @@ export function authorizerFrom(
 type Decisions = Map<string, number>[];
 
 /**
- * Decides which operations clients may use on which resources (Kafka: StandardAuthorizer). The ACLs
- * come from the metadata image. Decisions are cached until an ACL changes.
+ * Decides which operations clients may perform on which resources (Kafka: StandardAuthorizer). The
+ * ACLs come from the metadata image. Decisions are cached until an ACL changes.
  */
 export class StandardAuthorizer implements MetadataPublisher {
   private readonly options: AuthorizerOptions;
@@ -65,7 +65,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private readonly index: AclIndex;
   /** Cached decisions by principal and host. */
   private decisions: Map<string, Decisions>;
-  /** The maps in `decisions` by client object, for a faster lookup. */
+  /** The maps in `decisions`, keyed by client object for faster lookup. */
   private decisionsByClient: WeakMap<AuthorizedClient, Decisions>;
   /** Cached results of `allowsOnAny`, by operation, resource type and client. */
   private decisionsOnAny: Map<string, boolean>;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { certificateSubject } from "./certificate-subject.js";
 
-/** A certificate created with OpenSSL whose subject has unusual parts. */
+/** A certificate with an unusual subject, created with OpenSSL. */
 const CERTIFICATE =
   "MIIChDCCAiugAwIBAgIUO1kTAwcuv3guKPWqocCz6r8xloowCgYIKoZIzj0EAwIwgZcxFzAVBgoJkiaJk/IsZAEZFgdleGFtcGxlMQswCQYDVQQG" +
   "EwJERTEVMBMGA1UECgwMYSwgYj1jIzs8ZD5cMRwwCAYDVQQLDAF4MBAGCgmSJomT8ixkAQEMAnUxMRQwEgYJKoZIhvcNAQkBFgVhQGIuYzEOMAwG" +

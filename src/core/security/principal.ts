@@ -13,7 +13,7 @@ export function userPrincipal(name: string): KafkaPrincipal {
   return { type: "User", name };
 }
 
-/** Returns `type:name`, the format in ACLs, `super.users` and logs. */
+/** Returns `type:name`, the format used in ACLs, `super.users` and logs. */
 export function principalText({ type, name }: KafkaPrincipal): string {
   return `${type}:${name}`;
 }

@@ -40,7 +40,7 @@ test("before SaslHandshake, a request other than ApiVersions closes the connecti
   assert.equal(client.isClosed, true);
 });
 
-test("between SaslHandshake and the end of the authentication, a request other than SaslAuthenticate closes the connection", () => {
+test("after SaslHandshake, a request other than SaslAuthenticate closes an unauthenticated connection", () => {
   const client = bench().connect();
   client.call(Apis.SaslHandshake, 1, { mechanism: "PLAIN" });
   client.send(Apis.Metadata, 12, METADATA);
@@ -53,7 +53,7 @@ function sendToken(client: TestClient, text: string): void {
   client.sendRaw(concatBytes([new Uint8Array([0, 0, 0, token.length]), token]));
 }
 
-test("after version 0 of SaslHandshake, a client authenticates with tokens that have no request headers", () => {
+test("after SaslHandshake version 0, a client authenticates with raw tokens", () => {
   const client = bench().connect();
   assert.equal(client.call(Apis.SaslHandshake, 0, { mechanism: "PLAIN" }).errorCode, 0);
   sendToken(client, "\0alice\0secret");
@@ -61,7 +61,7 @@ test("after version 0 of SaslHandshake, a client authenticates with tokens that 
   assert.equal(client.call(Apis.Metadata, 12, METADATA).clusterId, "cluster");
 });
 
-test("a rejected token without a request header closes the connection after a delay, without a response", () => {
+test("a rejected raw token closes the connection after a delay, without a response", () => {
   const front = bench();
   const client = front.connect();
   client.call(Apis.SaslHandshake, 0, { mechanism: "PLAIN" });
@@ -73,7 +73,7 @@ test("a rejected token without a request header closes the connection after a de
   assert.equal(client.isClosed, true);
 });
 
-test("a rejected authentication gets its response after a delay, and then the connection is closed", () => {
+test("a failed authentication gets a delayed response before the connection closes", () => {
   const front = bench();
   const client = front.connect();
   client.call(Apis.SaslHandshake, 1, { mechanism: "PLAIN" });
@@ -96,7 +96,7 @@ test("the response to a handshake for a disabled SASL mechanism lists the enable
 
 // Without this limit, a client could make the broker allocate large buffers before it authenticates
 // (CVE-2022-34917).
-test("until the client has authenticated, a request above sasl.server.max.receive.size closes the connection", () => {
+test("a request larger than sasl.server.max.receive.size closes an unauthenticated connection", () => {
   const front = bench({ "sasl.server.max.receive.size": "1000" });
   const client = front.connect();
   client.sendRaw(new Uint8Array([0, 0, 4, 0]));
@@ -107,7 +107,7 @@ test("until the client has authenticated, a request above sasl.server.max.receiv
   assert.equal(other.isClosed, false);
 });
 
-test("a client must authenticate again as the same user within connections.max.reauth.ms", () => {
+test("a client must reauthenticate as the same user within connections.max.reauth.ms", () => {
   const front = bench({ "connections.max.reauth.ms": "5000" });
   const client = front.connect();
   assert.equal(login(client, "alice", "secret").sessionLifetimeMs, 5000);
@@ -136,7 +136,7 @@ test("a client that does not authenticate in time is disconnected", () => {
 
 test("the salt of an unknown user depends on the mechanism and on a secret that all brokers share", () => {
   const scram = "org.apache.kafka.common.security.scram.ScramLoginModule required;";
-  /** Returns the salts that a broker sends, in a cluster whose first broker has this directory. */
+  /** Returns the salts that a broker sends if the cluster's first broker has `directoryId`. */
   const saltsOf = (directoryId: string, otherBrokers: readonly number[]): (string | undefined)[] => {
     const front = bench({
       "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",

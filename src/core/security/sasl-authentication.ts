@@ -13,16 +13,16 @@ const NO_TOKEN = new Uint8Array(0);
 /** A SASL mechanism that is enabled on a listener. */
 export interface OfferedMechanism {
   readonly name: string;
-  /** Time until the client must authenticate again, in ms; 0 for no limit. */
+  /** Time until the client must reauthenticate, in ms; 0 if there is no limit. */
   readonly sessionMs: number;
   start(): SaslServer;
 }
 
 /**
- * Authentication state on a listener with SASL. The client sends ApiVersions, SaslHandshake, and
- * then SaslAuthenticate until the exchange is complete. After version 0 of SaslHandshake, it sends
- * its tokens without SaslAuthenticate. If sessions have a limited duration, the client must repeat
- * the last two steps before its session ends (KIP-368).
+ * Authentication state on a SASL listener. The client sends ApiVersions, SaslHandshake, and then
+ * SaslAuthenticate until the exchange is complete. After SaslHandshake version 0, it sends raw
+ * tokens instead of SaslAuthenticate. If sessions have a limited lifetime, the client must repeat
+ * the last two steps before its session expires (KIP-368).
  */
 export class SaslAuthentication implements Authentication {
   principal: KafkaPrincipal;

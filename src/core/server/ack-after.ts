@@ -11,7 +11,10 @@ const ACK_AFTER = "holdfast.ack.after";
 
 const CLUSTER = configKey(ConfigResource.broker, "");
 
-/** Returns the record that initializes a new cluster's setting from its first active controller. */
+/**
+ * Returns the record that initializes a new cluster's setting from the config of its first active
+ * controller.
+ */
 export function ackAfterRecord({ ackAfter }: NodeConfig): MetadataRecord {
   const value = { resourceType: ConfigResource.broker, resourceName: "", name: ACK_AFTER, value: ackAfter };
   return { kind: "ConfigRecord", version: 0, value };

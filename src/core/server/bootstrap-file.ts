@@ -16,8 +16,8 @@ import { ControlType, controlKey } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 
 /**
- * Bootstrap file, which `format` writes into each log directory. The first active controller copies
- * its records into the metadata log.
+ * Name of the bootstrap file, which `format` writes to each log directory. The first active
+ * controller copies the file's records into the metadata log.
  */
 export const BOOTSTRAP_FILE = "bootstrap.checkpoint";
 
@@ -44,8 +44,8 @@ export function encodeBootstrap(
 }
 
 /**
- * Encodes `00000000000000000000-0000000000.checkpoint`, which lists the initial voters in the
- * metadata log's directory. `listenerName` is the controllers' first listener.
+ * Encodes `00000000000000000000-0000000000.checkpoint`, the file in the metadata log's directory
+ * that lists the initial voters. `listenerName` is the first controller listener.
  */
 export function encodeInitialVoters(
   voters: readonly InitialVoter[],

@@ -18,7 +18,7 @@ const OPTIONS: FormatOptions = {
   ignoreFormatted: false,
 };
 
-test("each directory gets its own id and the bootstrap records", () => {
+test("formatting writes a unique id and the bootstrap records to each directory", () => {
   const ports = new TestPorts(new TestDisk());
   const formatted = formatNode(OPTIONS, ports);
   assert.deepEqual(
@@ -42,7 +42,7 @@ test("each directory gets its own id and the bootstrap records", () => {
   }
 });
 
-test("a formatted directory is rejected, or left unchanged with ignoreFormatted", () => {
+test("an already formatted directory is rejected, or skipped if ignoreFormatted is set", () => {
   const ports = new TestPorts(new TestDisk());
   const [first] = formatNode({ ...OPTIONS, directories: ["/a"] }, ports);
   assert.throws(

@@ -26,7 +26,7 @@ export interface FormatOptions {
   readonly directories: readonly string[];
   readonly metadataDirectory: string;
   readonly release: string;
-  /** Creation time to record in the files, in ms since 1970. */
+  /** Creation time to record in the files, in ms since the Unix epoch. */
   readonly timestamp: number;
   /** Whether to skip directories that are already formatted for this cluster and node. */
   readonly ignoreFormatted: boolean;
@@ -35,7 +35,7 @@ export interface FormatOptions {
   readonly features?: ReadonlyMap<string, number>;
   /**
    * Voters of a dynamic quorum; null for a static quorum, or for a node that joins an existing
-   * quorum. If this node is one of the voters, it uses the directory id given there.
+   * quorum. If this node is one of the voters, it uses the directory id from its entry.
    */
   readonly initialVoters?: InitialVoters | null;
   /** Additional initial records of the metadata log, such as users' SCRAM credentials. */
@@ -93,7 +93,7 @@ export function formatNode(options: FormatOptions, ports: FormatPorts): Formatte
       disk.makeDirectory(path);
       disk.writeFileAtomicallySync(`${path}/${BOOTSTRAP_FILE}`, bootstrap);
       if (path === options.metadataDirectory) writeInitialVoters(options, directoryId, ports);
-      // Call this function last, because it marks the directory as formatted.
+      // This call must come last, because it marks the directory as formatted.
       formatDirectory(
         disk,
         path,

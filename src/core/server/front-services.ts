@@ -11,7 +11,7 @@ import { EncodedTopics } from "./handlers/encoded-topics.js";
 import { LogLevels } from "./log-levels.js";
 import { ClientQuotas } from "./quotas/client-quotas.js";
 
-/** Services that the handlers of one node share. */
+/** Services shared by all handlers on a node. */
 export class FrontServices {
   readonly metrics: ServerMetrics;
   readonly bufferedResponses: BufferedResponses;

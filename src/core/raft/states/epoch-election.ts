@@ -45,8 +45,8 @@ export class EpochElection {
   }
 
   /**
-   * Whether too few voters can still grant a vote to form a majority. This can change when an
-   * unreachable voter returns.
+   * Whether too few votes remain possible for a majority. This can change when an unreachable voter
+   * returns.
    */
   get cannotWin(): boolean {
     return this.voters.size - this.rejected.size - this.unreachable.size < this.voters.majority;

@@ -24,8 +24,8 @@ export class Follower implements EpochState {
   /** Time at which a voter starts a pre-vote unless the leader responds. */
   fetchTimeoutAtMs: number;
   /**
-   * Time at which the fetch in flight was sent, or more bytes of its response arrived; null if no
-   * fetch is in flight.
+   * Time at which the in-flight fetch was sent or last received response bytes; null if no fetch is
+   * in flight.
    */
   waitingSinceMs: number | null;
   /**

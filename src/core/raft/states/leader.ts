@@ -5,9 +5,9 @@ import type { EpochState } from "./epoch-state.js";
 const OBSERVER_SESSION_MS = 300_000;
 const CHECK_QUORUM_FACTOR = 1.5;
 /**
- * If a majority of the voters has fetched within this many ms, the leader assumes that they can
- * elect a successor immediately. Healthy voters fetch more often, because a fetch waits at most 250
- * ms.
+ * If a majority of the voters has fetched within this time (in ms), the leader assumes that they
+ * can elect a successor immediately. Healthy voters fetch more often, because a fetch waits at most
+ * 250 ms.
  */
 const MAX_MAJORITY_AGE_MS = 800;
 const CAUGHT_UP_RECENTLY_MS = 3_600_000;
@@ -170,7 +170,7 @@ export class Leader implements EpochState {
     this.checkQuorumAtMs = nowMs + this.fetchTimeoutMs * CHECK_QUORUM_FACTOR;
   }
 
-  /** Returns whether a majority has been silent for so long that another node may lead. */
+  /** Returns whether a majority has been silent for so long that another node may be the leader. */
   hasLostQuorum(nowMs: number): boolean {
     return this.followers.size > 0 && nowMs >= this.checkQuorumAtMs;
   }
@@ -230,7 +230,7 @@ export class Leader implements EpochState {
   }
 
   /**
-   * Returns whether an observer may become a voter, because it has caught up and has fetched within
+   * Returns whether an observer may become a voter. It must have caught up and have fetched within
    * the last hour.
    */
   isCaughtUp(replica: ReplicaKey, nowMs: number): boolean {

@@ -24,7 +24,7 @@ export class Prospective implements EpochState {
   voted: ReplicaKey | null;
   readonly election: EpochElection;
   readonly timeoutAtMs: number;
-  /** Time at which to give up a round that cannot be won; infinite while a majority is possible. */
+  /** Time at which to abandon a round that cannot be won; infinite while a majority is possible. */
   giveUpAtMs: number;
 
   constructor(

@@ -21,8 +21,8 @@ export class Resigned implements EpochState {
   readonly preferred: readonly ReplicaKey[];
   electionAtMs: number;
   /**
-   * Whether a majority of the voters is connected but has no leader. If they elect no leader, this
-   * replica starts an election as early as it is allowed to.
+   * Whether a majority of the voters is connected but has no leader. If they do not elect one, this
+   * replica starts an election as early as allowed.
    */
   isAwaited: boolean;
 

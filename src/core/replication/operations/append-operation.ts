@@ -9,7 +9,7 @@ import type { AppendWait, AppendWaits } from "../partition-waits.js";
 import type { DelayedOperation } from "./deadlines.js";
 import type { RejectedBatches } from "./rejected-batches.js";
 
-/** A batch for a partition, and its result. */
+/** The batch for one partition, and the result of appending it. */
 export class AppendPart implements AppendWait, BatchToAppend {
   /** Topic name. Empty if the client sent an unknown topic id. */
   readonly topic: string;
@@ -41,7 +41,7 @@ export class AppendPart implements AppendWait, BatchToAppend {
   /** Current leader to return with NOT_LEADER_OR_FOLLOWER; −1 if unknown. */
   leaderId: number;
   leaderEpoch: number;
-  /** Operation and wait list of a part that waits for replicas; null otherwise. */
+  /** Operation and wait list while this part waits for replicas; null otherwise. */
   operation: AppendOperation | null;
   waits: AppendWaits | null;
   endOffset: number;
@@ -105,7 +105,7 @@ export interface AppendCompletion {
 }
 
 /**
- * An append to several partitions, which completes when all of them have a result. Pass it to
+ * An append to several partitions. It completes when every partition has a result. Pass it to
  * `Operations.append` once.
  */
 export abstract class AppendOperation implements DelayedOperation, AppendOptions {
@@ -118,10 +118,7 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   /** The client's `transaction.version`; only used for transaction markers. */
   readonly transactionVersion: number;
   readonly parts: AppendPart[];
-  /**
-   * Batches that were rejected on the same connection; null if the append comes from the broker
-   * itself.
-   */
+  /** Batches rejected on the same connection; null for the broker's own appends. */
   readonly rejectedBatches: RejectedBatches | null;
 
   /** Receiver of the results of waiting parts. Set when the operation starts. */
@@ -209,7 +206,7 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   }
 
   /**
-   * Called if the append threw an error. By default the error stops the node. Subclasses for client
+   * Called if the append throws. By default, the error stops the node. Subclasses for client
    * requests override this.
    */
   onThrown(error: unknown): void {
@@ -217,8 +214,8 @@ export abstract class AppendOperation implements DelayedOperation, AppendOptions
   }
 
   /**
-   * Called once when every part has its result: within `append` if nothing had to wait, otherwise
-   * later.
+   * Called exactly once, when every part has its result. This happens within `append` if nothing
+   * had to wait, and later otherwise.
    */
   abstract onAppended(): void;
 }

@@ -1,6 +1,6 @@
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 
-/** Minimum interval between checks, and therefore the maximum delay of a timeout, in ms. */
+/** Minimum interval between checks, in ms. A timeout can therefore fire this much late. */
 const CHECK_MS = 100;
 /** Number of tracked operations above which the finished ones are purged at each check. */
 const CLEANUP_THRESHOLD = 32;
@@ -13,9 +13,9 @@ export interface DelayedOperation {
   readonly isDone: boolean;
   /** Deadline on the monotonic clock, in ms. Set by `Deadlines`. */
   deadlineMs: number;
-  /** Index of the operation in the list of `Deadlines`. */
+  /** Index of the operation in the list kept by `Deadlines`. */
   watchIndex: number;
-  /** Completes the operation, because its timeout has passed. */
+  /** Completes the operation when its timeout has expired. */
   expire(): void;
 }
 
@@ -38,8 +38,8 @@ export class Deadlines implements TimerTask {
   }
 
   /**
-   * Expires the operation `timeoutMs` after `sinceMs`. `sinceMs` is the current time unless the
-   * operation already had to wait.
+   * Schedules the operation to expire `timeoutMs` after `sinceMs`, which is the current time unless
+   * the operation already had to wait.
    */
   watch(operation: DelayedOperation, sinceMs = this.ports.clock.monotonicMs()): void {
     const now = this.ports.clock.monotonicMs();

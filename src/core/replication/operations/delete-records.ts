@@ -10,7 +10,7 @@ import type { DelayedOperation } from "./deadlines.js";
 export class DeleteRecordsPart {
   readonly topic: string;
   readonly index: number;
-  /** Requested offset. −1 is replaced with the high watermark. */
+  /** Requested offset. A value of −1 is replaced with the high watermark. */
   offset: number;
   error: number;
   /** The lowest log start offset of the replicas, or −1 after an error. */
@@ -35,8 +35,7 @@ export class DeleteRecordsPart {
     this.partition = partition;
     const { log } = partition;
     if (log === null) this.error = ErrorCode.KAFKA_STORAGE_ERROR;
-    // Clients must not delete records of internal topics, because the coordinators do this
-    // themselves.
+    // Clients must not delete records from internal topics, because the coordinators manage them.
     else if (isInternalTopic(partition.topic)) this.error = ErrorCode.INVALID_TOPIC_EXCEPTION;
     else if (log.config.compact && !log.config.delete) this.error = ErrorCode.POLICY_VIOLATION;
     else if (!partition.isLeader) this.error = ErrorCode.NOT_LEADER_OR_FOLLOWER;

@@ -30,7 +30,7 @@ export class FetchPart extends LogRead {
   followerLogStart: number;
 
   errorCode: number;
-  /** Whether the topic or partition does not exist, and did not exist at earlier fetches either. */
+  /** Whether the topic or partition is unknown and was also unknown in earlier fetches. */
   isUnknown: boolean;
   highWatermark: number;
   lastStableOffset: number;
@@ -110,8 +110,8 @@ export class FetchPart extends LogRead {
   }
 
   /**
-   * Called when records have been appended at `offset`. Until then, a follower with all records
-   * below `offset` was caught up.
+   * Called when records have been appended at `offset`. Until this append, a follower with all
+   * records below `offset` was caught up.
    */
   onAppended(offset: number): void {
     const { replica, watched } = this;
@@ -143,7 +143,7 @@ export class FetchPart extends LogRead {
   }
 
   /**
-   * Whether the follower is in sync and has all records, so that the partition need not be checked
+   * Whether the follower is in sync and has all records. If so, the partition need not be checked
    * again until it changes.
    */
   get isUpToDate(): boolean {
@@ -193,7 +193,7 @@ const FIRST_WAIT_MS = 20;
 
 /**
  * A fetch by a consumer or follower. It returns the available data, waiting up to `maxWaitMs` for
- * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, within that call or in
+ * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, during that call or in
  * a later turn.
  */
 export abstract class FetchOperation implements TimerTask, WaitingFetch {
@@ -408,7 +408,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     const partition = part.partition as Partition;
     if (part.error !== 0) part.fail(part.error);
     else if (partition.leaderEpoch !== part.readEpoch || partition.log === null || partition.isRemoved) {
-      // Another leader was elected during the read, and may not have this data.
+      // A new leader was elected during the read, and it may not have this data.
       part.clear();
       part.fail(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     } else {
@@ -462,7 +462,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     }
   }
 
-  /** Whether a high watermark has advanced beyond the one that the follower knows. */
+  /** Whether any partition's high watermark is higher than the follower last saw. */
   private get hasNewHighWatermark(): boolean {
     if (!this.isFromFollower) return false;
     for (const part of this.parts) {

@@ -45,7 +45,7 @@ function request(
   };
 }
 
-test("a fetch session remembers its partitions, and adds and removes partitions on request", () => {
+test("a fetch session keeps its partitions between requests, and lets the client add and remove them", () => {
   const sessions = new FetchSessions(new TestPorts(), 10);
   const id = sessions.contextFor(request(0, 0, [0, 1]), VERSION, false).sessionId;
   assert.notEqual(id, 0);
@@ -61,7 +61,7 @@ test("a fetch session remembers its partitions, and adds and removes partitions 
   );
 });
 
-test("a fetch with a wrong session epoch, an unknown session or a change from topic ids to names is rejected", () => {
+test("a fetch is rejected if its session is unknown, its session epoch is wrong or it switches from topic ids to names", () => {
   const sessions = new FetchSessions(new TestPorts(), 10);
   const id = sessions.contextFor(request(0, 0, [0]), VERSION, false).sessionId;
   assert.equal(sessions.contextFor(request(id, 7), VERSION, false).errorCode, ErrorCode.INVALID_FETCH_SESSION_EPOCH);
@@ -69,7 +69,7 @@ test("a fetch with a wrong session epoch, an unknown session or a change from to
   assert.equal(sessions.contextFor(request(id, 1), 12, false).errorCode, ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
 });
 
-test("a request without a session reads all its partitions, and a closed session no longer exists", () => {
+test("a fetch without a session reads all requested partitions, and a closed session cannot be reused", () => {
   const sessions = new FetchSessions(new TestPorts(), 10);
   const id = sessions.contextFor(request(0, 0, [0]), VERSION, false).sessionId;
   const last = sessions.contextFor(request(id, -1, [3]), VERSION, false);

@@ -4,7 +4,7 @@ import type { FetchRequest } from "../../protocol/messages/01-fetch.js";
 import { FetchPart } from "./fetch-operation.js";
 import { WatchedParts } from "./watched-parts.js";
 
-/** Epochs in fetch requests that start and end sessions (KIP-227). */
+/** Session epochs that start and end a fetch session (KIP-227). */
 const INITIAL_EPOCH = 0;
 const FINAL_EPOCH = -1;
 /**
@@ -28,9 +28,12 @@ export class FetchSession {
   epoch: number;
   lastUsedMs: number;
   createdMs: number;
-  /** Whether a request of this session is in progress. */
+  /** Whether a request in this session is in progress. */
   isBusy: boolean;
-  /** The follower's partitions; null for consumers, whose partitions are all read each time. */
+  /**
+   * The follower's partitions; null for a consumer, because each of its fetches reads all
+   * partitions.
+   */
   readonly watched: WatchedParts | null;
   /** Called when the session ends for any reason. */
   onEnded: () => void;
@@ -89,8 +92,8 @@ export class FetchSession {
   }
 
   /**
-   * Adds or changes the partitions in the request. If a partition is listed twice, the last entry
-   * applies.
+   * Adds or updates the partitions listed in the request. If a partition is listed twice, the last
+   * entry wins.
    */
   addPartitions(request: FetchRequest): void {
     for (const topic of request.topics) {
@@ -177,7 +180,7 @@ export class FetchContext {
 
 /**
  * The cache of a broker's fetch sessions, limited to `max.incremental.fetch.session.cache.slots`
- * (KIP-227; Kafka's FetchSessionCache).
+ * (KIP-227; Kafka: FetchSessionCache).
  */
 export class FetchSessions {
   private readonly ports: Ports;

@@ -16,7 +16,7 @@ class HeldAppend implements DelayedOperation {
   watchIndex: number;
   /** Stops watching the client's connection. */
   unwatchClient: () => void;
-  /** Whether the client has disconnected, but its append with acks=0 stays in the queue. */
+  /** Whether the append stays queued although its client has disconnected (acks=0 only). */
   isOrphaned: boolean;
   private readonly appends: HeldAppends;
 
@@ -40,7 +40,7 @@ class HeldAppend implements DelayedOperation {
 }
 
 /**
- * Queue of appends that wait because the disk cannot keep up with one of their logs. Appends with
+ * A queue of appends that wait because the disk cannot keep up with one of their logs. Appends from
  * the same source stay in order. An append that is removed before it starts has no effect: either
  * it fails with REQUEST_TIMED_OUT, which producers retry, or its client has disconnected.
  */
@@ -76,12 +76,12 @@ export class HeldAppends {
     if (!held.isDone) held.unwatchClient = unwatch;
   }
 
-  /** Returns whether an append with the same source is waiting. */
+  /** Returns whether an append from the same source is waiting. */
   hasEarlier(operation: AppendOperation): boolean {
     return this.sources.has(operation.source);
   }
 
-  /** Removes and starts the appends that may start now, in order. */
+  /** Dequeues and starts, in order, the appends that may start now. */
   release(mayStart: (operation: AppendOperation) => boolean, start: StartAppend): void {
     const blocked = new Set<object | string>();
     for (const held of [...this.queue]) {
@@ -93,7 +93,7 @@ export class HeldAppends {
     }
   }
 
-  /** Removes and returns the first append, or null. */
+  /** Removes and returns the first append. Returns null if the queue is empty. */
   shift(): { readonly operation: AppendOperation; readonly sinceMs: number } | null {
     for (const held of this.queue) {
       this.remove(held);

@@ -51,7 +51,7 @@ test("a new leader reports the end of the log only after all records from earlie
   assert.equal(queryOffset(replicas, "uncommitted", ANY_TIME), 0);
 });
 
-test("an open transaction from an earlier leader epoch limits the offsets for read_committed, but not for read_uncommitted", () => {
+test("an open transaction from an earlier leader epoch holds back only read_committed offsets", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: 1 });
   replicas.append(1);

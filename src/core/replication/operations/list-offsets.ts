@@ -16,15 +16,15 @@ export const OffsetSpec = {
 } as const;
 
 /**
- * The kind of reader. `uncommitted` and `committed` are consumers with these isolation levels,
- * which only see replicated records. A follower sees all records, and a tool (`debug`) can query
- * any replica.
+ * The kind of reader. `uncommitted` and `committed` are consumers at those isolation levels, and
+ * see only replicated records. A follower sees all records, and a tool (`debug`) can query any
+ * replica.
  */
 export type OffsetReader = "uncommitted" | "committed" | "follower" | "debug";
 
 /**
  * A ListOffsets query, which finds the offset for a timestamp or an `OffsetSpec`. The result is
- * complete when `begin` returns true, or otherwise when `onListed` is called.
+ * complete when `begin` returns true or `onListed` is called.
  */
 export abstract class ListOffsetsQuery extends OffsetLookup {
   private manager: ReplicaManager | null = null;
@@ -60,9 +60,9 @@ export abstract class ListOffsetsQuery extends OffsetLookup {
     this.partition = partition;
     this.initialEpoch = partition.leaderEpoch;
     this.limit = readLimit(log, reader);
-    // A new leader that has not committed all records before its epoch may have a lower high
-    // watermark than clients have already seen. Open transactions do not matter here, although they
-    // hold back the last stable offset.
+    // Until a new leader has committed all records from earlier epochs, its high watermark may be
+    // lower than one that clients have already seen. Open transactions do not matter here, although
+    // they hold back the last stable offset.
     const lags = partition.isLeader && partition.epochStartOffset > log.highWatermark;
     if (lags && (reader === "committed" || reader === "uncommitted")) {
       this.offsetUnavailableError = version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;

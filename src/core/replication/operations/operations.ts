@@ -22,8 +22,8 @@ interface OperationsOwner extends ReplicaContext {
 }
 
 /**
- * Requests from clients and followers that wait for replicas (Kafka: DelayedOperationPurgatory).
- * Requests that complete within a turn get their responses at its end.
+ * Client and follower requests that wait for replicas (Kafka: DelayedOperationPurgatory). Requests
+ * that complete during a turn get their responses at the end of that turn.
  */
 export class Operations implements AppendCompletion {
   readonly deadlines: Deadlines;
@@ -65,7 +65,7 @@ export class Operations implements AppendCompletion {
     });
   }
 
-  /** Called after a log was written, because held appends may now be able to start. */
+  /** Called after a write to a log, because held appends may now be able to start. */
   onLogProgress(): void {
     if (this.held.size === 0) return;
     this.hasProgress = true;

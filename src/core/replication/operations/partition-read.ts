@@ -16,11 +16,11 @@ export interface FetchReplicaContext extends ReplicaContext, RackSelection {
   missingReplicaError(topic: string, topicId: Uuid, index: number): number;
   /** Adds the partition's current leader to an error. */
   addCurrentLeader(part: FetchPart): void;
-  /** Returns whether this replica serves reads although it is not the leader. */
+  /** Returns whether this replica serves reads in place of the leader. */
   servesInsteadOfLeader(partition: Partition): boolean;
 }
 
-/** First Fetch version with which consumers can read from followers (KIP-392). */
+/** First Fetch version that lets consumers read from followers (KIP-392). */
 const FOLLOWER_READS_FROM = 11;
 
 /**
@@ -101,8 +101,8 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
     part.fail(ErrorCode.OFFSET_OUT_OF_RANGE);
     return null;
   }
-  // This check must precede the check of the log end offset, because a follower whose log is longer
-  // than the leader's needs the diverging epoch, not an error, to know where to truncate.
+  // This check must come before the log end offset check. A follower whose log is longer than the
+  // leader's needs the diverging epoch, not an error, to know where to truncate.
   if (part.lastFetchedEpoch >= 0) {
     const end = log.epochs.endOffsetFor(part.lastFetchedEpoch, log.appendEndOffset);
     if (end.epoch < 0 || end.endOffset < 0) {

@@ -36,7 +36,7 @@ test("batches that follow a rejected batch are rejected until that batch has bee
   }
 });
 
-test("a batch counts as rejected if the broker does not know or lead its partition yet", () => {
+test("a batch counts as rejected if the broker does not yet know or lead the batch's partition", () => {
   const replicas = new TestReplicas();
   const connection = new RejectedBatches();
   assert.equal(send(replicas, connection, 3), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
@@ -47,7 +47,7 @@ test("a batch counts as rejected if the broker does not know or lead its partiti
   assert.equal(send(replicas, connection, 3), ErrorCode.NONE);
 });
 
-test("a rejection only affects the same connection and topic, and only if the batch will be resent", () => {
+test("only a retriable rejection blocks later batches, and only on the same connection and topic", () => {
   const replicas = new TestReplicas();
   replicas.create({ leader: -1 });
   const connection = new RejectedBatches();

@@ -24,7 +24,7 @@ interface Rejection {
 
 /**
  * Time after which a rejection is forgotten, in ms. By then the producer has given up on the batch
- * (`delivery.timeout.ms`, `message.timeout.ms`), and all batches that it sent later have arrived.
+ * (`delivery.timeout.ms`, `message.timeout.ms`), and all of its later batches have arrived.
  */
 const MAX_IN_FLIGHT_MS = 600_000;
 const MAX_REJECTIONS = 10_000;

@@ -48,7 +48,7 @@ class Follower {
     return fetch;
   }
 
-  /** Returns a follower whose session has all partitions, without new data in any of them. */
+  /** Returns a follower whose session contains all partitions, none of which has new data. */
   static withoutNewData(): Follower {
     const follower = new Follower();
     assert.deepEqual(topicsOf(follower.fetch({ [TOPIC_ID]: 0, [OTHER_ID]: 0, [THIRD_ID]: 0 })), ALL);
@@ -72,7 +72,7 @@ test("a follower's fetch checks only partitions with new data", () => {
   assert.ok(waiting.only.bytes > 0);
 });
 
-test("a follower's fetches return new records until the follower has stored them", () => {
+test("new records are returned by every fetch until the follower has stored them", () => {
   const follower = Follower.withoutNewData();
   follower.replicas.append(1, "x", {}, "v");
   for (let i = 0; i < 2; i++) {
@@ -99,7 +99,7 @@ test("a follower learns immediately that records are committed", () => {
   assert.equal(waiting.only.highWatermark, 1);
 });
 
-test("each fetch by a follower outside the ISR checks whether the follower is in sync", () => {
+test("the leader checks on every fetch whether a follower outside the ISR has caught up", () => {
   const follower = Follower.withoutNewData();
   const { replicas } = follower;
   replicas.change({ isr: [1, 3] });
@@ -131,7 +131,7 @@ test("each partition stores the broker epoch of its follower", () => {
   }
 });
 
-test("removed partitions and ended sessions get no more updates", () => {
+test("removed partitions and ended sessions no longer get updates", () => {
   const follower = Follower.withoutNewData();
   const { manager } = follower.replicas;
   const partsOf = (id: string): number | undefined => manager.partitionById(id, 0)?.followerParts.length;

@@ -1,9 +1,9 @@
 import type { FetchOperation, FetchPart } from "./fetch-operation.js";
 
 /**
- * The partitions of a follower's fetch session. Each partition reports its changes, so a fetch only
- * checks the changed partitions and those in its request. Therefore, the cost of a fetch depends on
- * the new data, not on the number of partitions.
+ * The partitions of a follower's fetch session. Each partition reports its changes, so a fetch
+ * checks only the partitions that changed or are listed in the request. The cost of a fetch
+ * therefore depends on the amount of new data, not on the number of partitions.
  */
 export class WatchedParts {
   /** The partitions that the current or next fetch must check. The list may grow during a fetch. */

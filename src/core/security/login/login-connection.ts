@@ -11,15 +11,15 @@ const HANDSHAKE_VERSION = 1;
 const AUTHENTICATE_VERSION = 1;
 const MAX_RESPONSE_BYTES = 524_288;
 /**
- * Fraction of a session's duration after which this client authenticates again, like Apache Kafka's
- * clients.
+ * Fraction of the session lifetime after which this client reauthenticates, as Apache Kafka's
+ * clients do.
  */
 const RENEWAL_FRACTION = 0.85;
 
 /**
  * A connection that authenticates first and then forwards all data. If the session has a limited
- * duration, the connection reauthenticates when a request is sent shortly before the session ends
- * (KIP-368). Requests wait until the authentication is complete.
+ * lifetime, a request sent shortly before it expires triggers reauthentication (KIP-368). Requests
+ * wait until authentication is complete.
  */
 export class LoginConnection implements Connection, ConnectionHandler {
   /** The underlying connection. It is set before any event arrives. */
@@ -33,7 +33,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
   private reader: FrameReader | null;
   /**
    * Splitter that separates authentication responses from all other responses; null until a session
-   * with a limited duration has begun.
+   * with a limited lifetime has begun.
    */
   private splitter: ResponseSplitter | null;
   private isOpen: boolean;
@@ -44,11 +44,11 @@ export class LoginConnection implements Connection, ConnectionHandler {
    */
   private correlationId: number;
   private reauthenticationMs: number;
-  /** Data that is queued until the authentication is complete. */
+  /** Data that is queued until authentication is complete. */
   private queued: Uint8Array[];
   private endsAfterLogin: boolean;
   private isClosed: boolean;
-  /** Reason why the authentication failed; null if it has not failed. */
+  /** Reason why authentication failed; null if it has not failed. */
   private error: NetworkError | null;
 
   constructor(handler: ConnectionHandler, login: PeerLogin, newClient: () => SaslClient, clock: Clock) {
@@ -172,7 +172,7 @@ export class LoginConnection implements Connection, ConnectionHandler {
       const frame = reader.next();
       if (frame !== null) this.onResponse(frame);
     } catch (error) {
-      // The server may use TLS or HTTP instead of Kafka's protocol.
+      // The server may be using TLS or HTTP instead of Kafka's protocol.
       if (error instanceof ProtocolError) this.fail(`the server does not use Kafka's protocol: ${error.message}`);
       else if (error instanceof SaslFailure) this.fail(error.message);
       else throw error;

@@ -89,7 +89,7 @@ test("a connection authenticates before its first request", () => {
   assert.equal(fetchClusterId(bench, linkOf(bench, new BenchNetwork(bench), "c")), "cluster");
 });
 
-test("a connection with a wrong password is closed", () => {
+test("a connection is closed if the password is wrong", () => {
   const bench = new FrontBench(PROPERTIES);
   const link = linkOf(bench, new BenchNetwork(bench), "wrong");
   fetchClusterId(bench, link);
@@ -97,7 +97,7 @@ test("a connection with a wrong password is closed", () => {
   assert.equal(link.isOpen, false);
 });
 
-test("a client authenticates again on the same connection before its session ends", () => {
+test("a client reauthenticates on the same connection before its session expires", () => {
   const bench = new FrontBench({ ...PROPERTIES, "connections.max.reauth.ms": "5000" });
   const network = new BenchNetwork(bench);
   const link = linkOf(bench, network, "c");

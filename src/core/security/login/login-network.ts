@@ -24,8 +24,8 @@ export interface PeerSecurity {
 export type LoginPorts = Pick<Ports, "clock" | "secrets" | "random">;
 
 /**
- * A network whose outgoing connections use TLS and authenticate before they are reported as open.
- * Code that uses this network therefore works the same with secured and plaintext listeners.
+ * A network whose outgoing connections complete TLS setup and authentication before they are
+ * reported as open. Callers can therefore treat secured and plaintext listeners alike.
  */
 export class LoginNetwork implements Network {
   private readonly inner: Network;

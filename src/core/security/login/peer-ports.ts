@@ -11,7 +11,10 @@ export function portsToBrokers(ports: Ports, config: NodeConfig): Ports {
   return portsTo(config.interBrokerListenerName, "sasl.mechanism.inter.broker.protocol", ports, config);
 }
 
-/** Returns ports for connections to controllers, with the security protocol of their listener. */
+/**
+ * Returns ports for connections to controllers, with the security protocol of the controller
+ * listener.
+ */
 export function portsToControllers(ports: Ports, config: NodeConfig): Ports {
   return portsTo(config.controllerListenerNames[0], "sasl.mechanism.controller.protocol", ports, config);
 }

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { textBytes } from "../../protocol/text.js";
 import { isSameSecret } from "./constant-time.js";
 
-test("secrets are the same only if they have the same bytes and length", () => {
+test("secrets are equal only if their lengths and all their bytes match", () => {
   const isSame = (a: string, b: string): boolean => isSameSecret(textBytes(a), textBytes(b));
   assert.equal(isSame("secret", "secret"), true);
   for (const other of ["Secret", "secreT", "secre", "secret\0", ""]) {
@@ -11,7 +11,7 @@ test("secrets are the same only if they have the same bytes and length", () => {
   }
 });
 
-// Apache Kafka stopped at the first difference before the fix for CVE-2021-38153.
+// Until CVE-2021-38153 was fixed, Apache Kafka stopped at the first difference.
 test("a comparison reads every byte, regardless of where the first difference is", () => {
   for (const guess of ["secret", "Secret", "secreT"]) {
     const read: string[] = [];

@@ -1,4 +1,4 @@
-/** The server's side of one SASL exchange. */
+/** The server side of one SASL exchange. */
 export interface SaslServer {
   /** Name of the authenticated user; null until the exchange is complete. */
   readonly user: string | null;
@@ -6,24 +6,21 @@ export interface SaslServer {
   evaluate(token: Uint8Array): Uint8Array;
 }
 
-/** The client's side of one SASL exchange. */
+/** The client side of one SASL exchange. */
 export interface SaslClient {
   /** Passes the first token to `send`. */
   start(send: SendToken): void;
   /**
-   * Handles a token from the server. Passes the response to `send`, either now or in a later turn
-   * of the event loop, or passes null if the exchange is complete. Throws SaslFailure if the token
-   * is invalid.
+   * Handles a token from the server. Calls `send`, now or in a later turn of the event loop, with
+   * the response, or with null if the exchange is complete. Throws SaslFailure if the token is
+   * invalid.
    */
   evaluate(token: Uint8Array, send: SendToken): void;
 }
 
 export type SendToken = (token: Uint8Array | null) => void;
 
-/**
- * A rejected authentication. The server sends the message to the client, so the message must not
- * contain secrets.
- */
+/** An authentication failure. Its message is sent to the client, so it must not contain secrets. */
 export class SaslFailure extends Error {
   constructor(message: string) {
     super(message);

@@ -6,8 +6,8 @@ import type { Login } from "./scram-client.js";
 const EMPTY = new Uint8Array(0);
 
 /**
- * Authenticates a client with a user name and password (RFC 4616). The users are in the listener's
- * JAAS line.
+ * Authenticates a client with a user name and password (RFC 4616). The users are defined in the
+ * listener's JAAS config.
  */
 export class PlainServer implements SaslServer {
   user: string | null;

@@ -54,7 +54,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
   const login = (username: string, password: string, server: SaslServer): Promise<string | null> =>
     exchange(new ScramClient(mechanism, ports, { username, password }, new SaltedPasswords(secrets)), server);
 
-  test(`${mechanism.name}: a login succeeds with the right password, and fails with a wrong password or an unknown user`, async () => {
+  test(`${mechanism.name}: a login succeeds only for a known user with the right password`, async () => {
     const credential = await credentialOf(mechanism, "sésame");
     assert.equal(await login("al=i,ce", "sésame", serverOf(credential)), "al=i,ce");
     const invalid = new RegExp(`invalid credentials with SASL mechanism ${mechanism.name}`);
@@ -62,7 +62,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
     await assert.rejects(login("bob", "sésame", serverOf(credential)), invalid);
   });
 
-  test(`${mechanism.name}: an unknown user always gets the same salt, like a known user`, async () => {
+  test(`${mechanism.name}: an unknown user gets a stable salt, just like a known user`, async () => {
     const credential = await credentialOf(mechanism, "x");
     const saltOf = (): string | undefined =>
       /,(s=[^,]+,i=4096)$/.exec(
@@ -72,7 +72,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
     assert.equal(saltOf(), saltOf());
   });
 
-  // Apache Kafka did not check this nonce before the fix for CVE-2024-56128.
+  // Until CVE-2024-56128 was fixed, Apache Kafka did not check this nonce.
   test(`${mechanism.name}: a final message with a wrong nonce is rejected, even if its proof is valid`, async () => {
     const { hash } = mechanism;
     const credential = await credentialOf(mechanism, "x");
@@ -100,7 +100,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
 }
 
 // An example from RFC 7677.
-test("SCRAM-SHA-256 computes the server signature in the RFC's example", async () => {
+test("the SCRAM-SHA-256 server signature matches the example in the RFC", async () => {
   const salt = fromBase64("W22ZaJ0SNY7soEsUEjb6gQ==") as Uint8Array;
   const derived = await new Promise<Uint8Array>((resolve) =>
     secrets.derive({ hash: "sha256", password: "pencil", salt, iterations: 4096 }, resolve),
@@ -114,7 +114,7 @@ test("SCRAM-SHA-256 computes the server signature in the RFC's example", async (
   );
 });
 
-test("PLAIN: a login requires the user's own password, and cannot act as another user", async () => {
+test("PLAIN: users can log in only as themselves and with their own password", async () => {
   const server = (): PlainServer => new PlainServer(new Map([["alice", "secret"]]));
   assert.equal(await exchange(new PlainClient({ username: "alice", password: "secret" }), server()), "alice");
   const rejected: readonly [string, RegExp][] = [
@@ -123,7 +123,7 @@ test("PLAIN: a login requires the user's own password, and cannot act as another
     ["\0\0secret", /username not specified/],
     ["\0alice\0", /password not specified/],
     ["alice\0secret", /expected 3 tokens/],
-    // Apache Kafka accepted any authorization id before the fix for CVE-2017-12610.
+    // Until CVE-2017-12610 was fixed, Apache Kafka accepted any authorization id.
     ["root\0alice\0secret", /authorization id/],
   ];
   for (const [token, reason] of rejected) assert.throws(() => server().evaluate(textBytes(token)), reason);

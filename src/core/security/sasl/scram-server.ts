@@ -21,7 +21,7 @@ const NONCE_BYTES = 24;
 const SALT_BYTES = 24;
 const INVALID = "Authentication failed during authentication due to invalid credentials with SASL mechanism ";
 
-/** Authenticates a client with SCRAM, in which the server never receives the password. */
+/** Authenticates a client with SCRAM. The server never receives the password. */
 export class ScramServer implements SaslServer {
   user: string | null;
   private readonly mechanism: ScramMechanism;
@@ -72,8 +72,8 @@ export class ScramServer implements SaslServer {
     if (authorizationId !== "") this.channelBinding = toBase64(textBytes(`n,a=${authorizationId},`));
     this.credential = this.find(this.mechanism, user);
     this.nonce = `${clientNonce}${this.newNonce()}`;
-    // An unknown user also gets a salt, which never changes, so that the response does not reveal
-    // which users exist.
+    // An unknown user gets a stable salt too, so that the response does not reveal which users
+    // exist.
     const salt = this.credential?.salt ?? this.saltForUnknownUser(user);
     const iterations = this.credential?.iterations ?? MIN_ITERATIONS;
     const response = `r=${this.nonce},s=${toBase64(salt)},i=${iterations}`;
@@ -125,7 +125,7 @@ export class ScramServer implements SaslServer {
   }
 }
 
-/** Decodes the user name in a SCRAM attribute. Returns null if an escape is invalid. */
+/** Decodes the user name in a SCRAM attribute. Returns null for an invalid escape sequence. */
 function unescapeName(escaped: string): string | null {
   if (/=(?!2C|3D)/.test(escaped)) return null;
   return escaped.replaceAll("=2C", ",").replaceAll("=3D", "=");

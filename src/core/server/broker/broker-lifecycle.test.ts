@@ -84,7 +84,7 @@ class Bench {
   }
 }
 
-test("a broker requests to be unfenced only after it has registered, caught up and loaded its logs", () => {
+test("a broker requests unfencing only after it has registered, caught up and loaded its logs", () => {
   const bench = new Bench();
   bench.lifecycle.start();
   assert.equal(bench.pendingCall.name, "BrokerRegistration");
@@ -115,7 +115,7 @@ test("a broker requests to be unfenced only after it has registered, caught up a
   assert.equal(bench.heartbeat().wantFence, false);
 });
 
-test("a fenced broker repeats its request to be unfenced", () => {
+test("a fenced broker keeps requesting unfencing", () => {
   const bench = new Bench();
   bench.run();
   bench.ports.advance(2000);
@@ -151,7 +151,7 @@ test("a broker with a stale epoch registers again and resumes its previous state
   assert.deepEqual(bench.notifications.slice(-3), ["fenced", "registered 90", "unfenced"]);
 });
 
-test("a broker shuts down after the controller has elected other leaders for its partitions", () => {
+test("a broker shuts down once the controller has elected new leaders for its partitions", () => {
   const bench = new Bench();
   bench.run();
   bench.lifecycle.shutdown();

@@ -42,7 +42,7 @@ export interface LifecycleHost {
   /** The latest published metadata image. */
   readonly image: MetadataImage;
   directories(): readonly LogDirectoryInfo[];
-  /** Brokers that this broker needs but cannot reach. */
+  /** Returns the brokers that this broker needs but cannot reach. */
   silentBrokers(): readonly number[];
   /** Returns the advertised listeners, with the ports that were actually bound. */
   advertisedListeners(): readonly ListenerConfig[];
@@ -56,7 +56,7 @@ export interface LifecycleHost {
   onFenced(isFenced: boolean): void;
   /** Called when the broker leads no partitions and may stop. */
   onReadyToStop(): void;
-  /** Called when registration timed out. The node must stop. */
+  /** Called when registration times out. The node must stop. */
   onRegistrationTimeout(reason: string): void;
 }
 
@@ -78,8 +78,8 @@ export class BrokerLifecycle implements TimerTask {
   private registrationDeadlineMs: number;
   private isRequestPending: boolean;
   /**
-   * Whether the next heartbeat is due immediately, because the state changed during the current
-   * one.
+   * Whether the next heartbeat is due immediately, because the state changed while a heartbeat was
+   * in flight.
    */
   private isDue: boolean;
   private timer: Timer | null;
@@ -109,8 +109,8 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   /**
-   * Starts requesting to be unfenced. Call this method once the logs are loaded, the first metadata
-   * is applied and damage is reported.
+   * Starts requesting unfencing. Call this method once the logs are loaded, the initial metadata is
+   * applied and any damage is reported.
    */
   setReadyToUnfence(): void {
     if (this.state === "recovering") this.state = "unfencing";
@@ -127,8 +127,8 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   /**
-   * Starts a controlled shutdown. Calls `host.onReadyToStop` when it is complete, or immediately if
-   * the broker never registered.
+   * Starts a controlled shutdown. Calls `host.onReadyToStop` when the shutdown is complete, or
+   * immediately if the broker never registered.
    */
   shutdown(): void {
     if (this.state === "leaving" || this.state === "gone") return;
@@ -279,8 +279,8 @@ export class BrokerLifecycle implements TimerTask {
         this.host.onCaughtUp();
         return this.intervalMs;
       case "unfencing":
-        // A broker that cannot reach other brokers stays fenced. As soon as it reaches them again,
-        // it sends the next heartbeat.
+        // A broker that cannot reach other brokers stays fenced. It sends the next heartbeat as
+        // soon as it can reach them again.
         if (response.isFenced) return this.host.silentBrokers().length > 0 ? this.intervalMs : EAGER_INTERVAL_MS;
         this.state = "running";
         this.host.onFenced(false);
@@ -307,8 +307,8 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   /**
-   * Handles a broker epoch that the controller does not know, because the broker was unregistered
-   * or another process registered with its id.
+   * Handles a stale broker epoch. The epoch becomes stale if the broker is unregistered or another
+   * process registers with the same id.
    */
   private onStaleEpoch(reason: string): void {
     if (this.state === "leaving") {

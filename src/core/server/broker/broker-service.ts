@@ -19,7 +19,7 @@ import { BrokerLifecycle, type LifecycleHost } from "./broker-lifecycle.js";
 import type { ProducerIdPool } from "./producer-id-pool.js";
 
 /**
- * Time limits of a controlled shutdown, in ms. The shorter limit applies while no controller
+ * Time limits for a controlled shutdown, in ms. The shorter limit applies while no controller
  * responds.
  */
 const SHUTDOWN_MS = 8000;
@@ -28,13 +28,13 @@ const SHUTDOWN_WITHOUT_CONTROLLER_MS = 1000;
 export interface BrokerServiceHost {
   /** Called when the logs are loaded, before clients are served. */
   onLogsLoaded(): void;
-  /** Called when logs are loaded and metadata is applied, so clients can be served. */
+  /** Called when clients can be served, once the logs are loaded and metadata is applied. */
   onServing(): void;
   /** Called once, when the broker's own metadata shows that it is unfenced. */
   onReady(): void;
   /** Called each time a broker that leads partitions refuses a connection. */
   onPeerRefused(brokerId: number): void;
-  /** Called when the broker leads no partitions, or when electing other leaders took too long. */
+  /** Called when the broker no longer leads any partitions, or moving leadership takes too long. */
   onLeft(): void;
   /** Called when the broker cannot join this cluster. */
   onJoinFailed(reason: string): void;
@@ -116,7 +116,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.leavingSinceMs = 0;
   }
 
-  /** Starts loading the logs, while the node joins its quorum. */
+  /** Starts loading the logs while the node joins its quorum. */
   load(): void {
     this.parts.logs.load(this);
   }
@@ -154,7 +154,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     return isCompacted ? null : "compaction has not finished";
   }
 
-  /** Starts a controlled shutdown. Calls `host.onLeft` when it ends. */
+  /** Starts a controlled shutdown. Calls `host.onLeft` when the shutdown ends. */
   leave(): void {
     const now = this.ports.clock.monotonicMs();
     this.leaveDeadlineMs = now + SHUTDOWN_MS;

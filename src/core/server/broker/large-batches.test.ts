@@ -5,7 +5,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { batchOf } from "../../storage/testing/batches.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 
-/** Minimum number of records in a batch that the worker thread checks. */
+/** Minimum number of records for a batch to be validated in the worker thread. */
 const LARGE = 101;
 const TIMEOUT_MS = 1000;
 
@@ -44,7 +44,7 @@ function receiveResults(client: TestClient): [number, number][] {
   return partitionResponses.map(({ errorCode, baseOffset }) => [errorCode, baseOffset]);
 }
 
-test("a large batch delays later requests on its connection, but not on other connections", () => {
+test("a large batch delays later requests only on its own connection", () => {
   const { bench, worker, finish } = benchWithBlockedWorker();
   const [client, other] = [bench.connect(), bench.connect()];
   send(bench, client, largeBatch());
@@ -57,7 +57,7 @@ test("a large batch delays later requests on its connection, but not on other co
   assert.deepEqual(receiveResults(client), [[ErrorCode.NONE, 1 + LARGE]]);
 });
 
-test("a large batch is rejected if it is damaged, and is not appended if its client disconnects", () => {
+test("a large batch is not appended if it is corrupt or its client disconnects", () => {
   const { bench, finish } = benchWithBlockedWorker();
   const damaged = largeBatch();
   damaged[500] ^= 1;
@@ -73,7 +73,7 @@ test("a large batch is rejected if it is damaged, and is not appended if its cli
   assert.deepEqual(receiveResults(next), [[ErrorCode.NONE, 0]]);
 });
 
-test("the worker thread also checks many small batches whose total size is large", () => {
+test("the worker thread also validates small batches if their total size is large", () => {
   const { bench, worker, finish } = benchWithBlockedWorker();
   const client = bench.connect();
   const half = () => batchOf(Array(LARGE >> 1).fill(""));
@@ -90,18 +90,18 @@ test("the worker thread also checks many small batches whose total size is large
   ]);
 });
 
-test("closing a connection cancels its queued batch checks", () => {
+test("closing a connection cancels its queued batch validations", () => {
   const { bench, worker, finish } = benchWithBlockedWorker();
   const clients = Array.from({ length: 5 }, () => bench.connect());
   for (const client of clients) send(bench, client, largeBatch());
   for (const client of clients.slice(0, 4)) client.close();
   finish();
-  // The check of the first batch had started when its client disconnected.
+  // Validation of the first batch had already started when its client disconnected.
   assert.equal(worker.kinds.length, 2);
   assert.deepEqual(receiveResults(clients[4]), [[ErrorCode.NONE, 0]]);
 });
 
-test("a batch that waits too long for its check fails with a retriable timeout", () => {
+test("a batch that waits too long for validation fails with a retriable timeout", () => {
   const { bench, finish } = benchWithBlockedWorker();
   const [first, second] = [bench.connect(), bench.connect()];
   send(bench, first, largeBatch());
@@ -110,14 +110,14 @@ test("a batch that waits too long for its check fails with a retriable timeout",
   assert.equal(second.nextFrame(), null);
   bench.testPorts.advance(1);
   assert.deepEqual(receiveResults(second), [[ErrorCode.REQUEST_TIMED_OUT, -1]]);
-  // The first check is running, so its client gets the result.
+  // The first batch is already being validated, so its client gets the result.
   finish();
   assert.deepEqual(receiveResults(first), [[ErrorCode.NONE, 0]]);
   send(bench, second, batchOf(["again"]));
   assert.deepEqual(receiveResults(second), [[ErrorCode.NONE, LARGE]]);
 });
 
-test("a batch fails with a retriable error if the worker thread never finishes its check", () => {
+test("a batch fails with a retriable error if the worker thread never finishes validating it", () => {
   const { bench, worker } = benchWithBlockedWorker();
   const client = bench.connect();
   send(bench, client, largeBatch());
@@ -125,7 +125,7 @@ test("a batch fails with a retriable error if the worker thread never finishes i
   assert.deepEqual(receiveResults(client), [[ErrorCode.REQUEST_TIMED_OUT, -1]]);
 });
 
-test("a batch is not appended if its partition moved or was deleted during the check", () => {
+test("a batch is not appended if its partition is moved or deleted during validation", () => {
   const { bench, finish } = benchWithBlockedWorker();
   const client = bench.connect();
   send(bench, client, largeBatch());

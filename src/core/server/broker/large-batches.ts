@@ -13,9 +13,9 @@ import type { ConnectionObserver, Request } from "../front/request.js";
 type ProduceRequest = Request<typeof Apis.Produce>;
 
 /**
- * Appends the batches of a Produce request. If checking them would block the event loop for too
- * long, a worker thread checks them first. Meanwhile, later requests on the connection wait, so
- * that its batches stay in order.
+ * Appends the batches of a Produce request. If validating them would block the event loop for too
+ * long, a worker thread validates them first. Meanwhile, later requests on the same connection
+ * wait, so that batches stay in order.
  */
 export function appendProduced(
   operation: AppendOperation,
@@ -36,7 +36,7 @@ function totalLoad(parts: readonly AppendPart[], isUpperBound: boolean): number 
   return load;
 }
 
-/** A Produce request whose batches are checked by the worker thread. */
+/** A Produce request whose batches are validated by the worker thread. */
 class LargeProduce implements ConnectionObserver, TimerTask {
   private readonly request: ProduceRequest;
   private readonly replicas: ReplicaManager;
@@ -79,7 +79,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
   }
 
   /**
-   * Returns the settings for checking the batch, or null if this broker does not lead the
+   * Returns the settings for validating the batch, or null if this broker does not lead the
    * partition.
    */
   private checkSettingsFor(part: AppendPart): CheckSettings | null {
@@ -110,7 +110,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
   }
 
   /**
-   * Fails the request if it is still queued after its timeout. Once a check has started, the
+   * Fails the request if it is still queued after its timeout. Once validation has started, the
    * request continues.
    */
   onTimer(): void {

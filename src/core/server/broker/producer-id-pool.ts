@@ -5,7 +5,7 @@ import type { Ports, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 
-/** A callback for a requested producer id. Exactly one of its methods is called, once. */
+/** Callbacks for a producer id request. Exactly one of them is called, once. */
 export interface ProducerIdReceiver {
   onProducerId(producerId: number): void;
   /** Called if no producer id is available now. The client should retry. */

@@ -28,7 +28,7 @@ export class TopicCreation implements MetadataPublisher {
   private readonly metrics: ServerMetrics;
   private readonly logger: Logger;
   private readonly clock: Clock;
-  /** Monotonic start time of each pending CreateTopics request, in ms, by topic name. */
+  /** Start time of each pending CreateTopics request in monotonic ms, keyed by topic name. */
   private readonly pending: Map<string, number>;
   private readonly waits: TopicWaits;
 
@@ -69,7 +69,7 @@ export class TopicCreation implements MetadataPublisher {
     this.waits.add(names.filter(isRecent), image, then);
   }
 
-  /** Like `whenCreated`, for a topic that another broker created or is creating. */
+  /** Like `whenCreated`, but for a topic that another broker has created or is creating. */
   whenKnown(name: string, image: MetadataImage, then: () => void): void {
     this.waits.add([name], image, then);
   }

@@ -20,8 +20,8 @@ export class TopicWaits {
   }
 
   /**
-   * Calls `then` once: when all topics have leaders or will not be created, or after
-   * `TOPIC_WAIT_MS`.
+   * Calls `then` once, when each topic either has leaders or will not be created, or after
+   * `TOPIC_WAIT_MS` at the latest.
    */
   add(names: readonly string[], image: MetadataImage, then: () => void): void {
     const wait = new TopicWait(this, new Set(names), then);
@@ -60,7 +60,7 @@ export class TopicWaits {
 }
 
 class TopicWait implements TimerTask, TurnTask {
-  /** Topics whose partitions do not all have leaders yet. */
+  /** Topics that still have partitions without a leader. */
   readonly missing: Set<string>;
   timer: Timer | null;
   private readonly waits: TopicWaits;

@@ -19,8 +19,8 @@ interface QueuedAppend {
 }
 
 /**
- * Returns whether `records` is a transactional batch. Malformed batches return false, because the
- * append rejects them.
+ * Returns whether `records` is a transactional batch. Returns false for a malformed batch, because
+ * the append rejects it anyway.
  */
 export function isTransactionalBatch(records: Uint8Array): boolean {
   return records.length >= BATCH_HEADER_BYTES && magic(records, 0) === 2 && isTransactional(records, 0);
@@ -114,8 +114,8 @@ export class TransactionalAppends {
   }
 
   /**
-   * Appends the first waiting operation, which is now verified, and all following ones that need no
-   * verification.
+   * Appends the first waiting operation, which is now verified, and any operations directly behind
+   * it that need no verification.
    */
   private resume(connection: ClientConnection): void {
     const queue = this.queues.get(connection) as QueuedAppend[];

@@ -25,7 +25,7 @@ test("a request with a timeout of 0 fails with REQUEST_TIMED_OUT and changes not
   assert.equal(client.receive(Apis.ListPartitionReassignments, 0).errorCode, ErrorCode.NONE);
 });
 
-test("with delete.topic.enable=false, DeleteTopics fails with an error that the request's version supports", () => {
+test("with delete.topic.enable=false, DeleteTopics fails with an error that matches the request version", () => {
   const bench = new FrontBench({ "delete.topic.enable": "false" });
   bench.cluster.join(1);
   bench.cluster.createTopicWithReplicas("a", [1]);

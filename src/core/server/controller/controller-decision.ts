@@ -19,13 +19,13 @@ export interface ControllerApi<A extends Api = Api> extends ControllerHandler<A>
    */
   readonly expiresImmediately?: boolean;
   /**
-   * First version whose clients support THROTTLING_QUOTA_EXCEEDED. Only set for the APIs that
-   * create or delete partitions, to which `controller_mutation_rate` applies.
+   * First version whose clients support THROTTLING_QUOTA_EXCEEDED. Set only for APIs that create or
+   * delete partitions and are therefore subject to `controller_mutation_rate`.
    */
   readonly quotaErrorFrom?: number;
 }
 
-/** The part of a request for which its client is authorized. */
+/** The part of a request that the client is authorized for. */
 export interface Restriction<A extends Api> {
   readonly body: Input<A["request"]>;
   /**

@@ -20,8 +20,8 @@ import { FailureDetector } from "./failure-detector.js";
 import { SilenceDetector } from "./silence-detector.js";
 
 /**
- * Minimum and maximum delay between two checks for due work, in ms: long enough to avoid a busy
- * loop, and short enough to notice new deadlines.
+ * Minimum and maximum delay between checks for due work, in ms. The minimum avoids a busy loop, and
+ * the maximum ensures that new deadlines are noticed.
  */
 const TICK_MIN_MS = 10;
 const TICK_MAX_MS = 500;
@@ -133,7 +133,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   }
 
   /**
-   * Due work runs at the end of the turn, because heartbeats that have already arrived in the
+   * Schedules due work for the end of the turn, because heartbeats that have already arrived on the
    * sockets must be read first.
    */
   onTimer(): void {

@@ -6,7 +6,7 @@ import { TestPorts } from "../../storage/testing/ports.js";
 import type { ClientConnection, ConnectionObserver } from "../front/request.js";
 import { FailureDetector } from "./failure-detector.js";
 
-/** A failure detector whose connections the test accepts or refuses. */
+/** A failure detector under test. The test accepts or refuses its connections. */
 class Bench {
   readonly fenced: number[][] = [];
   readonly broken: number[] = [];
@@ -78,7 +78,7 @@ test("a broker is fenced immediately if its connection breaks and its port refus
   assert.deepEqual(bench.fenced, [[2]]);
 });
 
-test("refused fetch connections reveal a dead broker that never sent a heartbeat to this controller", () => {
+test("a refused fetch connection reveals a dead broker that never sent a heartbeat to this controller", () => {
   const bench = new Bench();
   bench.detector.onRefused(2);
   bench.detector.onRefused(2);
@@ -111,7 +111,7 @@ test("brokers that die at the same time are fenced in one step", () => {
   assert.deepEqual(bench.fenced, [[1, 3]]);
 });
 
-test("a probe without a response does not delay fencing other brokers", () => {
+test("an unanswered probe does not delay the fencing of other brokers", () => {
   const bench = new Bench();
   bench.detector.onActivated();
   bench.refuse(1);
@@ -119,7 +119,7 @@ test("a probe without a response does not delay fencing other brokers", () => {
   assert.deepEqual(bench.fenced, [[1]]);
 });
 
-test("a restarted broker is not fenced because its previous incarnation died", () => {
+test("the death of a previous incarnation does not fence a restarted broker", () => {
   const bench = new Bench();
   const client = new Client();
   bench.detector.onHeartbeat(2, client.asConnection(), false);
@@ -132,7 +132,7 @@ test("a restarted broker is not fenced because its previous incarnation died", (
   assert.deepEqual(bench.fenced, []);
 });
 
-test("a closed connection is ignored after a controlled shutdown, or if it has been replaced", () => {
+test("a closed connection is ignored if it has been replaced or follows a controlled shutdown", () => {
   const bench = new Bench();
   const old = new Client();
   const fresh = new Client();

@@ -18,9 +18,9 @@ import type { ClientConnection, ConnectionObserver } from "../front/request.js";
 const GATHER_MS = 5;
 
 /**
- * Detects dead brokers for the active controller before their sessions expire. When the connection
+ * Lets the active controller detect dead brokers before their sessions expire. When the connection
  * that carries a broker's heartbeats breaks, the detector connects to the broker's listener. If the
- * connection is refused, the process is gone. If it is accepted or gets no response, the session
+ * attempt is refused, the process is gone. If it is accepted or gets no response, the session
  * timeout applies.
  */
 export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask {
@@ -30,7 +30,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
   /** Connection that carried each broker's latest heartbeat, by broker id. */
   private readonly heartbeats: Map<number, ClientConnection>;
   private readonly probes: Set<Probe>;
-  /** Epochs of the brokers whose process is gone, by broker id. */
+  /** Epochs of the brokers whose processes are gone, by broker id. */
   private readonly deadBrokers: Map<number, number>;
   private timer: Timer | null;
   private isFencingScheduled: boolean;
@@ -91,8 +91,8 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
 
   /**
    * Probes a broker that refused a connection from this node's own broker. This covers a broker
-   * that died before it sent its first heartbeat to this controller, and therefore has no
-   * connection that could break.
+   * that died before its first heartbeat to this controller, and so has no heartbeat connection
+   * that could break.
    */
   onRefused(brokerId: number): void {
     if (this.controller.active) this.probe(brokerId);
@@ -137,10 +137,7 @@ export class FailureDetector implements ConnectionObserver, TimerTask, TurnTask 
     probe.connection = this.ports.network.connect(endpoint.host, endpoint.port, probe);
   }
 
-  /**
-   * Fences the dead brokers at the end of the turn, because more dead brokers may be found before
-   * then.
-   */
+  /** Schedules fencing for the end of the turn, because more dead brokers may be found by then. */
   private scheduleFencing(): void {
     if (this.isFencingScheduled) return;
     this.isFencingScheduled = true;

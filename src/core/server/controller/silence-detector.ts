@@ -7,14 +7,14 @@ import { NEXT_FETCH_MS, RESPONSE_MS } from "../../raft/liveness-times.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 
 /**
- * Feature in the ApiVersions response of a broker that stops serving as leader when it loses
+ * Feature that a broker lists in its ApiVersions response if it steps down as leader on losing
  * contact with the controller. Brokers without this feature are fenced only when their session
- * expires. The feature is listed only in responses to nodes of this cluster. Brokers advertise the
- * earlier name too, so that releases can be mixed during an upgrade.
+ * expires. The feature is listed only in responses to nodes of this cluster. Brokers also advertise
+ * its former name, so that releases can be mixed during an upgrade.
  */
 export const STEPS_DOWN_FEATURES: readonly string[] = ["holdfast.steps.down", "holdfast.yields"];
 /**
- * Minimum time that the previous quorum leader gets to respond to this node's probe, in ms, even if
+ * Minimum time, in ms, that the previous quorum leader has to respond to this node's probe, even if
  * it has been silent for a long time.
  */
 const LAST_RESPONSE_MS = 100;
@@ -31,16 +31,16 @@ const FETCH_TIMEOUT_MS = 500;
 const PROBE_INTERVAL_MS = 60_000;
 
 /**
- * Detects silent brokers for the active controller long before their sessions expire.
+ * Lets the active controller detect silent brokers long before their sessions expire.
  *
  * A broker that is late with its next fetch of the metadata log is probed, and fenced if it does
  * not respond. A fetch or a response clears the suspicion. A heartbeat does not, because it shows
  * only that the broker can send, not that it can receive.
  *
- * Only the session timeout applies to brokers that never responded to this node. While at least
- * half of the brokers are silent, it is the only criterion for all brokers, because this node's own
- * network may be the cause. If `broker.session.timeout.ms` is set, only that timeout applies, and
- * no broker is probed.
+ * A broker that has never responded to this node is fenced only when its session expires. The same
+ * holds for all brokers while at least half of them are silent, because this node's own network
+ * may be the cause. If `broker.session.timeout.ms` is set, only that timeout applies, and no broker
+ * is probed.
  */
 export class SilenceDetector implements TimerTask, TurnTask {
   private readonly ports: Ports;
@@ -52,8 +52,8 @@ export class SilenceDetector implements TimerTask, TurnTask {
   private readonly isDisabled: boolean;
   private readonly brokers: Map<number, ProbedBroker>;
   /**
-   * Brokers that were fenced because they were silent. Each entry is removed when the broker serves
-   * again, or when its session would have expired.
+   * Brokers that were fenced because they were silent. An entry is removed when the broker is back
+   * in service, or when its session would have expired.
    */
   private readonly fenced: Map<number, Fencing>;
   /** End of the grace period during which no fetch counts as overdue, in ms. */
@@ -163,8 +163,8 @@ export class SilenceDetector implements TimerTask, TurnTask {
   }
 
   /**
-   * Checks the brokers at the end of the turn, because responses that have already arrived in the
-   * sockets must be read first.
+   * Schedules a check of the brokers for the end of the turn, because responses that have already
+   * arrived on the sockets must be read first.
    */
   onTimer(): void {
     this.timer = null;
@@ -243,7 +243,7 @@ interface Fencing {
   isCommitted: boolean;
 }
 
-/** A registered broker and the state of this node's probes to it. */
+/** A registered broker and its probe state on this node. */
 class ProbedBroker {
   readonly id: number;
   readonly epoch: number;
@@ -269,7 +269,7 @@ class ProbedBroker {
     return this.probe.slowestResponse.timeoutMs(RESPONSE_MS, nowMs);
   }
 
-  /** Stops probing a fenced broker until it serves again. */
+  /** Stops probing a fenced broker until it is back in service. */
   stopProbing(): void {
     this.isServing = false;
     this.probe.close();

@@ -5,7 +5,7 @@ import { principalText } from "../../security/principal.js";
 import type { Request } from "./request.js";
 import type { ServerScope } from "./scope.js";
 
-/** The part of a request that its authorization depends on. */
+/** The parts of a request that authorization depends on. */
 type AuthorizedRequest = Pick<Request, "api" | "caller">;
 
 /**

@@ -10,8 +10,8 @@ export function advertised(api: Api): AdvertisedApi {
 }
 
 /**
- * Returns the response to an ApiVersions request in an unknown version. It is a version 0 response
- * that lists only ApiVersions (KIP-511).
+ * Returns the response to an ApiVersions request with an unknown version. It is a version 0
+ * response that lists only ApiVersions (KIP-511).
  */
 export function unknownVersionResponse(): Input<(typeof Apis.ApiVersions)["response"]> {
   return { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [advertised(Apis.ApiVersions)] };

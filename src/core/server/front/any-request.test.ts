@@ -12,7 +12,7 @@ import { FrontBench, type TestClient } from "./front.test.support.js";
 
 const REQUESTS_PER_VERSION = 12;
 
-/** Existing names and ids, so that requests pass the checks for unknown names and ids. */
+/** Names and ids that exist, so that requests are not rejected early as unknown. */
 const KNOWN_NAMES = ["a", "b", "__consumer_offsets", "1", "", "retention.ms", "min.insync.replicas", "root", "user"];
 
 class NameInserter {
@@ -24,7 +24,7 @@ class NameInserter {
     this.ids = ids;
   }
 
-  /** Replaces some strings of a random value with names and ids that exist. */
+  /** Replaces some of the strings in a random value with names and ids that exist. */
   withKnownNames(value: unknown): unknown {
     const { random } = this;
     if (Array.isArray(value)) return value.map((element) => this.withKnownNames(element));

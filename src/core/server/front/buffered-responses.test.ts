@@ -5,7 +5,7 @@ import { BufferedResponses, maxBufferedResponseBytes } from "./buffered-response
 
 const MB = 1048576;
 
-test("above half the memory limit, fetches shrink most for clients that do not read their responses", () => {
+test("above half the memory limit, fetches shrink the most for clients that do not read responses", () => {
   const buffered = new BufferedResponses(256 * MB);
   assert.ok(buffered.maxFetchBytes(0, 0) >= 55 * MB);
   buffered.bytes = 150 * MB;
@@ -15,7 +15,7 @@ test("above half the memory limit, fetches shrink most for clients that do not r
   assert.equal(buffered.maxFetchBytes(100 * MB, 0), 206 * MB, "its own bytes do not count against a fetch");
 });
 
-test("clients that do not read their responses leave room for other clients, and every fetch gets at least one batch", () => {
+test("clients that do not read responses leave room for others, but still get one batch per fetch", () => {
   const buffered = new BufferedResponses(256 * MB);
   for (let i = 0; i < 1000; i++) buffered.bytes += Math.min(50 * MB, buffered.maxFetchBytes(0, 0));
   assert.ok(buffered.bytes < 193 * MB);
@@ -25,7 +25,7 @@ test("clients that do not read their responses leave room for other clients, and
   assert.equal(buffered.maxFetchBytes(0, 50 * MB), 1);
 });
 
-test("the memory limit accepts its former config name, but the current name takes precedence", () => {
+test("the memory limit's former config name is accepted, but the current name takes precedence", () => {
   const name = "holdfast.buffered.responses.max.bytes";
   const earlierName = "holdfast.unread.answers.max.bytes";
   const boundOf = (properties: Record<string, string>) => maxBufferedResponseBytes(brokerConfigOf(properties));

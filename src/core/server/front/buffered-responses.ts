@@ -1,6 +1,8 @@
 import type { NodeConfig } from "../../config/node-config.js";
 
-/** Maximum size of a fetch while memory is low, for clients that have not read any response yet. */
+/**
+ * Maximum fetch size in bytes while memory is low, for clients that have not read a response yet.
+ */
 const FIRST_FETCH_BYTES = 512 * 1024;
 
 /**

@@ -1,6 +1,6 @@
 import type { ConfigValues } from "../../config/node-config.js";
 
-/** Counts connections by address and enforces their limits (Kafka: ConnectionQuotas). */
+/** Counts connections by address and enforces the connection limits (Kafka: ConnectionQuotas). */
 export class ConnectionLimits {
   /** Returns the limits in effect, which can change while the node runs. */
   private readonly values: () => ConfigValues;

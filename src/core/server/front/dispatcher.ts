@@ -13,7 +13,7 @@ import { whenCoordinated } from "./when-coordinated.js";
 
 /** Looks up the handler for an API and listener type, and passes requests to it. */
 export class Dispatcher {
-  /** Interceptor that receives requests before their handlers. Only set when testing clients. */
+  /** Interceptor that receives requests before their handlers do. Only set when testing clients. */
   interceptor: RequestInterceptor | null;
   private readonly scope: ServerScope;
   private readonly metrics: ServerMetrics;

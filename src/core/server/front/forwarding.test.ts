@@ -13,7 +13,7 @@ const TOPIC = {
   timeoutMs: 1000,
 };
 
-test("an admin request is forwarded with its sender's identity, and the controller's response is returned", () => {
+test("a broker forwards an admin request with the sender's identity and relays the controller's response", () => {
   const bench = new FrontBench();
   bench.cluster.join(1);
   const client = bench.connect("broker", "::ffff:192.168.7.9");
@@ -27,7 +27,7 @@ test("an admin request is forwarded with its sender's identity, and the controll
   assert.equal(bench.cluster.topic("t").partitions.length, 2);
 });
 
-test("a client throttled by the controller's quota is muted by its own broker", () => {
+test("the forwarding broker mutes a client that exceeds the controller's quota", () => {
   const bench = new FrontBench();
   const client = bench.connect();
   client.send(Apis.CreateTopics, 7, TOPIC);
@@ -49,7 +49,7 @@ test("the controller's errors are returned unchanged", () => {
   assert.equal(client.receive(Apis.CreateTopics, 7).topics[0].errorCode, 38);
 });
 
-test("a request that gets no response from a controller fails with REQUEST_TIMED_OUT in the response format of its API", () => {
+test("a forwarded request that no controller responds to fails with REQUEST_TIMED_OUT in its API's response format", () => {
   const bench = new FrontBench();
   const client = bench.connect();
   client.send(Apis.CreateTopics, 7, TOPIC);
@@ -70,7 +70,7 @@ test("envelope errors become UNKNOWN_SERVER_ERROR, and an unsupported version cl
   assert.equal(client.isClosed, true);
 });
 
-test("an inactive controller returns NOT_CONTROLLER in the envelope, so that the broker finds the active controller", () => {
+test("an inactive controller returns NOT_CONTROLLER in the envelope, so that the broker looks for the active one", () => {
   const bench = new FrontBench();
   bench.cluster.controller.resign();
   bench.connect().send(Apis.CreateTopics, 7, TOPIC);
@@ -79,7 +79,7 @@ test("an inactive controller returns NOT_CONTROLLER in the envelope, so that the
   assert.deepEqual([response.errorCode, response.responseData], [41, null]);
 });
 
-test("a controller that does not lead the quorum returns NOT_CONTROLLER in the envelope for quorum requests", () => {
+test("a forwarded quorum request gets NOT_CONTROLLER in the envelope if the controller is not the quorum leader", () => {
   const bench = new FrontBench();
   const topics = [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0, errorCode: 6 }] }];
   bench.raftResponse = { topics };
@@ -89,7 +89,7 @@ test("a controller that does not lead the quorum returns NOT_CONTROLLER in the e
   const controller = bench.connect("controller");
   const { errorCode, responseData } = controller.call(Apis.Envelope, 0, envelope);
   assert.deepEqual([errorCode, responseData], [41, null]);
-  // A request sent directly to this controller gets the same error as from Apache Kafka.
+  // A request sent directly to this controller gets the same error as in Apache Kafka.
   assert.equal(controller.call(Apis.DescribeQuorum, 2, request).topics[0].partitions[0].errorCode, 6);
 });
 

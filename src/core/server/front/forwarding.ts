@@ -13,17 +13,14 @@ import type { ServerScope } from "./scope.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
 /**
- * Timeout of a forwarded request, in ms, unless its own timeout is shorter. Apache Kafka uses the
- * same value.
+ * Timeout of a forwarded request, in ms, unless the request sets a shorter one. Apache Kafka uses
+ * the same value.
  */
 const FORWARD_TIMEOUT_MS = 60_000;
 const LENGTH_BYTES = 4;
 const UNKNOWN_ADDRESS = new Uint8Array(4);
 
-/**
- * A callback for the controller's response to a forwarded request. Exactly one of its methods is
- * called, once.
- */
+/** Callbacks for the result of a forwarded request. Exactly one of them is called, once. */
 export interface ForwardedCall<A extends Api = Api> {
   onForwarded(response: ResponseOf<A>): void;
   /**

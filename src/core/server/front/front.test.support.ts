@@ -139,7 +139,7 @@ const NO_LOOP: Loop = {
   longStallsMs: () => 0,
 };
 
-/** Listeners by port, to which tests can connect. */
+/** A network whose listeners tests can connect to by port. */
 class TestNetwork implements Network {
   readonly listeners = new Map<number, ListenHandler>();
 
@@ -155,7 +155,7 @@ class TestNetwork implements Network {
   }
 }
 
-/** A request to the controller, which waits until the test responds. */
+/** A request to the controller that stays pending until the test responds. */
 class TestCall {
   readonly api: Api;
   readonly body: unknown;
@@ -215,7 +215,7 @@ export class FrontBench {
   authorizer: StandardAuthorizer | null = null;
   private readonly config: NodeConfig;
   private readonly channel: ControllerChannel;
-  /** Replicas and coordinators that receive the metadata, after `startReplicas`. */
+  /** Replicas and coordinators that receive the metadata once `startReplicas` has been called. */
   private readonly publishers: MetadataPublisher[] = [];
   readonly front: ServerFront;
   readonly services: FrontServices;

@@ -9,9 +9,9 @@ export interface Handler<A extends Api = Api> {
   /** Listeners that serve the API; by default the same as in Kafka (`Api.listeners`). */
   readonly listeners?: readonly ("broker" | "controller")[];
   /**
-   * Whether a request may start while earlier requests on its connection wait for their responses,
-   * provided that the earlier requests are pipelined too. Otherwise a request starts after the
-   * previous response, as in Kafka. On a controller's listener, all requests are pipelined.
+   * Whether a request may start while earlier pipelined requests on its connection still await
+   * their responses. Otherwise, a request starts only after the previous response, as in Kafka. On
+   * a controller's listener, all requests are pipelined.
    */
   readonly pipelined?: boolean;
   /**

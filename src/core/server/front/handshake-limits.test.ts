@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ListenHandler } from "../../ports/index.js";
 import { FrontBench } from "./front.test.support.js";
 
-/** Starts a TLS handshake on the clients' listener, or on another port. */
+/** Starts a TLS handshake on `port`, which defaults to the client listener's port. */
 function startHandshake(bench: FrontBench, remoteAddress = "10.0.0.9", port = 9092) {
   const listener = bench.network.listeners.get(port) as ListenHandler;
   const handshake = {
@@ -42,7 +42,7 @@ test("unfinished TLS handshakes count towards max.connections", () => {
   assert.equal(client.socket.isPaused, false);
 });
 
-test("above max.connections, the number of handshakes is limited, except on the controller's listener", () => {
+test("above max.connections, handshakes are limited on all listeners except the controller's", () => {
   const bench = new FrontBench({ "max.connections": "1" });
   const handshakes = Array.from({ length: 1005 }, () => startHandshake(bench));
   assert.equal(handshakes.filter(({ isAborted }) => isAborted).length, 5);

@@ -10,7 +10,7 @@ import { HANDLERS } from "../handlers/registry.js";
 import { asHandler, FrontBench, Keeper } from "./front.test.support.js";
 import type { Request } from "./request.js";
 
-// A request that always fails must not stop one broker after another as its client retries.
+// A request that always fails must not bring down one broker after another as its client retries.
 
 /**
  * Makes each deferred response throw. A response is deferred if it is sent after the request's
@@ -65,7 +65,7 @@ for (const kind of ["broker", "controller"] as const) {
   }
 }
 
-test("an exception in the response to a Produce request with acks=all is logged with the API and the client", () => {
+test("an exception while responding to an acks=all Produce request is logged with the API and the client", () => {
   const bench = completeBroker();
   const failures = failLater(bench, () => new TypeError("planted"));
   const [client, other] = [bench.connect(), bench.connect()];

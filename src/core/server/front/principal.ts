@@ -5,8 +5,8 @@ import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { KafkaPrincipal } from "../../security/principal.js";
 
 /**
- * Encodes a principal for an envelope: an int16 version and DefaultPrincipalData
- * (Kafka: DefaultKafkaPrincipalBuilder).
+ * Encodes a principal for an envelope, as an int16 version followed by DefaultPrincipalData (Kafka:
+ * DefaultKafkaPrincipalBuilder).
  */
 export function encodePrincipal({ type, name }: KafkaPrincipal): Uint8Array {
   const body = encode(DefaultPrincipalData, 0, { type, name, tokenAuthenticated: false });

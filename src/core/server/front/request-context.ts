@@ -5,7 +5,7 @@ import type { KafkaPrincipal } from "../../security/principal.js";
  * authenticated, or when an envelope is decoded.
  */
 export interface RequestContext {
-  /** `User:ANONYMOUS` if the client did not authenticate. */
+  /** Principal of the client; `User:ANONYMOUS` if it did not authenticate. */
   readonly principal: KafkaPrincipal;
   /** IP address of the client. */
   readonly host: string;

@@ -7,8 +7,8 @@ import type { Request, Responder } from "./request.js";
 /** An interceptor between a connection and its request handlers, used for testing clients. */
 export interface RequestInterceptor {
   /**
-   * Returns whether the interceptor takes over the request. If so, it calls `proceed` or responds,
-   * at any time.
+   * Returns whether the interceptor takes over the request. If so, it either calls `proceed` or
+   * responds itself, now or later.
    */
   intercept(handler: Handler, request: Request, proceed: (request: Request) => void): boolean;
 }
@@ -25,7 +25,7 @@ export interface RequestFault {
   readonly apiKey: number;
   /** Error code to return if `type` is `error`. */
   readonly errorCode: number;
-  /** Delay if `type` is `delay`, in ms. */
+  /** Delay in ms if `type` is `delay`. */
   readonly ms: number;
   /** Client id to affect; null for all clients except other brokers and Holdfast's own tools. */
   readonly clientId: string | null;
@@ -39,7 +39,9 @@ export interface RequestFault {
  */
 const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
 
-/** The injected faults of one broker. Without faults, a request costs one comparison. */
+/**
+ * The faults injected into one broker. Without faults, the overhead is one comparison per request.
+ */
 export class RequestFaults implements RequestInterceptor {
   private readonly timers: Timers;
   private active: { readonly fault: RequestFault; left: number }[];

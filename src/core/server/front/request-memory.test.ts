@@ -38,7 +38,7 @@ function startUpload(front: FrontBench, bytes: number) {
   };
 }
 
-test("a large request that does not fit into memory is not read until earlier requests have finished", () => {
+test("a large request that does not fit in memory is not read until earlier requests have finished", () => {
   const { front, produce } = bench();
   const uploaders = Array.from({ length: 5 }, () => startUpload(front, 2_900_000));
   const paused = (): boolean[] => uploaders.map(({ client }) => client.socket.isPaused);
@@ -100,7 +100,7 @@ test("a request larger than the free memory is read once no other large request 
   assert.equal(produce.requests.length, 1);
 });
 
-test("a client that stops in the middle of a request is disconnected if other clients wait for memory", () => {
+test("a client that stalls mid-request is disconnected if other clients are waiting for memory", () => {
   const { front } = bench();
   const [stopped, slow] = [startUpload(front, 2_900_000), startUpload(front, 2_900_000)];
   front.testPorts.advance(60_000);
@@ -116,7 +116,7 @@ test("a client that stops in the middle of a request is disconnected if other cl
   assert.match(String(front.testPorts.logger.lines.at(-1)?.fields.reason), /stopped in the middle of a request/);
 });
 
-test("a stall of the broker itself does not disconnect clients", () => {
+test("clients are not disconnected when the broker itself stalls", () => {
   const { front } = bench();
   const uploaders = Array.from({ length: 3 }, () => startUpload(front, 2_900_000));
   front.testPorts.advance(10_000);
@@ -128,7 +128,7 @@ test("a stall of the broker itself does not disconnect clients", () => {
   );
 });
 
-test("while pending requests fill the memory, each connection can have only one pending request", () => {
+test("while memory is full, each connection is limited to one pending request", () => {
   const { front, produce } = bench();
   const clients = [front.connect(), front.connect()];
   const request = produceOf(clients[0], 200_000);

@@ -13,23 +13,23 @@ const LARGE_BYTES = 2 * 1024 * 1024;
 const LARGE_FRACTION = 0.75;
 const PRODUCE_FRACTION = 0.875;
 /**
- * Interval within which each client that holds request memory must make progress while other
- * requests are waiting, in ms.
+ * Interval between progress checks, in ms. While other requests are waiting, each client that holds
+ * request memory must make progress in every interval.
  */
 const CHECK_MS = 10_000;
 /** Minimum progress within `CHECK_MS`, in bytes. */
 const PROGRESS_BYTES = 64 * 1024;
 /**
- * Minimum event loop stall that skips the progress check, in ms. The clients' data could not be
- * read during such a stall.
+ * Shortest event loop stall that causes the progress check to be skipped, in ms. Client data cannot
+ * be read during such a stall.
  */
 const STALLED_MS = 1000;
 
 /** A connection that is receiving a request. */
 export interface MemoryUser {
-  /** Received bytes of the incomplete request. */
+  /** Bytes of the incomplete request received so far. */
   readonly arrivedBytes: number;
-  /** Whether the client is throttled, and therefore makes no progress. */
+  /** Whether the client is throttled and therefore cannot make progress. */
   readonly isMuted: boolean;
   /** Called in a later turn if `reserve` returned false. */
   onMemoryReserved(): void;
@@ -113,7 +113,7 @@ export class RequestMemory implements TurnTask, TimerTask {
   }
 
   /**
-   * Reserves `bytes` for a request, and returns whether the reservation was granted immediately. If
+   * Reserves `bytes` for a request. Returns whether the reservation was granted immediately. If
    * not, `onMemoryReserved` is called later, unless the reservation is cancelled.
    */
   reserve(user: MemoryUser, bytes: number, isProduce: boolean): boolean {
@@ -129,8 +129,8 @@ export class RequestMemory implements TurnTask, TimerTask {
   }
 
   /**
-   * Releases the memory of a request, or stops waiting for it. Called when the request is complete
-   * or its connection closed.
+   * Releases a request's memory, or cancels its pending reservation. Called when the request is
+   * complete or its connection has closed.
    */
   cancel(user: MemoryUser): void {
     if (this.waiting.delete(user)) return;

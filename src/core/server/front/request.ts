@@ -30,7 +30,7 @@ export interface ClientConnection {
   readonly remotePort: number;
   readonly localPort: number;
   readonly authentication: Authentication;
-  /** Name of the client software, from ApiVersions (KIP-511); "unknown" until then. */
+  /** Name of the client software (KIP-511); "unknown" until the client sends ApiVersions. */
   clientSoftwareName: string;
   clientSoftwareVersion: string;
   /**
@@ -48,9 +48,9 @@ export interface ClientConnection {
   onAuthenticated(): void;
   /** Sends a SASL token without a response header. */
   sendToken(token: Uint8Array): void;
-  /** Logs the reason, and closes the connection after all data is sent. */
+  /** Logs the reason and closes the connection once all data has been sent. */
   reject(reason: string): void;
-  /** Calls `observer.onConnectionClosed` once when the connection closes. */
+  /** Registers `observer`, whose `onConnectionClosed` is called once when the connection closes. */
   observe(observer: ConnectionObserver): void;
   unobserve(observer: ConnectionObserver): void;
 }
@@ -81,13 +81,13 @@ export interface Responder {
   finish(request: Request): void;
   /** Closes the connection, because the request cannot get a response. */
   abort(request: Request, reason: string): void;
-  /** Called when the request's own code threw. See `Request.run`. */
+  /** Called when the request's own code throws. See `Request.run`. */
   onThrown(request: Request, error: unknown): void;
 }
 
 /**
- * A decoded request. Exactly one of `respond`, `finish` and `abort` must be called once, in this
- * turn or later.
+ * A decoded request. Exactly one call to `respond`, `finish` or `abort` must follow, in this turn
+ * or later.
  */
 export class Request<A extends Api = Api> implements RequestOrigin {
   readonly api: A;
@@ -95,7 +95,7 @@ export class Request<A extends Api = Api> implements RequestOrigin {
   readonly correlationId: number;
   readonly clientId: string | null;
   /**
-   * The decoded request. Its byte arrays are views of the received frame, which is never
+   * The decoded request body. Its byte arrays are views of the received frame, which is never
    * overwritten. A log may keep and modify the record bytes.
    */
   readonly body: Value<A["request"]>;
@@ -144,7 +144,7 @@ export class Request<A extends Api = Api> implements RequestOrigin {
     this.responder = responder;
   }
 
-  /** Counts the request's memory until `release`. */
+  /** Counts the request's memory until `release` is called. */
   hold(memory: RequestMemory): void {
     this.memory = memory;
     memory.hold(this.size);
@@ -171,9 +171,9 @@ export class Request<A extends Api = Api> implements RequestOrigin {
    * later turn. If the code throws, only the request's connection is closed. Otherwise a request
    * that always fails would stop one broker after another as its client retries.
    *
-   * An AssertionError is the exception: it stops the node, because it means that shared state is
-   * broken. Outside of `run` and of the handler itself, every exception stops the node, because it
-   * may have interrupted a change of the log, the quorum or replication.
+   * An AssertionError still stops the node, because it means that shared state is broken. Outside
+   * `run` and the handler itself, every exception stops the node, because it may have interrupted
+   * a change to the log, the quorum or the replication state.
    */
   run(work: () => void): void {
     try {
@@ -183,10 +183,7 @@ export class Request<A extends Api = Api> implements RequestOrigin {
     }
   }
 
-  /**
-   * Returns the callback wrapped in `run`. Handlers use it for callbacks that are called in a later
-   * turn.
-   */
+  /** Wraps `callback` in `run`. Handlers use this for callbacks that run in a later turn. */
   wrapCallback<T extends unknown[]>(callback: (...values: T) => void): (...values: T) => void {
     return (...values) => this.run(() => callback(...values));
   }

@@ -26,7 +26,7 @@ export interface ServerScope {
    * everything.
    */
   readonly authorizer: StandardAuthorizer | null;
-  /** Key and trust stores of the listeners with TLS; null if they cannot change. */
+  /** Key and trust stores of the TLS listeners; null if they cannot change. */
   readonly tlsStores: TlsStores | null;
   readonly raft: RaftNode;
   /** The replicas of this broker; null if the node is only a controller. */
@@ -41,7 +41,7 @@ export interface ServerScope {
   readonly appends: TransactionalAppends | null;
   /** This node's controller; null if the node is only a broker. */
   readonly controller: Controller | null;
-  /** The controller's detector of dead brokers; null if the node is only a broker. */
+  /** The controller's failure detector; null if the node is only a broker. */
   readonly failureDetector: FailureDetector | null;
   /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;

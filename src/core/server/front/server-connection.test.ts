@@ -47,7 +47,7 @@ test("a request that arrives byte by byte is handled once it is complete", () =>
   assert.equal(client.receive(Apis.Heartbeat, 4).errorCode, 0);
 });
 
-test("the event loop is notified of the request and client that it is processing", () => {
+test("the event loop is notified of which request and client are being processed", () => {
   const { front, client } = keepingBench();
   sendHeartbeat(client);
   assert.deepEqual(front.startedWork, [["request", "Heartbeat", "tester"]]);
@@ -103,7 +103,7 @@ test("a second response to a request is ignored", () => {
   assert.equal(client.isClosed, false);
 });
 
-test("reading from a client pauses while too many of its requests are waiting", () => {
+test("the broker stops reading from a client while too many of its requests are waiting", () => {
   const { front, client, heartbeat } = keepingBench();
   sendHeartbeat(client);
   const more = client.encode(Apis.Heartbeat, 4, { groupId: "g".repeat(20_000), generationId: 1, memberId: "m" });
@@ -127,7 +127,7 @@ test("a connection has at most 64 produce requests in progress", () => {
   assert.equal(produce.requests.length, 65);
 });
 
-test("a client's requests are not processed while it does not read its responses", () => {
+test("a client's requests are not processed while it leaves its responses unread", () => {
   const { client, heartbeat } = keepingBench();
   client.socket.bufferedBytes = 2_000_000;
   sendHeartbeat(client);
@@ -137,7 +137,7 @@ test("a client's requests are not processed while it does not read its responses
   assert.equal(heartbeat.requests.length, 1);
 });
 
-test("responses to a closed connection are dropped, and its observers are notified", () => {
+test("closing a connection drops its responses and notifies its observers", () => {
   const { client, front, heartbeat } = keepingBench();
   sendHeartbeat(client);
   const closed: number[] = [];
@@ -194,7 +194,7 @@ test("many connections with invalid data do not flood the log", () => {
   assert.ok(front.testPorts.logger.lines.length <= 20);
 });
 
-test("an ApiVersions request in an unknown version gets UNSUPPORTED_VERSION in version 0, and the connection stays open", () => {
+test("an unknown ApiVersions version gets a version 0 UNSUPPORTED_VERSION response without closing the connection", () => {
   const client = new FrontBench().connect();
   client.sendRaw(frame(0, 18, 3, 231, 0, 0, 0, 7, 0));
   const answer = client.nextFrame() as Uint8Array;
@@ -212,7 +212,7 @@ function throwing(error: Error): Handler {
   return asHandler(keeper);
 }
 
-test("a failing handler closes its connection, and a failed assertion stops the node", () => {
+test("a handler exception closes only the connection, but a failed assertion stops the node", () => {
   const front = new FrontBench({}, [throwing(new TypeError("oops"))]);
   const client = front.connect();
   sendHeartbeat(client);

@@ -23,7 +23,7 @@ import {
 import type { RequestContext } from "./request-context.js";
 import { type MemoryUser, UNCOUNTED_BYTES } from "./request-memory.js";
 
-/** Maximum number of requests in progress for one connection, and their maximum total size. */
+/** Maximum number and total size of the requests in progress on one connection. */
 const MAX_REQUESTS = 64;
 const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
 /**
@@ -32,7 +32,7 @@ const MAX_REQUEST_BYTES = 32 * 1024 * 1024;
  */
 const MAX_INPUT_BYTES = 256 * 1024;
 /**
- * Maximum unread response data at which a request may still start, in bytes. The limit is above the
+ * Amount of unread response data above which no request may start, in bytes. The limit exceeds the
  * network port's own threshold, so `onDrain` is guaranteed to be called.
  */
 const MAX_OUTPUT_BYTES = 1024 * 1024;
@@ -69,7 +69,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   largestReadBytes: number;
   /** Part of the buffered responses that is counted in `front.bufferedResponses`. */
   private unreadBytes: number;
-  /** Monotonic time of the last sent or received data, in ms. */
+  /** Monotonic time at which data was last sent or received, in ms. */
   lastActiveMs: number;
   private readonly front: ConnectionFront;
   private readonly socket: Connection;
@@ -77,7 +77,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   private observers: ConnectionObserver[];
   /** Requests in order of arrival. Any request except the first may already have a response. */
   private inFlight: Request[];
-  /** Responses to `inFlight`, in the same order; null if there is none yet. */
+  /** Responses to `inFlight`, in the same order; an entry is null until its response is ready. */
   private responses: (readonly Uint8Array[] | null)[];
   private inFlightBytes: number;
   /** Whether another pipelined request may start now. */
@@ -295,7 +295,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   }
 
   /**
-   * Starts the next request at the end of the turn, because the current handler may still be
+   * Schedules the next request for the end of the turn, because the current handler may still be
    * running or may respond to other requests.
    */
   private scheduleAdvance(): void {
@@ -434,7 +434,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
   }
 
   /**
-   * Handles a request in an unsupported version. Only ApiVersions gets a response, because the
+   * Handles a request with an unsupported version. Only ApiVersions gets a response, because the
    * client does not know the broker's versions yet (KIP-511).
    */
   private startUnknownVersion(api: Api, header: DecodedRequestHeader, frame: Uint8Array): void {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis } from "../../protocol/apis.js";
 import { asHandler, FrontBench, Keeper } from "./front.test.support.js";
 
-test("connections above the limit for their address are closed immediately", () => {
+test("connections above the per-address limit are closed immediately", () => {
   const front = new FrontBench({ "max.connections.per.ip": "2", "max.connections.per.ip.overrides": "10.0.0.7:3" });
   const clients = [1, 2, 3].map(() => front.connect());
   assert.deepEqual(
@@ -28,7 +28,7 @@ test("connection limits can be changed while the broker runs", () => {
   assert.equal(front.connect().isClosed, false);
 });
 
-test("clients above max.connections wait in order until other clients disconnect", () => {
+test("connections above max.connections are queued until other clients disconnect", () => {
   const keeper = new Keeper(Apis.Heartbeat);
   const front = new FrontBench({ "max.connections": "1" }, [asHandler(keeper)]);
   const [first, second, third] = [1, 2, 3].map(() => front.connect());
@@ -67,7 +67,7 @@ test("an idle connection is closed unless it has a pending request", () => {
   assert.equal(front.front.metrics.connectionsIdleClosed, 1);
 });
 
-test("the time that the broker itself was stalled does not count as idle time", () => {
+test("a broker stall does not count as idle time", () => {
   const front = new FrontBench({ "connections.max.idle.ms": "60000" });
   const client = front.connect();
   front.testPorts.advance(50_000);
@@ -125,7 +125,7 @@ test("closing a ServerFront closes its connections and stops listening", () => {
   assert.equal(front.network.listeners.size, 0);
 });
 
-test("the log names the protocol of a client that sends TLS or HTTP", () => {
+test("the log names the protocol if a client sends TLS or HTTP", () => {
   const front = new FrontBench();
   const hello = [0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc, 0x03, 0x03];
   const get = [...new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n")];
@@ -137,7 +137,7 @@ test("the log names the protocol of a client that sends TLS or HTTP", () => {
     client.sendRaw(Uint8Array.from(bytes));
     assert.equal(client.isClosed, true);
     assert.match(String(front.testPorts.logger.lines.at(-1)?.fields.reason), reason);
-    // Advance the time, because such warnings are rate-limited.
+    // Advance the clock, because such warnings are rate-limited.
     front.testPorts.advance(600_000);
   }
 });

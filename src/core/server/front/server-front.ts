@@ -31,14 +31,14 @@ import type { ServerScope } from "./scope.js";
 import { ServerConnection } from "./server-connection.js";
 import type { ServerMetrics } from "./server-metrics.js";
 
-/** A callback for the result of `listen`, called once for each listener in a later turn. */
+/** Receives the results of `listen`. It is called once for each listener, in a later turn. */
 export interface ListenObserver {
   /**
    * Called when the listener is bound. If the configured port is 0, `port` is the port that the
    * system chose.
    */
   onListening(listener: ListenerInfo, port: number): void;
-  /** Called when binding failed, which means that the node cannot start. */
+  /** Called when binding fails, which means that the node cannot start. */
   onListenFailed(listener: ListenerInfo, error: NetworkError): void;
 }
 
@@ -52,9 +52,7 @@ const MAX_WAITING_CONNECTIONS = 1000;
 /** How long a bound listener accepts connections while the node is still starting, in ms. */
 const START_GRACE_MS = 250;
 
-/**
- * The network front of a node: its listeners, their connections, and the dispatcher of requests.
- */
+/** A node's network layer: its listeners, their connections and the request dispatcher. */
 export class ServerFront implements ConnectionFront, TimerTask {
   readonly metrics: ServerMetrics;
   readonly bufferedResponses: BufferedResponses;
@@ -119,7 +117,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
   /**
    * Binds the listeners of type `kind`. They accept connections, but read no requests until `serve`
    * is called. If startup takes a long time, for example because many logs must be loaded, the
-   * ports refuse connections until `serve`, so that clients turn to other brokers.
+   * ports refuse connections until then, so that clients try other brokers.
    */
   listen(kind: ListenerKind, observer: ListenObserver): void {
     for (const listener of this.config.listeners) {
@@ -216,7 +214,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
     return true;
   }
 
-  /** Counts a handshake like a connection, or aborts it if there are too many. */
+  /** Counts a handshake as a connection, or aborts it if there are too many connections. */
   admitHandshake({ info, isProtected }: Acceptor, handshake: Handshake): void {
     const address = plainAddress(handshake.remoteAddress);
     const mayWait = this.waiting.size + this.handshakes.size < MAX_WAITING_CONNECTIONS;
@@ -315,8 +313,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   /**
-   * Closes idle connections, and connections whose login takes too long. The time that the event
-   * loop was stalled does not count.
+   * Closes connections that are idle or take too long to authenticate. Event loop stalls do not
+   * count towards either timeout.
    */
   onTimer(): void {
     const now = this.clock.monotonicMs();
@@ -332,8 +330,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
         stallMs <= 0 && now >= connection.authentication.deadlineMs && !connection.authentication.isComplete;
       const isIdle = this.maxIdleMs > 0 && now - connection.lastActiveMs >= this.maxIdleMs;
       if (!isLoginLate && (!isIdle || connection.requestsInFlight > 0)) continue;
-      // Connections that are already closing are not counted, because their client did not read the
-      // remaining data.
+      // Do not count a connection that is already closing. It is still here only because its client
+      // has not read the remaining data.
       if (connection.isOpen) this.metrics.connectionsIdleClosed++;
       connection.destroy();
     }
@@ -349,7 +347,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
 const REQUEST_MEMORY_BYTES = 268435456;
 
 /**
- * Returns the memory limit for requests, in bytes. Unlike in Apache Kafka, there is a limit by
+ * Returns the memory limit for requests, in bytes. Unlike Apache Kafka, Holdfast has a limit by
  * default. It is disabled only if the config is set to 0 or less.
  */
 function requestMemoryLimit(config: NodeConfig): number {
@@ -456,7 +454,7 @@ class Acceptor implements ListenHandler, TimerTask {
   }
 }
 
-/** Handler of connections that are not served. */
+/** Handler for connections that are not served. */
 const IGNORE_EVENTS: ConnectionHandler = {
   onOpen(): void {},
   onData(): void {},

@@ -2,7 +2,8 @@
 const API_KEYS = 128;
 
 /**
- * Counters of `ServerFront` since start. They are plain fields because the hot path writes them.
+ * Counters of `ServerFront` since startup. They are plain fields because they are updated on the
+ * hot path.
  */
 export class ServerMetrics {
   /** Requests passed to a handler, by API key. */

@@ -2,9 +2,9 @@ import type { CoordinatorType } from "../../metadata/coordinator-types.js";
 import type { ServerScope } from "./scope.js";
 
 /**
- * Calls `then` once this broker knows which partitions of the coordinator's topic it leads, or after
- * a second. Another broker may have named this broker as the coordinator before the metadata arrived
- * here or was applied to all partitions.
+ * Calls `then` once this broker knows which partitions of the coordinator's topic it leads, or
+ * after one second at the latest. Another broker may have named this broker as the coordinator
+ * before the metadata arrived here or was applied to all partitions.
  */
 export function whenCoordinated({ topic }: CoordinatorType, scope: ServerScope, then: () => void): void {
   const onKnown = (): void => (scope.replicas === null ? then() : scope.replicas.whenMetadataApplied(then));

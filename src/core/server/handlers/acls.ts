@@ -87,9 +87,7 @@ export const deleteAcls = withAuthorizer(
 /** Maximum number of entries that one log line shows. */
 const MAX_LOGGED_ENTRIES = 10;
 
-/**
- * Logs the client and the changed entries, so that administrators can trace changes to permissions.
- */
+/** Logs the client and the changed entries, so that administrators can audit permission changes. */
 function logChange(
   message: string,
   acls: readonly Acl[],

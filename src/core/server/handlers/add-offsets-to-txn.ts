@@ -8,7 +8,7 @@ import { producerError } from "./producer-error.js";
 const FENCED_FROM = 2;
 
 /**
- * AddOffsetsToTxn (key 25): adds the partition with a group's committed offsets to the transaction.
+ * AddOffsetsToTxn (key 25): adds the partition that stores a group's offsets to the transaction.
  */
 export const addOffsetsToTxn = handler({
   api: Apis.AddOffsetsToTxn,

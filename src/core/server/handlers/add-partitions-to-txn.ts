@@ -18,7 +18,8 @@ type TopicResults = AddPartitionsToTxnResponse["resultsByTopicV3AndBelow"];
 type Transaction = Request<AddPartitionsToTxn>["body"]["transactions"][number];
 
 /**
- * First version that is sent by brokers instead of producers. It can contain several transactions.
+ * First version sent by brokers rather than producers. Its requests can contain several
+ * transactions.
  */
 const BROKER_REQUESTS_FROM = 4;
 /** First version whose clients support PRODUCER_FENCED. */
@@ -83,7 +84,7 @@ const NO_RESULTS: TopicResults = [];
 
 /**
  * Verifies or adds the partitions of one transaction. `mayWrite` returns whether the producer may
- * write to a topic. It is null for requests from brokers.
+ * write to a topic, and is null for requests from brokers.
  */
 function checkOrAddPartitions(
   transaction: Transaction,
@@ -117,8 +118,8 @@ function checkOrAddPartitions(
 }
 
 /**
- * Rejects partitions that are missing from this broker's metadata. When the transaction ends, the
- * coordinator would consider them deleted and never send them a marker.
+ * Returns an error for a partition that is missing from this broker's metadata, because the
+ * coordinator would consider it deleted when the transaction ends, and never send it a marker.
  */
 function topicError(name: string, partition: number, isFromBroker: boolean, image: MetadataImage): number {
   if (!isFromBroker && isInternalTopic(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;

@@ -18,7 +18,7 @@ function set(resourceType: number, resourceName: string, name: string, value: st
   return { resourceType, resourceName, configs: [{ name, value, configOperation: 0 }] };
 }
 
-test("IncrementalAlterConfigs returns the results of the broker and the controller in request order", () => {
+test("IncrementalAlterConfigs merges the broker's and the controller's results in request order", () => {
   const { bench, client } = withTopic();
   client.send(Apis.IncrementalAlterConfigs, 1, {
     resources: [
@@ -96,7 +96,7 @@ test("one request can at most halve or double a listener's thread count", () => 
   assert.equal(code("unknown", "70"), 0);
 });
 
-test("the event feed reports which client requested a config change before the change takes effect", () => {
+test("the event feed names the client that requested a config change, before the change takes effect", () => {
   const { bench, client } = withTopic();
   const received: BrokerEvent[] = [];
   bench.events.subscribe({ onEvent: (event) => received.push(event) });
@@ -142,7 +142,7 @@ test("AlterConfigs replaces all overrides and does not support log levels", () =
   assert.deepEqual([...bench.cluster.image.configs.of(topic, "a")], [["retention.ms", "5000"]]);
 });
 
-test("a controller changes the configs of any broker and its own log levels", () => {
+test("a controller can change its own log levels and the configs of any broker", () => {
   const { bench } = withTopic();
   bench.cluster.join(2);
   const controller = bench.connect("controller");

@@ -67,8 +67,8 @@ function changeConfigs(request: Request<LegacyApi> | Request<IncrementalApi>, sc
 }
 
 /**
- * Emits an event with the client that requested the change. All brokers report the change when it
- * takes effect, but only this broker knows the client.
+ * Emits an event that names the client that requested the change. All brokers report the change
+ * when it takes effect, but only this broker knows the client.
  */
 function emitRequested(request: Request, resources: readonly Resource[], scope: ServerScope): void {
   const { host } = request.caller;
@@ -83,9 +83,7 @@ function emitRequested(request: Request, resources: readonly Resource[], scope: 
   }
 }
 
-/**
- * Returns the result for each resource that this node handles, or null if the controller decides.
- */
+/** Returns each resource's result, or null for a resource that is left to the controller. */
 function localOutcomes(
   request: Request<LegacyApi> | Request<IncrementalApi>,
   isController: boolean,
@@ -177,8 +175,8 @@ function changedOverrides(before: Overrides, configs: Resource["configs"], isInc
 }
 
 /**
- * Returns why this broker cannot use changed key and trust stores, or null if it can. Only the
- * broker itself has their files.
+ * Returns why this broker cannot use the new key and trust stores, or null if it can. Only the
+ * broker itself has these files.
  */
 function tlsStoreError(configs: Resource["configs"], after: Overrides, { tlsStores }: ServerScope): string | null {
   if (tlsStores === null || !configs.some((config) => isListenerTlsStore(config.name))) return null;
@@ -201,7 +199,8 @@ function cordonError(configs: Resource["configs"], logDirs: readonly string[]): 
 }
 
 /**
- * Returns the operation of a config. Returns null for the legacy API, which can only set values.
+ * Returns the operation to apply to a config, or null for the legacy API, which can only set
+ * values.
  */
 function operationOf(config: Resource["configs"][number]): number | null {
   return "configOperation" in config ? config.configOperation : null;

@@ -5,7 +5,7 @@ import { FrontBench } from "../front/front.test.support.js";
 
 const SOFTWARE = { clientSoftwareName: "apache-kafka-java", clientSoftwareVersion: "4.3.1" };
 
-test("a broker advertises the APIs that it serves, sorted by key, but no controller APIs", () => {
+test("a broker advertises its APIs in key order and omits controller APIs", () => {
   const { apiKeys } = new FrontBench().connect().call(Apis.ApiVersions, 4, SOFTWARE);
   const range = (key: number) => {
     const api = apiKeys.find(({ apiKey }) => apiKey === key);
@@ -30,7 +30,7 @@ test("a controller advertises its own APIs", () => {
   for (const key of [0, 3, 10, 22]) assert.ok(!keys.has(key), `${key}`);
 });
 
-test("features with a minimum level of 0 are listed from version 4 on, and finalized features have an epoch", () => {
+test("features with a minimum level of 0 are listed only from version 4 on, and finalized features have an epoch", () => {
   const bench = new FrontBench();
   const client = bench.connect();
   const names = (version: number) =>

@@ -8,7 +8,7 @@ import { handler } from "../front/handler.js";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
 
-/** Valid client software names and versions (KIP-511). */
+/** Pattern for valid client software names and versions (KIP-511). */
 const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 /**
  * First version that can list features with a minimum level of 0. Older clients cannot parse such

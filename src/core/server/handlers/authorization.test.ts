@@ -25,14 +25,16 @@ const PREFIXES: Readonly<Record<number, string>> = {
 
 interface Case {
   readonly body: object | ((bench: FrontBench) => object);
-  /** Version of the request; by default the newest one. */
+  /** Request version; defaults to the latest. */
   readonly version?: number;
   /**
-   * Whether the client lacks the rights of the API's other rules, because those rights would
-   * include the rights of this rule.
+   * Whether to withhold the rights of the API's other rules from the client, because they would
+   * imply this rule's rights.
    */
   readonly lacksOtherRights?: true;
-  /** Returns whether the response shows a denial. By default, a denial is the rule's error code. */
+  /**
+   * Returns whether the response is a denial. By default, the test looks for the rule's error code.
+   */
   readonly isDenied?: (response: object) => boolean;
 }
 
@@ -238,7 +240,7 @@ function sendRequest(
   return client.receive(api, version) as object;
 }
 
-/** Returns whether any error code of the response equals `code`. */
+/** Returns whether any error code in the response equals `code`. */
 function hasError(value: unknown, code: number): boolean {
   if (typeof value !== "object" || value === null) return false;
   return Object.entries(value).some(([name, field]) =>
@@ -312,7 +314,7 @@ test("the log names the client that changed an ACL", () => {
   );
 });
 
-test("a subscription by regular expression excludes topics that the member may not describe", () => {
+test("a regex subscription excludes topics that the member may not describe", () => {
   const bench = preparedBroker();
   bench.cluster.createTopicWithReplicas("payments", [1]);
   const describeOrders = API_RULES.ConsumerGroupHeartbeat.topic.rights[0];

@@ -14,7 +14,7 @@ function bits(...operations: readonly number[]): number {
 export const TOPIC_OPERATIONS = bits(read, write, create, describe, remove, alter, describeConfigs, alterConfigs);
 const GROUP_OPERATIONS = bits(read, describe, remove, describeConfigs, alterConfigs);
 const CLUSTER_OPERATIONS = bits(create, clusterAction, describeConfigs, alterConfigs, idempotentWrite, alter, describe);
-/** Value in a response if the client did not request the authorized operations. */
+/** Value returned if the client did not request the authorized operations. */
 export const NO_OPERATIONS = -2147483648;
 
 type RequestWithCaller = Pick<Request, "caller">;

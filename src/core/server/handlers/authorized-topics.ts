@@ -9,8 +9,8 @@ import { authorize, isAuthorized } from "../front/access.js";
 import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 
-// Requests that change several topics at the controller are split here into authorized and
-// unauthorized topics. Topics that are named twice are left to the controller, which rejects them.
+// Splits the topics of a controller request into authorized and unauthorized ones. Duplicate topics
+// are left to the controller, which rejects them.
 
 const DENIED = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 

@@ -79,7 +79,7 @@ export function offlineReplicas(image: MetadataImage, partition: PartitionImage,
 
 /**
  * Returns the leader to report to clients. While there is no controller, an in-sync replica may
- * serve instead of a dead leader.
+ * serve in place of a dead leader.
  */
 export function leaderToReport(scope: ServerScope, topic: TopicImage, partition: PartitionImage): number {
   return scope.replicas === null ? partition.leader : scope.replicas.effectiveLeader(topic.id, partition);

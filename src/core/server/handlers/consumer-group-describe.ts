@@ -42,7 +42,7 @@ export const consumerGroupDescribe = handler({
   },
 });
 
-/** Returns the names of all topics that are in the current or target assignment of a member. */
+/** Returns the names of all topics in any member's current or target assignment. */
 function assignedTopics({ members = [] }: Group): string[] {
   return members.flatMap(({ assignment, targetAssignment }) =>
     [assignment, targetAssignment].flatMap((each) =>

@@ -12,7 +12,7 @@ import type { ServerScope } from "../front/scope.js";
 
 type TopicResponse = NonNullable<Input<typeof DeleteRecordsResponse>["topics"]>[number];
 
-/** DeleteRecords (key 21): raises the log start offset on all live replicas. */
+/** DeleteRecords (key 21): advances the log start offset on all live replicas. */
 export const deleteRecords = handler({
   api: Apis.DeleteRecords,
   handle(request, scope) {

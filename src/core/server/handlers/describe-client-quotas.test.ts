@@ -52,7 +52,7 @@ const EXACT = 0;
 const DEFAULT = 1;
 const SPECIFIED = 2;
 
-test("quotas must match all components of the filter, and a strict filter allows no other components", () => {
+test("a quota must match all filter components, and have no other components if the filter is strict", () => {
   const { ask } = benchWithQuotas();
   const count = (components: Components, strict?: boolean) => ask(components, strict).entries?.length;
   assert.equal(count([]), 4);
@@ -85,7 +85,7 @@ test("invalid filters are rejected with a reason", () => {
   }
 });
 
-test("SCRAM credentials are described, with errors for unknown and duplicate users", () => {
+test("DescribeUserScramCredentials returns credentials, or errors for unknown and duplicate users", () => {
   const { client } = benchWithQuotas();
   const all = client.call(Apis.DescribeUserScramCredentials, 0, { users: null });
   assert.deepEqual(all.results, [

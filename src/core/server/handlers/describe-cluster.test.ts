@@ -29,7 +29,7 @@ test("DescribeCluster lists live brokers, and includes fenced brokers on request
   assert.equal(all.clusterAuthorizedOperations, 8096);
 });
 
-test("DescribeCluster returns controllers on a controller, and brokers on a broker", () => {
+test("DescribeCluster lists controllers when sent to a controller, and brokers when sent to a broker", () => {
   const bench = new FrontBench();
   bench.cluster.send(70, 0, {
     controllerId: 1,
@@ -45,8 +45,7 @@ test("DescribeCluster returns controllers on a controller, and brokers on a brok
     brokers.map(({ brokerId, host, port }) => `${brokerId} ${host}:${port}`),
     ["1 c1:9093"],
   );
-  // While there is no leader, the response contains a node to which the client can send the request
-  // again.
+  // While there is no leader, the response names a node on which the client can retry.
   bench.raftLeaderId = null;
   assert.equal(controller.call(Apis.DescribeCluster, 1, { endpointType: 2 }).controllerId, 1);
   const client = bench.connect();

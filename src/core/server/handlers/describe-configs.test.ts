@@ -20,7 +20,7 @@ function benchWithTopic() {
   return { bench, describe, client };
 }
 
-test("a topic's own value overrides the value in the broker's file, and the synonyms list both", () => {
+test("a topic config overrides the static broker config, and both are listed as synonyms", () => {
   const { bench, describe } = benchWithTopic();
   bench.cluster.setConfig(topic, "a", "retention.ms", "2000");
   const [retention] = describe(topic, "a", "retention.ms").configs;
@@ -84,7 +84,7 @@ test("an unknown resource type fails the whole request", () => {
   );
 });
 
-test("ListConfigResources lists one type or all, and only client metrics in version 0", () => {
+test("ListConfigResources filters by resource type, and lists only client metrics in version 0", () => {
   const { bench, client } = benchWithTopic();
   bench.cluster.setConfig(group, "g", "consumer.session.timeout.ms", "50000");
   bench.cluster.setConfig(clientMetrics, "m", "interval.ms", "5000");
@@ -98,7 +98,7 @@ test("ListConfigResources lists one type or all, and only client metrics in vers
   assert.equal(client.call(Apis.ListConfigResources, 1, { resourceTypes: [77] }).errorCode, 35);
 });
 
-test("a request changes either all of its log levels or none of them", () => {
+test("a request applies either all of its log level changes or none", () => {
   const { bench, describe, client } = benchWithTopic();
   const logger = bench.services.loggers.wrap(bench.testPorts.logger).child({ component: "replica" });
   const change = (name: string, value: string | null, configOperation = 0, more: object[] = []) =>
@@ -133,7 +133,7 @@ test("a request changes either all of its log levels or none of them", () => {
   assert.equal(bench.calls.length, 0, "the controller is not involved");
 });
 
-test("the configs of many topics are described over several turns, with the same results as in separate requests", () => {
+test("describing many topics takes several turns and gives the same results as separate requests", () => {
   const { bench, client } = benchWithTopic();
   const names = Array.from({ length: 120 }, (_, i) => `t${i}`);
   for (const [i, name] of names.entries()) {

@@ -25,8 +25,8 @@ import { nodeIdError } from "./node-resource.js";
 type Resource = Value<typeof Apis.DescribeConfigs.request>["resources"][number];
 
 /**
- * Returns the rule for a resource of this type. `rules` are the authorization rules of an API for
- * configs.
+ * Returns the rule for a resource of this type. `rules` are the authorization rules of a config
+ * API.
  */
 export function configRule(rules: Readonly<Record<"topic" | "group" | "cluster", Rule>>, resourceType: number): Rule {
   if (resourceType === ConfigResource.topic) return rules.topic;
@@ -70,9 +70,9 @@ export const describeConfigs = handler({
 type Result = NonNullable<Input<typeof Apis.DescribeConfigs.response>["results"]>[number];
 
 /**
- * Responds to one request, over several turns if it is large, because clients may request the
- * configs of thousands of topics. Most topics have no configs of their own, so topics with equal
- * configs share one encoded description.
+ * Responds to one DescribeConfigs request. A large request takes several turns, because clients may
+ * request the configs of thousands of topics. Most topics have no configs of their own, so topics
+ * with equal configs share one encoded description.
  */
 class ConfigListing implements TimerTask {
   private readonly request: Request<typeof Apis.DescribeConfigs>;

@@ -27,7 +27,7 @@ test("DescribeProducers returns errors for unknown partitions and invalid topics
   assert.equal(ask("", 0).errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION);
 });
 
-test("OffsetForLeaderEpoch is served only by the leader, even if a debugging tool requests it", () => {
+test("OffsetForLeaderEpoch is served only by the leader, even for debugging tools", () => {
   const { bench, client } = withFollower();
   for (const replicaId of [-1, -2, 3]) {
     const topics = [{ topic: "followed", partitions: [{ partition: 0, leaderEpoch: 0 }] }];

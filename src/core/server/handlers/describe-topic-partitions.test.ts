@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis, type RequestOf } from "../../protocol/apis.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-/** Returns a cluster of three brokers with the topics a (3 partitions), b (2) and c (1). */
+/** Returns a three-broker cluster with the topics `a` (3 partitions), `b` (2) and `c` (1). */
 function threeTopics() {
   const bench = new FrontBench();
   for (const id of [1, 2, 3]) bench.cluster.join(id);
@@ -21,7 +21,7 @@ function threeTopics() {
   };
 }
 
-test("DescribeTopicPartitions lists all topics by name, in pages linked by a cursor", () => {
+test("DescribeTopicPartitions pages through all topics in name order using a cursor", () => {
   const { ask } = threeTopics();
   const pages: string[] = [];
   let cursor: { topicName: string; partitionIndex: number } | null = null;
@@ -47,7 +47,7 @@ test("DescribeTopicPartitions lists eligible leader replicas", () => {
   assert.deepEqual(partition.offlineReplicas, [2, 3]);
 });
 
-test("each unknown topic has its own error, and a cursor must name a requested topic", () => {
+test("DescribeTopicPartitions returns errors for unknown topics and for a cursor outside the requested topics", () => {
   const { ask } = threeTopics();
   const { topics } = ask({ topics: [{ name: "x" }, { name: "a" }, { name: "no good" }] });
   assert.deepEqual(

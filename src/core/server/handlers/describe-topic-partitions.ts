@@ -22,9 +22,9 @@ const NO_LEADER_ID = -1;
 const DESCRIBE_TOPIC = API_RULES.DescribeTopicPartitions.topic;
 
 /**
- * DescribeTopicPartitions (key 75, KIP-966): describes topics in order of name, starting at the
- * cursor, up to the partition limits of the client and the broker. If partitions remain, the
- * response contains a cursor for the next request.
+ * DescribeTopicPartitions (key 75, KIP-966): describes topics in name order, from the cursor up to
+ * the client's or the broker's partition limit. If partitions remain, the response contains a
+ * cursor for the next request.
  */
 export const describeTopicPartitions = handler({
   api: Apis.DescribeTopicPartitions,

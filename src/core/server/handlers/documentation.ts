@@ -5,7 +5,7 @@ import { API_REGISTRY, type ServedApi } from "./registry.js";
 const START = "<!-- written by scripts/supported.mjs -->";
 const END = "<!-- end -->";
 
-/** Returns the README with an updated summary of the supported APIs between its markers. */
+/** Returns the README with the summary of supported APIs regenerated between its markers. */
 export function withSupportedApis(readme: string): string {
   const start = readme.indexOf(START);
   const end = readme.indexOf(END, start);

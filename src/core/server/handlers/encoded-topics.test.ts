@@ -43,7 +43,7 @@ test("requesting all topics gives the same result as requesting each topic, in e
   check("a", "b", "c", "d");
 });
 
-test("requesting many topics by name gives the same result as requesting each topic, with missing topics last", () => {
+test("requesting many topics by name gives the same results as separate requests, with missing topics last", () => {
   const bench = new FrontBench();
   for (const id of [1, 2, 3]) bench.cluster.join(id);
   const partitions = Array.from({ length: 600 }, () => [1, 2, 3]);
@@ -86,7 +86,7 @@ function countingCluster() {
   return { cluster, view };
 }
 
-test("clients with the same version, listener and rights share encoded topics, and only changed topics are encoded again", () => {
+test("clients with the same version, listener and rights share a topic's encoding until the topic changes", () => {
   const { cluster, view } = countingCluster();
   const topics = new EncodedTopics();
   const first = topics.encodeAll(view());
@@ -100,7 +100,7 @@ test("clients with the same version, listener and rights share encoded topics, a
   assert.deepEqual(later.described.sort(), ["b", "d"]);
 });
 
-test("replicas that serve instead of a dead leader are reported as leaders until the metadata has a new leader", () => {
+test("a replica that serves in place of a dead leader is reported as the leader until a new one is elected", () => {
   const { cluster, view } = countingCluster();
   const topics = new EncodedTopics();
   const normal = topics.encodeAll(view());

@@ -27,13 +27,11 @@ interface TopicList {
   /** Index of each topic in the list. */
   readonly topicIndexes: ReadonlyMap<TopicImage, number>;
   /**
-   * Start of each topic within the encoded bytes, by index. The last entry is the end of the last
-   * topic.
+   * Start position of each topic in the encoded bytes, by index. The final entry marks the end of
+   * the last topic.
    */
   readonly starts: readonly number[];
-  /**
-   * Leaders reported to clients, for topics whose reported leaders differ from those in the image.
-   */
+  /** Leaders reported to clients, for topics where they differ from the leaders in the image. */
   readonly otherLeaders: ReadonlyMap<TopicImage, readonly number[]>;
 }
 
@@ -116,7 +114,7 @@ function isCurrent(list: TopicList, { image, mayReportOtherLeaders }: TopicView)
   );
 }
 
-/** Encodes the list of all topics, reusing unchanged topics of the previous list. */
+/** Encodes the list of all topics, reusing unchanged topics from the previous list. */
 function encodeList(view: TopicView, before: TopicList | null): TopicList {
   const { topics, cluster } = view.image;
   const known = before?.brokers === cluster.brokers ? before : null;

@@ -87,7 +87,7 @@ function decodeOrNull<T>(decoded: () => T): T | null {
 class EnvelopeResponder implements Responder {
   private readonly envelope: Request<EnvelopeApi>;
   private readonly scope: ServerScope;
-  /** Error codes which indicate that this controller is not active. */
+  /** Error codes indicating that this controller is not active. */
   private readonly inactiveErrors: readonly number[];
 
   constructor(envelopeRequest: Request<EnvelopeApi>, scope: ServerScope, inactiveErrors: readonly number[]) {

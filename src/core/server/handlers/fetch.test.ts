@@ -45,7 +45,7 @@ test("a follower that repeatedly restarts its fetch session leaks nothing on its
 const READ_COMMITTED = 1;
 const MAX_WAIT_MS = 500;
 
-/** Returns a consumer and a broker that leads the empty topic "idle". */
+/** Returns a broker that leads the empty topic "idle", along with a consumer. */
 function withIdleTopic() {
   const bench = new FrontBench();
   bench.startReplicas();
@@ -96,10 +96,7 @@ test("a read_committed fetch at the end of the log returns no aborted transactio
   assert.deepEqual(receive(12), [["idle", ErrorCode.NONE, []]]);
 });
 
-/**
- * Returns a function that fetches from a broker. The broker leads the topic "a", which has two
- * records.
- */
+/** Returns a function that fetches from a broker whose topic "a" has two records. */
 function withRecords() {
   const bench = new FrontBench();
   bench.startReplicas();
@@ -139,7 +136,7 @@ test("fetching a partition with a negative byte limit fails if there are records
   assert.equal(fetch({}, [2], -5).responses[0].partitions[0].errorCode, ErrorCode.NONE);
 });
 
-test("if a fetch lists a partition twice, the last offset applies", () => {
+test("if a fetch lists a partition twice, the last entry's offset is used", () => {
   const fetch = withRecords();
   const { partitions } = fetch({}, [2, 0]).responses[0];
   assert.equal(partitions.length, 1);

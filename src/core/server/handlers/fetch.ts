@@ -143,8 +143,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
 
   private release(): void {
     if (this.session !== null) this.session.isBusy = false;
-    // The fetched data now belongs to the response. A reference from the session would prevent its
-    // memory from being freed.
+    // The fetched data now belongs to the response. A reference from the session would keep the
+    // data in memory.
     for (const part of this.parts) {
       part.operation = null;
       if (part.bytes > 0) part.clear();
@@ -240,8 +240,8 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
 const NO_PARTS: readonly FetchPart[] = [];
 
 /**
- * Returns the partitions that the client may not read, with their error. Called for each request of
- * a session, because rights may have changed.
+ * Returns the partitions that the client may not read, each with its error. Called for every
+ * request in a session, because rights may have changed.
  */
 function deniedParts(request: Request<Fetch>, scope: ServerScope, parts: readonly FetchPart[]): readonly FetchPart[] {
   const { topics } = scope.image;

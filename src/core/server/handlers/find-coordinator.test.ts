@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Apis, type RequestOf } from "../../protocol/apis.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-test("the first FindCoordinator creates __consumer_offsets and responds once its leaders are ready", () => {
+test("the first FindCoordinator request creates __consumer_offsets and waits for its leaders", () => {
   const bench = new FrontBench({ "offsets.topic.num.partitions": "5", "offsets.topic.replication.factor": "3" });
   for (const id of [1, 2, 3]) bench.cluster.join(id);
   const client = bench.connect();
@@ -41,7 +41,7 @@ test("a fenced coordinator is reported as not available", () => {
   assert.deepEqual([gone.errorCode, gone.nodeId, gone.host, gone.port], [15, -1, "", -1]);
 });
 
-test("transactional ids have their own coordinator type, and unknown types are rejected", () => {
+test("FindCoordinator supports the transaction key type and rejects unknown key types", () => {
   const properties = { "transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "1" };
   const bench = new FrontBench(properties);
   bench.cluster.join(1);

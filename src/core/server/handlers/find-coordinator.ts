@@ -8,7 +8,7 @@ import type { Request } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
 import { brokerNode } from "./cluster-view.js";
 
-/** Authorization rules, by the type of the key. */
+/** Authorization rules by key type. */
 const RULES: readonly Rule[] = [
   API_RULES.FindCoordinator.group,
   API_RULES.FindCoordinator.transaction,
@@ -27,8 +27,8 @@ interface Coordinator {
 const KEYS_FROM = 4;
 
 /**
- * FindCoordinator (key 10): returns the leader of the partition that the key hashes to in the
- * coordinator's topic.
+ * FindCoordinator (key 10): hashes the key to a partition of the coordinator's topic, and returns
+ * that partition's leader.
  */
 export const findCoordinator = handler({
   api: Apis.FindCoordinator,

@@ -1,7 +1,7 @@
 import type { GroupClient } from "../../groups/group-request.js";
 import type { RequestContext } from "../front/request-context.js";
 
-/** Returns the client's identity as group descriptions show it. */
+/** Returns the client's identity as shown in group descriptions. */
 export function groupClient(request: {
   readonly clientId: string | null;
   readonly caller: RequestContext;

@@ -2,8 +2,7 @@ import { GROUP_VERSION } from "../../metadata/feature-levels.js";
 import type { ServerScope } from "../front/scope.js";
 
 /**
- * Returns whether consumer groups are enabled, by both the cluster's feature level and the broker's
- * config.
+ * Returns whether both the cluster's feature level and the broker's config enable consumer groups.
  */
 export function supportsConsumerGroups({ image, config }: ServerScope): boolean {
   const level = image.features.finalized.get(GROUP_VERSION) ?? 0;

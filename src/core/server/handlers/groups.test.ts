@@ -21,14 +21,14 @@ class Bench extends FrontBench {
     this.client = this.connect();
   }
 
-  /** Sends a request, and returns its response after pending log writes. */
+  /** Sends a request and returns its response once pending log writes have finished. */
   call<A extends Api>(api: A, version: number, body: Input<A["request"]>): ResponseOf<A> {
     this.client.send(api, version, body);
     this.testPorts.settle();
     return this.client.receive(api, version);
   }
 
-  /** Joins a group as its only member, with the newest version, and returns the assigned ids. */
+  /** Joins a group as its only member, using the latest version. Returns the assigned ids. */
   joinAlone(groupId: string): { memberId: string; generationId: number } {
     const request = joinOf(groupId, 9);
     const { memberId } = this.call(Apis.JoinGroup, 9, request);
@@ -56,7 +56,7 @@ function joinOf(groupId: string, version: number): Input<typeof Apis.JoinGroup.r
   };
 }
 
-test("a JoinGroup waits for the metadata if the broker does not know yet that it is the coordinator", () => {
+test("JoinGroup waits for metadata if the broker does not yet know that it is the coordinator", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   const client = bench.connect();
@@ -68,7 +68,7 @@ test("a JoinGroup waits for the metadata if the broker does not know yet that it
   assert.equal(client.receive(Apis.JoinGroup, 9).errorCode, ErrorCode.MEMBER_ID_REQUIRED);
 });
 
-test("an OffsetFetch waits for the metadata if the broker does not know yet that it is the coordinator", () => {
+test("OffsetFetch waits for metadata if the broker does not yet know that it is the coordinator", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   const client = bench.connect();
@@ -81,7 +81,7 @@ test("an OffsetFetch waits for the metadata if the broker does not know yet that
   assert.deepEqual([group.groupId, group.errorCode], ["g", ErrorCode.NONE]);
 });
 
-test("an OffsetFetch waits until the broker has opened all partitions of a new coordinator topic", () => {
+test("OffsetFetch waits until the broker has opened all partitions of a new coordinator topic", () => {
   const bench = new FrontBench(PROPERTIES);
   bench.startReplicas();
   const client = bench.connect();
@@ -280,7 +280,7 @@ for (const version of versionsOf(Apis.ListGroups)) {
 }
 
 for (const version of versionsOf(Apis.DeleteGroups)) {
-  test(`DeleteGroups v${version} deletes an empty group, and fails for an unknown group and for a group with members`, () => {
+  test(`DeleteGroups v${version} deletes an empty group, but fails for unknown and non-empty groups`, () => {
     const bench = new Bench();
     bench.joinAlone("g");
     bench.call(Apis.OffsetCommit, 9, {

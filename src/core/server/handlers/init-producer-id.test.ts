@@ -6,7 +6,7 @@ import { FrontBench } from "../front/front.test.support.js";
 const IDEMPOTENT = { transactionalId: null, transactionTimeoutMs: 60_000 };
 const BLOCK = { errorCode: 0, producerIdStart: 5000, producerIdLen: 1000 };
 
-test("producers get unique ids, and the next block is requested before the current block is used up", () => {
+test("producers get unique ids from blocks that the broker requests in advance", () => {
   const bench = new FrontBench();
   const clients = [bench.connect(), bench.connect()];
   for (const client of clients) client.send(Apis.InitProducerId, 4, IDEMPOTENT);
@@ -46,7 +46,7 @@ test("a producer gets a retriable error while no block of producer ids is availa
   assert.equal(client.receive(Apis.InitProducerId, 4).producerId, 5000);
 });
 
-test("InitProducerId rejects an empty transactional id and a producer id without an epoch", () => {
+test("InitProducerId rejects an empty transactional id, or a producer id without an epoch", () => {
   const client = new FrontBench().connect();
   const error = (body: object) => client.call(Apis.InitProducerId, 4, { ...IDEMPOTENT, ...body }).errorCode;
   assert.equal(error({ producerId: 5 }), 42);
