@@ -13,8 +13,8 @@ import { formatValue, HoldfastError } from "./error.js";
 const POLL_MS = 5;
 
 /**
- * Changes the users and ACLs of a secured cluster. Each change resolves when it is in effect on all
- * running brokers, so that a test can rely on it in its next request.
+ * Changes the users and ACLs of a secured cluster. Each method resolves once its change is in
+ * effect on all running brokers, so that a test can rely on the change in its next request.
  */
 export class AccessControl {
   private readonly plan: ClusterPlan;
@@ -29,7 +29,10 @@ export class AccessControl {
     this.timeoutMs = timeoutMs;
   }
 
-  /** Creates a user for both SCRAM mechanisms, or changes the password. All brokers must be up. */
+  /**
+   * Creates a user for both SCRAM mechanisms, or changes the user's password. All brokers must be
+   * up.
+   */
   async createUser(username: string, password: string): Promise<void> {
     const { host, brokers, security } = this.plan;
     const link = await this.admin.anyWithController();
@@ -48,7 +51,7 @@ export class AccessControl {
     await this.waitForAcl(acl, true);
   }
 
-  /** Throws a `HoldfastError` if the entry does not exist. */
+  /** Deletes an ACL entry. Throws a `HoldfastError` if the entry does not exist. */
   async deleteAcl(acl: Acl): Promise<void> {
     if ((await deleteAcls(this.admin, acl)).length === 0) {
       throw new HoldfastError("INVALID_ARGUMENT", `The ACL ${formatValue(acl)} does not exist.`);
@@ -70,8 +73,8 @@ export class AccessControl {
   }
 
   /**
-   * Returns null if a broker has applied the ACL change, or otherwise the reason why this is not
-   * confirmed.
+   * Returns why the ACL change is still unconfirmed on `broker`, or null if that broker has applied
+   * it.
    */
   private async aclPendingReason(broker: number, acl: Acl, exists: boolean): Promise<string | null> {
     try {

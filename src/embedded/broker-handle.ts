@@ -1,6 +1,6 @@
 import type { Fault } from "./faults.js";
 
-/** One broker of a cluster, with methods that inject faults and repair it. */
+/** One broker of a cluster, with methods to inject faults and recover from them. */
 export interface BrokerHandle {
   readonly id: number;
   readonly host: string;
@@ -9,13 +9,13 @@ export interface BrokerHandle {
   readonly isUp: boolean;
   /** Kills the broker, like SIGKILL. Its data is kept. */
   kill(): Promise<void>;
-  /** Hands over the partitions that the broker leads, and shuts the broker down cleanly. */
+  /** Hands over the broker's partition leaderships and shuts the broker down cleanly. */
   stop(): Promise<void>;
-  /** Starts the broker, or restarts it if it is running. Resolves when it serves clients. */
+  /** Starts the broker, or restarts it if it is running. Resolves once it is serving clients. */
   restart(): Promise<void>;
   /**
    * Kills the broker and deletes its data, as if its machine were lost. After `restart`, the broker
-   * fetches all data from the other brokers again.
+   * refetches all data from the other brokers.
    */
   wipe(): Promise<void>;
   /** Pauses the broker, like SIGSTOP, until the fault is healed. Its connections stay open. */

@@ -26,7 +26,7 @@ export type HoldfastErrorCode =
   | "STOPPED"
   | "FAILED";
 
-/** The error that all functions of this API throw. Codes are stable, but messages may change. */
+/** The error thrown by all functions of this API. Codes are stable, but messages may change. */
 export class HoldfastError extends Error {
   readonly code: HoldfastErrorCode;
 
@@ -55,7 +55,7 @@ export function asHoldfastError(error: unknown, usageCode: HoldfastErrorCode = "
   return new HoldfastError(code, [error.message, error.advice].filter((text) => text !== "").join(" "));
 }
 
-/** Runs `work`, and converts a `Failure` that it throws to a `HoldfastError`. */
+/** Runs `work`, converting any `Failure` that it throws to a `HoldfastError`. */
 export async function withHoldfastErrors<T>(work: () => Promise<T>, usageCode?: HoldfastErrorCode): Promise<T> {
   try {
     return await work();

@@ -5,9 +5,9 @@ import { listenToBrokers } from "./broker-events.js";
 
 interface BaseEvent<K extends string> {
   readonly kind: K;
-  /** Sequence number of the event, counted from 1 in this program. */
+  /** Sequence number of the event within this process, starting at 1. */
   readonly seq: number;
-  /** Time at which this program received the event, in ns on its monotonic clock. */
+  /** Time at which this process received the event, in ns on its monotonic clock. */
   readonly tNs: number;
   /** Id of the broker that reported the event. */
   readonly broker: number;
@@ -50,7 +50,7 @@ export type HighWatermarkEvent = OffsetEvent<"high-watermark"> & { readonly hw: 
 export type LeaderEvent = PartitionEvent<"leader"> & { readonly leader: number; readonly isr: readonly number[] };
 /** The in-sync replicas of a partition changed. */
 export type IsrEvent = PartitionEvent<"isr"> & { readonly leader: number; readonly isr: readonly number[] };
-/** The ELR changed, or a replica was truncated, has caught up or was compacted. */
+/** The ELR changed, or a replica was truncated, caught up or was compacted. */
 export type ReplicaEvent =
   | PartitionEvent<"elr">
   | OffsetEvent<"truncated">
@@ -61,13 +61,13 @@ export type BrokerStateEvent =
   | (BaseEvent<"fenced"> & { readonly peer: number })
   | (BaseEvent<"unfenced"> & { readonly peer: number });
 /**
- * The state of a consumer group changed. `detail` contains `group`, `state`, the number of
- * `members`, and `generation` if a broker reported it.
+ * The state of a consumer group changed. `detail` contains `group`, `state`, `members` (a count)
+ * and, if a broker reported it, `generation`.
  */
 export type GroupEvent = BaseEvent<"group">;
 /**
  * The state of a transaction changed. `detail` contains `transactionalId`, `state`, `producerId`,
- * `producerEpoch` and `partitions`, such as "orders-0,orders-1".
+ * `producerEpoch` and `partitions` (for example, "orders-0,orders-1").
  */
 export type TransactionEvent = BaseEvent<"transaction">;
 /** A topic was created or deleted, or a config changed. */
@@ -129,7 +129,7 @@ export class EventLog {
     return this.isClosed;
   }
 
-  /** Subscribes to the brokers. Resolves with false if the engine publishes no events. */
+  /** Subscribes to the brokers' events. Resolves with false if the engine publishes no events. */
   async subscribe(): Promise<boolean> {
     this.subscription ??= listenToBrokers(this.cluster, (broker, event) => this.add(broker, event));
     if (this.subscription === null) return false;
@@ -139,8 +139,8 @@ export class EventLog {
   }
 
   /**
-   * Calls `listener` for each new event, and with null when the log is closed. Returns a function
-   * that unsubscribes.
+   * Calls `listener` with each new event, and with null when the log is closed. Returns an
+   * unsubscribe function.
    */
   listen(listener: (event: HoldfastEvent | null) => void): () => void {
     this.listeners.add(listener);
@@ -148,8 +148,8 @@ export class EventLog {
   }
 
   /**
-   * Returns the oldest kept event whose sequence number is above `seq`, or null. The newest 10,000
-   * events are kept.
+   * Returns the oldest retained event whose sequence number is above `seq`, or null if there is
+   * none. The newest 10,000 events are retained.
    */
   after(seq: number): HoldfastEvent | null {
     if (this.keptEvents.length === 0) return null;
@@ -167,7 +167,7 @@ export class EventLog {
   private add(broker: number, event: BrokerEvent): void {
     if (this.isClosed) return;
     const numbered = { ...event, seq: ++this.lastSeq, tNs: Math.round(performance.now() * 1e6), broker };
-    // Event sources set all fields that belong to the kind.
+    // The cast is safe, because event sources set all the fields of the event's kind.
     this.keptEvents.push(numbered as HoldfastEvent);
     if (this.keptEvents.length > MAX_KEPT_EVENTS * 2) this.keptEvents = this.keptEvents.slice(-MAX_KEPT_EVENTS);
     for (const listener of [...this.listeners]) listener(numbered as HoldfastEvent);

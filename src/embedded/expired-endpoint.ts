@@ -2,11 +2,11 @@ import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { CertificateAuthority } from "../cluster/certificates.js";
 
-/** A port that presents an expired certificate, and serves no requests. */
+/** A port that presents an expired certificate and serves no requests. */
 export interface ExpiredEndpoint {
   /** Host and port. */
   readonly address: string;
-  /** Certificate of the authority that issued the expired certificate, in PEM. */
+  /** Certificate of the CA that issued the expired certificate, in PEM format. */
   readonly authority: string;
   close(): Promise<void>;
 }
@@ -18,7 +18,7 @@ export interface ExpiredEndpoint {
 export async function openExpiredEndpoint(host: string): Promise<ExpiredEndpoint> {
   const authority = new CertificateAuthority("Holdfast throw-away CA");
   const { key, certificate } = authority.issue("broker", [host], -1);
-  // Load the TLS module only here, because loading it would slow down the start of clusters without
+  // The TLS module is loaded lazily, so that it does not slow down the startup of clusters without
   // TLS.
   const { createServer } = process.getBuiltinModule("node:tls");
   const server = createServer({ key, cert: certificate }, (socket) => socket.destroy());

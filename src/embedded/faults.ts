@@ -41,7 +41,7 @@ export interface ResetFault extends RequestMatch {
 }
 
 /**
- * Interrupts the network between two groups of brokers. With `oneWay`, only data from `a` to `b` is
+ * Partitions the network between two groups of brokers. With `oneWay`, only data from `a` to `b` is
  * lost. Clients can still reach all brokers.
  */
 export interface PartitionFault {
@@ -212,8 +212,8 @@ export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFa
 }
 
 /**
- * Returns the object that represents an active fault. The first call to `heal` calls `end`, which
- * must end the fault.
+ * Returns a handle for an active fault. The first call to `heal` calls `end`, which must end the
+ * fault.
  */
 export function createFaultHandle(spec: FaultSpec, end: () => Promise<void>): Fault {
   let healing: Promise<void> | null = null;

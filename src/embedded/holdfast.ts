@@ -53,7 +53,7 @@ const POLL_MS = 5;
 
 type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
 
-/** Arguments of `Holdfast.why`: a consumer group, and the record that it has not received. */
+/** Arguments of `Holdfast.why`: a consumer group and a record that the group has not received. */
 export interface WhyQuestion {
   readonly topic: string;
   /** Partition of the record. Default: 0. */
@@ -82,7 +82,7 @@ export class Holdfast implements AsyncDisposable {
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
-  /** Passwords of the users in the `secure` option, by user name. */
+  /** Passwords of the users in the `secure` option, by username. */
   readonly #users: ReadonlyMap<string, string>;
   /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
@@ -164,8 +164,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Starts a cluster. Resolves when clients can produce with acks=all and the given topics are in
-   * sync. If it rejects with a `HoldfastError`, nothing is left running.
+   * Starts a cluster. Resolves once clients can produce with acks=all and the given topics are in
+   * sync. On failure, rejects with a `HoldfastError` and leaves nothing running.
    */
   static async start(options: ClusterOptions = {}): Promise<Holdfast> {
     const problem = nodeProblem();
@@ -205,8 +205,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns the leader of a partition (default: 0). Waits until the partition has a leader, but
-   * only 2 s if the topic does not exist.
+   * Returns the leader of `partition` (default: 0), waiting until there is one. If the topic does
+   * not exist, gives up after 2 s.
    */
   async leader(topic: string, partition = 0): Promise<BrokerHandle> {
     const match = { topic, partition };
@@ -218,7 +218,9 @@ export class Holdfast implements AsyncDisposable {
     return this.broker(leader);
   }
 
-  /** Creates a topic. Resolves when all replicas are in sync and all brokers know the topic. */
+  /**
+   * Creates a topic. Resolves once all replicas are in sync and all brokers know about the topic.
+   */
   async createTopic(topic: string | TopicSpec): Promise<void> {
     this.#requireRunning();
     const spec = resolveTopic("The topic", topic, this.#handles.size, "INVALID_ARGUMENT");
@@ -262,7 +264,7 @@ export class Holdfast implements AsyncDisposable {
 
   /**
    * Returns the addresses and settings for a client of a secured cluster. If `problem` is set, a
-   * client with these settings fails to connect. Other clients are not affected.
+   * client that uses these settings will fail to connect, but other clients are not affected.
    */
   async login(options: LoginOptions = {}): Promise<Login> {
     const named = namedOptions(options, "user", "problem");
@@ -270,8 +272,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Adds an entry to the access control lists of a secured cluster. Resolves when all running
-   * brokers enforce it, even for clients that are already connected.
+   * Adds an ACL entry to a secured cluster. Resolves once all running brokers enforce it, even for
+   * clients that are already connected.
    */
   async createAcl(acl: AclSpec): Promise<void> {
     this.#requireSecured("createAcl");
@@ -279,14 +281,20 @@ export class Holdfast implements AsyncDisposable {
     await this.#run(async () => (await this.#accessControl(WAIT_TIMEOUT_MS)).createAcl(resolved));
   }
 
-  /** Deletes the entry that equals `acl`. Resolves when no running broker enforces it any more. */
+  /**
+   * Deletes the ACL entry that equals `acl`. Resolves once all running brokers have stopped
+   * enforcing it.
+   */
   async deleteAcl(acl: AclSpec): Promise<void> {
     this.#requireSecured("deleteAcl");
     const resolved = resolveAcl("The ACL", acl, this.#users, "INVALID_ARGUMENT");
     await this.#run(async () => (await this.#accessControl(WAIT_TIMEOUT_MS)).deleteAcl(resolved));
   }
 
-  /** Returns a new namespace, whose topics and groups share a prefix. Its `reset` deletes them. */
+  /**
+   * Returns a new namespace, whose topics and groups share a prefix. The namespace's `reset` method
+   * deletes them.
+   */
   async namespace(prefix?: string): Promise<Namespace> {
     this.#requireRunning();
     const host = {
@@ -298,7 +306,7 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Interrupts the network between two groups of brokers until the fault is healed. Clients can
+   * Partitions the network between two groups of brokers until the fault is healed. Clients can
    * still reach all brokers.
    */
   partition(a: number[], b: number[]): Promise<Fault> {
@@ -341,9 +349,9 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Skips time on the brokers' clocks. Resolves when everything that became due is done: expired
-   * records and offsets are deleted, logs are compacted, and transactions that timed out are
-   * aborted. Group members keep their sessions, unless `clients` is "silent".
+   * Moves the brokers' clocks forward. Resolves once all work that became due is done: expired
+   * records and offsets are deleted, logs are compacted, and timed-out transactions are aborted.
+   * Group members keep their sessions, unless `clients` is "silent".
    */
   async advance(spec: AdvanceSpec): Promise<void> {
     const { ms, areSilent } = resolveAdvance(spec);
@@ -355,7 +363,7 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns a snapshot of the cluster's state, while the cluster keeps running. It includes
+   * Takes a snapshot of the cluster's state without stopping the cluster. The snapshot includes
    * everything that was acknowledged before the call.
    */
   snapshot(): Promise<Snapshot> {
@@ -363,8 +371,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Resets the cluster to a snapshot, or to the snapshot in a file. All brokers restart on the same
-   * ports. Resolves when they are ready, with all replicas in sync.
+   * Resets the cluster to a snapshot, given as an object or a file path. All brokers restart on the
+   * same ports. Resolves when they are ready, with all replicas in sync.
    */
   async restore(snapshot: Snapshot | string): Promise<void> {
     await this.#run(async () => {
@@ -408,8 +416,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns the events of all brokers, beginning now or after the event with the sequence number
-   * `since`, until the cluster stops or `signal` is aborted.
+   * Returns the events of all brokers, starting now or after sequence number `since`. The iteration
+   * ends when the cluster stops or `signal` is aborted.
    */
   events(options: { since?: number; signal?: AbortSignal } = {}): AsyncIterable<HoldfastEvent> {
     this.#requireRunning();
@@ -429,8 +437,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Stops the cluster. Deletes its data, unless the cluster has a `dataDir`. `keepData: false`
-   * deletes that directory too. Further calls do nothing.
+   * Stops the cluster and deletes its data. A `dataDir` is kept unless `keepData` is false. Further
+   * calls do nothing.
    */
   async stop(options: { keepData?: boolean } = {}): Promise<void> {
     const { keepData } = namedOptions(options, "keepData");
@@ -478,7 +486,7 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Returns the reason why a broker does not serve clients yet, or null. A broker is unfenced once
+   * Returns why broker `id` is not serving clients yet, or null if it is. A broker is unfenced once
    * it lists itself in its metadata responses.
    */
   async #whyNotServing(id: number): Promise<string | null> {
@@ -526,7 +534,7 @@ export class Holdfast implements AsyncDisposable {
     }
   }
 
-  /** Throws a `HoldfastError` if all brokers that respond report that the topic does not exist. */
+  /** Throws a `HoldfastError` if every responding broker reports that the topic does not exist. */
   async #requireTopic(topic: string): Promise<void> {
     let names: readonly string[];
     try {

@@ -15,8 +15,8 @@ const STOP_KEY = Symbol.for("holdfast.jest.stop");
 type GlobalWithStop = typeof globalThis & { [STOP_KEY]?: () => Promise<void> };
 
 /**
- * Returns a global setup with options. Export it from a file: `module.exports = globalSetup({
- * brokers: 1 })`.
+ * Returns a global setup function that uses `options`. Export it from a file: `module.exports =
+ * globalSetup({ brokers: 1 })`.
  */
 export function globalSetup(options: ClusterOptions = {}): () => Promise<void> {
   return async () => {
@@ -37,7 +37,7 @@ export async function globalTeardown(): Promise<void> {
  */
 export default globalSetup();
 
-/** The functions of Jest that the fixtures use. Default: Jest's globals. */
+/** The Jest functions that the fixtures use. Default: Jest's globals. */
 export interface JestHooks {
   beforeAll(run: () => Promise<void>, timeoutMs?: number): void;
   afterAll(run: () => Promise<void>, timeoutMs?: number): void;
@@ -46,8 +46,8 @@ export interface JestHooks {
 const HOOK_TIMEOUT_MS = 60_000;
 
 /**
- * Starts a cluster for the test file. Call this outside the tests. Inside a test, call the returned
- * function to get the cluster.
+ * Starts a cluster for the test file. Call this function outside any test. Inside a test, call the
+ * returned function to get the cluster.
  */
 export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = globalHooks()): () => Holdfast {
   let cluster: Holdfast | null = null;
@@ -62,8 +62,8 @@ export function useHoldfast(options: ClusterOptions = {}, hooks: JestHooks = glo
 
 /**
  * Opens a namespace on the shared cluster for the test file, and deletes its topics and groups
- * afterwards. Call this outside the tests. Inside a test, call the returned function to get the
- * namespace. A string argument is shorthand for the `prefix` option.
+ * afterwards. Call this function outside any test. Inside a test, call the returned function to get
+ * the namespace. A string argument is shorthand for the `prefix` option.
  */
 export function useNamespace(options?: string | NamespaceOptions, hooks: JestHooks = globalHooks()): () => Namespace {
   let opened: { namespace: Namespace; close(): Promise<void> } | null = null;

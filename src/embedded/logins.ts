@@ -14,9 +14,9 @@ export type LoginProblem = "wrong-password" | "untrusted-certificate" | "expired
 
 /** Options of `Holdfast.login`. */
 export interface LoginOptions {
-  /** A user name from `secure.users`. Default: "admin", which has all permissions. */
+  /** A username from `secure.users`. Default: "admin", who has all permissions. */
   readonly user?: string;
-  /** Makes connections with these settings fail. Default: no problem. */
+  /** Problem that makes connections with these settings fail. Default: none. */
   readonly problem?: LoginProblem;
 }
 

@@ -29,7 +29,7 @@ export class Namespace implements AsyncDisposable {
   readonly prefix: string;
   private readonly host: NamespaceHost;
 
-  /** Use `Holdfast.namespace` instead. */
+  /** Do not call this constructor directly. Use `Holdfast.namespace` instead. */
   constructor(host: NamespaceHost, prefix: string | undefined) {
     if (prefix !== undefined && (typeof prefix !== "string" || !/^[a-zA-Z0-9._-]{1,100}$/.test(prefix))) {
       throw new HoldfastError(
@@ -51,7 +51,7 @@ export class Namespace implements AsyncDisposable {
     return this.prefix + name;
   }
 
-  /** Creates a topic. Resolves with its full name when all its replicas are in sync. */
+  /** Creates a topic. Resolves with its full name once all its replicas are in sync. */
   async createTopic(topic: string | TopicSpec): Promise<string> {
     const spec = resolveTopic("The topic", topic, this.host.size, "INVALID_ARGUMENT");
     const full = { ...spec, name: this.topic(spec.name) };
@@ -64,8 +64,8 @@ export class Namespace implements AsyncDisposable {
   }
 
   /**
-   * Deletes the topics and groups of this namespace. Waits up to 15 s for groups that still have
-   * members.
+   * Deletes the topics and groups of this namespace. Waits up to 15 s for the groups to become
+   * empty.
    */
   async reset(): Promise<void> {
     await withHoldfastErrors(async () => {
@@ -104,8 +104,8 @@ export class Namespace implements AsyncDisposable {
   }
 
   /**
-   * Deletes groups on their coordinator. Retries groups that are not empty, because the members of
-   * closed consumers may not have left yet.
+   * Deletes groups on their coordinator. Retries non-empty groups, because consumers that were just
+   * closed may not have left yet.
    */
   private async deleteGroupsAt(link: BrokerLink, names: readonly string[]): Promise<void> {
     const deadline = wallMs() + RESET_TIMEOUT_MS;

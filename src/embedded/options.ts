@@ -6,14 +6,14 @@ import type { SecureOptions } from "./secure-options.js";
 import { readSnapshot, type Snapshot, stateOf } from "./snapshot.js";
 
 /**
- * A topic to create. By default, it has one partition, with one replica per broker but at most
- * three replicas.
+ * A topic to create. By default, it has one partition and one replica per broker, up to a maximum
+ * of three.
  */
 export interface TopicSpec {
   readonly name: string;
   readonly partitions?: number;
   readonly replicationFactor?: number;
-  /** Topic configs with Kafka's names, such as `retention.ms`. */
+  /** Topic configs, using Kafka's names, such as `retention.ms`. */
   readonly configs?: Readonly<Record<string, string>>;
 }
 
@@ -28,7 +28,7 @@ export interface ClusterOptions {
    * of brokers and properties. Default: an empty cluster.
    */
   readonly from?: Snapshot | string;
-  /** Directory for the data, which `stop` does not delete. By default, `stop` deletes all data. */
+  /** Data directory that is kept after `stop`. Without this option, `stop` deletes all data. */
   readonly dataDir?: string;
   /**
    * With "in-process", brokers start in milliseconds, and kills are simulated. With "processes",
@@ -40,21 +40,21 @@ export interface ClusterOptions {
    * "holdfast".
    */
   readonly engine?: "holdfast" | "kafka";
-  /** Broker configs with Kafka's names, such as `log.retention.hours`. */
+  /** Broker configs, using Kafka's names, such as `log.retention.hours`. */
   readonly properties?: Readonly<Record<string, string>>;
   /**
-   * Topics to create before `start` resolves: "orders", "orders:3" (partitions), "orders:3:2" (and
-   * replicas), or objects.
+   * Topics to create before `start` resolves: "orders", "orders:3" (3 partitions), "orders:3:2" (3
+   * partitions, 2 replicas), or objects.
    */
   readonly topics?: readonly (string | TopicSpec)[];
   /**
-   * Whether clients must use TLS and log in, and optionally their users and permissions. The
-   * settings for clients are in `Holdfast.clientSettings` and `Holdfast.login`. Default: false.
+   * Whether clients must use TLS and log in. Pass an object to also define users and permissions.
+   * Clients get their settings from `Holdfast.clientSettings` or `Holdfast.login`. Default: false.
    */
   readonly secure?: boolean | SecureOptions;
   /**
-   * Whether to serve the web console, and optionally its port (default: any free port). Default:
-   * false.
+   * Whether to serve the web console. Pass an object to choose its port; otherwise any free port is
+   * used. Default: false.
    */
   readonly console?: boolean | { readonly port?: number };
   /** Timeout for `start`, in ms. Default: 30,000, or 120,000 with Apache Kafka. */
@@ -68,8 +68,8 @@ export interface ResolvedTopic extends ParsedTopic {
 /** Validated options, including defaults. `resolveSecure` validates the `secure` option. */
 export interface ResolvedOptions {
   /**
-   * Number of brokers; null for the number in the data directory, or for three if the directory is
-   * new.
+   * Number of brokers; null to use the number found in the data directory, or three if the
+   * directory is new.
    */
   readonly brokers: number | null;
   readonly ports: readonly number[] | null;
@@ -99,8 +99,8 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
 ];
 const MAX_BROKERS = 9;
 /**
- * Properties that users cannot set, because the cluster sets them for each broker. The values say
- * why, or name the option to use instead.
+ * Properties that users cannot set, because the cluster sets them for each broker. Each value gives
+ * the reason or names the option to use instead.
  */
 const RESERVED_PROPERTIES: ReadonlyMap<string, string> = new Map([
   ["node.id", "broker ids start at 1"],
@@ -240,8 +240,8 @@ function resolvePorts(given: unknown): readonly number[] | null {
 }
 
 /**
- * Returns the options, with the path of a snapshot file in `from` replaced by the snapshot loaded
- * from it. Throws a `HoldfastError` if the file cannot be used.
+ * Returns the options with `from` replaced by the loaded snapshot if `from` is a file path. Throws
+ * a `HoldfastError` if the file cannot be used.
  */
 export async function withSnapshot(options: ClusterOptions): Promise<ClusterOptions> {
   const { from } = options ?? {};

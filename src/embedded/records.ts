@@ -24,7 +24,8 @@ export interface NewRecord {
   readonly key?: string | Uint8Array | null;
   readonly headers?: Readonly<Record<string, string | Uint8Array>>;
   /**
-   * Partition. Default: chosen by the hash of the key, as in Kafka's producer; 0 without a key.
+   * Partition to write to. Default: chosen by hashing the key, as Kafka's producer does, or 0 if
+   * there is no key.
    */
   readonly partition?: number;
   /** Timestamp, in ms since 1970. Default: now. */
@@ -49,7 +50,7 @@ export interface TopicRecord {
 
 export interface ProduceOptions {
   /**
-   * Whether to write all records in one transaction, and whether to commit or abort it. Default: no
+   * If set, writes all records in one transaction and then commits or aborts it. Default: no
    * transaction.
    */
   readonly transaction?: "commit" | "abort";
@@ -73,8 +74,8 @@ export interface RecordMatch {
 
 /**
  * Condition "caught-up": the group has committed the offsets of all records that its topics
- * contained at the time of the call. Its topics are those with a committed offset or an assigned
- * partition. With `topic`, only that topic counts.
+ * contained at the time of the call. The group's topics are those in which it has a committed
+ * offset or an assigned partition. If `topic` is set, only that topic counts.
  */
 export interface CaughtUpMatch {
   readonly group: string;

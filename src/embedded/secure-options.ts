@@ -5,13 +5,13 @@ import { HoldfastError, type HoldfastErrorCode } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
 /**
- * Users and permissions of a secured cluster, in addition to the user "admin", which has all
+ * Users and permissions of a secured cluster. The user "admin" always exists and has all
  * permissions.
  */
 export interface SecureOptions {
-  /** Passwords by user name. These users log in with SCRAM, and may do only what ACLs allow. */
+  /** Passwords by username. These users log in with SCRAM, and may do only what the ACLs allow. */
   readonly users?: Readonly<Record<string, string>>;
-  /** Entries of the access control lists (ACLs) to create before `start` resolves. */
+  /** Access control list (ACL) entries to create before `start` resolves. */
   readonly acls?: readonly AclSpec[];
 }
 
@@ -19,11 +19,11 @@ export interface SecureOptions {
 export type AclOperation = Exclude<keyof typeof OPERATIONS, "any">;
 
 /**
- * An entry of the access control lists. It has exactly one of `topic`, `group`, `transactionalId`
- * and `cluster`. The name "*" matches all names.
+ * An ACL entry. Exactly one of `topic`, `group`, `transactionalId` and `cluster` must be set. The
+ * name "*" matches all names.
  */
 export interface AclSpec {
-  /** A user name from `secure.users`, or "*" for all users. */
+  /** A username from `secure.users`, or "*" for all users. */
   readonly user: string;
   readonly operation: AclOperation;
   readonly topic?: string;
@@ -38,7 +38,7 @@ export interface AclSpec {
 
 /** The validated `secure` option. */
 export interface ResolvedSecure {
-  /** Passwords by user name. */
+  /** Passwords by username. */
   readonly users: ReadonlyMap<string, string>;
   readonly acls: readonly Acl[];
 }
@@ -144,7 +144,9 @@ function requireFields(subject: string, given: object, fields: readonly string[]
   );
 }
 
-/** Like `invalidValue`, for a value that may contain passwords. Only its type is reported. */
+/**
+ * Like `invalidValue`, but reports only the value's type, because the value may contain passwords.
+ */
 function invalidSecret(subject: string, value: unknown, allowed: string): HoldfastError {
   if (value === "" || value === null || value === undefined) return invalidValue(subject, value, allowed);
   const type = value instanceof Map ? "Map" : Array.isArray(value) ? "array" : typeof value;

@@ -3,8 +3,8 @@ import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 
 /**
- * The state of a cluster at one point in time: topics, records, offsets and time. A snapshot never
- * changes, and is kept in memory until it is garbage collected.
+ * The state of a cluster at one point in time: its topics, records, offsets and clock. A snapshot
+ * is immutable and stays in memory until it is garbage collected.
  */
 export interface Snapshot {
   /** Time on the brokers' clocks, in ms since 1970. */

@@ -19,15 +19,16 @@ export interface NamespaceOptions {
   /** First part of the namespace's prefix. Default: "test". */
   readonly prefix?: string;
   /**
-   * Path of a Kafka client properties file with the settings for TLS and login. Default: the
-   * variable `HOLDFAST_COMMAND_CONFIG`, which the global setup and `holdfast exec --secure` set.
+   * Path of a Kafka client properties file with TLS and login settings. Default: the environment
+   * variable `HOLDFAST_COMMAND_CONFIG`, which is set by the global setup and by `holdfast exec
+   * --secure`.
    */
   readonly commandConfig?: string;
 }
 
 /**
  * Starts the cluster that all test files share, and sets `BROKERS_VARIABLE` and `CONFIG_VARIABLE`.
- * Returns a function that stops it.
+ * Returns a function that stops the cluster.
  */
 export async function startSharedCluster(options: ClusterOptions): Promise<() => Promise<void>> {
   const cluster = await Holdfast.start(options);
@@ -94,7 +95,8 @@ export async function openNamespace(
 }
 
 /**
- * Returns a client runtime configured by a client properties file; undefined if there is no file.
+ * Returns a client runtime configured from a client properties file, or undefined if no file is
+ * given.
  */
 async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
   if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {

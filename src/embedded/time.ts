@@ -3,7 +3,7 @@ import type { LocalCluster } from "../cluster/local-cluster.js";
 import { HoldfastError } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
-/** Amount of time that `Holdfast.advance` skips. The durations in all fields are added up. */
+/** Amount of time that `Holdfast.advance` skips. The duration fields are added together. */
 export interface AdvanceSpec {
   readonly days?: number;
   readonly hours?: number;

@@ -8,8 +8,8 @@ import type { ClusterOptions } from "./options.js";
 import { type NamespaceOptions, openNamespace, sharedBootstrapServers, startSharedCluster } from "./test-setup.js";
 
 /**
- * Returns a global setup with options. Use it as the default export of a file: `export default
- * globalSetup({ brokers: 1 })`.
+ * Returns a global setup function that uses `options`. Use it as the default export of a file:
+ * `export default globalSetup({ brokers: 1 })`.
  */
 export function globalSetup(options: ClusterOptions = {}): () => Promise<() => Promise<void>> {
   return () => startSharedCluster(options);
@@ -25,7 +25,10 @@ type Use<T> = (value: T) => Promise<void>;
 /** A fixture for Vitest's `test.extend`. */
 export type Fixture<T> = (context: object, use: Use<T>) => Promise<void>;
 
-/** Fixture: a cluster for each test, or for each file with `{ scope: "file" }`. */
+/**
+ * Returns a fixture that provides a cluster for each test, or for each file with `{ scope: "file"
+ * }`.
+ */
 export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
   // The empty pattern tells Vitest that this fixture uses no other fixtures.
   // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter
@@ -40,8 +43,8 @@ export function holdfast(options: ClusterOptions = {}): Fixture<Holdfast> {
 }
 
 /**
- * Fixture: a namespace on the shared cluster for each test. Its topics and groups are deleted
- * afterwards. A string argument is shorthand for the `prefix` option.
+ * Returns a fixture that gives each test a namespace on the shared cluster, and deletes the
+ * namespace's topics and groups afterwards. A string argument is shorthand for the `prefix` option.
  */
 export function namespace(options?: string | NamespaceOptions): Fixture<Namespace> {
   // biome-ignore lint/correctness/noEmptyPattern: vitest demands an object pattern as the first parameter

@@ -22,8 +22,8 @@ export interface IsrMatch {
 }
 
 /**
- * Condition "leader": the partition (default: 0) has a leader. With `leader`, the leader must be
- * this broker; with `not`, any other broker.
+ * Condition "leader": the partition (default: 0) has a leader. If `leader` is set, it must be that
+ * broker. If `not` is set, it must be a different broker.
  */
 export interface LeaderMatch {
   readonly topic: string;
@@ -59,7 +59,7 @@ export interface WaitMatches {
   "caught-up": CaughtUpMatch;
 }
 
-/** Results of `Holdfast.waitFor`, by the condition's name. */
+/** Results of `Holdfast.waitFor`, by condition name. */
 export interface WaitResults {
   isr: IsrEvent;
   leader: LeaderEvent;
@@ -73,7 +73,7 @@ export interface WaitResults {
 export type WaitName = keyof WaitMatches;
 
 /**
- * Conditions that are checked with events and metadata. The other conditions require reading
+ * Conditions that are checked using events and metadata. The other conditions require reading
  * records.
  */
 export type StateName = Exclude<WaitName, "record" | "caught-up">;
@@ -117,8 +117,8 @@ interface EventStamp {
 }
 
 /**
- * Waits for a condition. Listens to events and also queries the current state, so that it notices
- * both earlier and later changes.
+ * Waits for a condition. Both queries the current state and listens for events, so that changes
+ * before and after the call are noticed.
  */
 export class Wait<N extends StateName> {
   private readonly name: N;
@@ -215,8 +215,8 @@ export class Wait<N extends StateName> {
   }
 
   /**
-   * Queries the current state, and returns it as an event; null if the condition is not true or no
-   * broker responds.
+   * Queries the current state and returns it as an event. Returns null if the condition is not met
+   * or no broker responds.
    */
   private async queryState(): Promise<HoldfastEvent | null> {
     const stamp = { seq: this.log.newestSeq, tNs: Math.round(performance.now() * 1e6) };

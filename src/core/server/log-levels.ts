@@ -13,8 +13,8 @@ const DEBUG = 4;
 
 const ROOT = "root";
 /**
- * Source of a log level in a DescribeConfigs response (DYNAMIC_BROKER_LOGGER_CONFIG). Its type is
- * not reported.
+ * Config source of a log level in a DescribeConfigs response (DYNAMIC_BROKER_LOGGER_CONFIG). No
+ * config type is reported.
  */
 const CONFIG_SOURCE = 6;
 const UNKNOWN_TYPE = 0;
@@ -35,8 +35,8 @@ interface Level {
 }
 
 /**
- * Log levels of this node, which can be changed while it runs: `root`, and one for each component
- * (the field `component` of a log line). The underlying logger must log all levels.
+ * Log levels of this node, which can be changed at runtime. There is a `root` level and one level
+ * per component (the `component` field of a log line). The underlying logger must log all levels.
  */
 export class LogLevels {
   private readonly root: Level;
@@ -47,14 +47,14 @@ export class LogLevels {
     this.byName = new Map([[ROOT, this.root]]);
   }
 
-  /** Returns the ports with a logger that respects the levels. */
+  /** Returns `ports` with a logger that filters by these levels. */
   wrapPorts(ports: Ports): Ports {
     const { clock, timers, loop, disk, network, random, compression, digest, patterns, secrets, worker } = ports;
     const logger = this.wrap(ports.logger);
     return { clock, timers, loop, disk, network, random, compression, digest, patterns, secrets, logger, worker };
   }
 
-  /** Returns a logger that respects the levels. Its children respect them too. */
+  /** Wraps `logger` so that it and its child loggers filter by these levels. */
   wrap(logger: Logger): Logger {
     return new LeveledLogger(this, logger, this.root);
   }

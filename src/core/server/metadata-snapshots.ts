@@ -5,8 +5,8 @@ import type { Ports } from "../ports/index.js";
 import type { RaftNode } from "../raft/raft-node.js";
 
 /**
- * Decides when to write a snapshot of the metadata, based on time and on the size of the log since
- * the last snapshot (Kafka: SnapshotGenerator).
+ * Decides when to write a metadata snapshot, based on the time elapsed and the bytes appended since
+ * the last one (Kafka: SnapshotGenerator).
  */
 export class MetadataSnapshots {
   private readonly ports: Ports;
@@ -25,7 +25,7 @@ export class MetadataSnapshots {
     this.lastOffset = -1;
   }
 
-  /** Called when a snapshot from another node was loaded. */
+  /** Called after a snapshot from another node has been loaded. */
   onLoaded(): void {
     this.lastMs = this.ports.clock.monotonicMs();
     this.lastOffset = this.loader.image.offset;

@@ -10,7 +10,7 @@ import {
 
 const NONE: ReadonlyMap<string, string> = new Map();
 
-/** Returns the storage settings of a node's configuration. */
+/** Extracts the storage settings from a node's configuration. */
 export function storageConfig(config: NodeConfig, clusterId: string | null): StorageConfig {
   return {
     ...DEFAULT_STORAGE_CONFIG,
@@ -27,7 +27,7 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
 }
 
 /**
- * Returns the delay of the first retention check. By default, the delay is at most the interval
+ * Returns the delay before the first retention check. By default, the delay is at most the interval
  * between checks.
  */
 function firstRetentionCheckMs(config: NodeConfig): number {
@@ -63,7 +63,7 @@ function cordonedDirectories(names: readonly string[], config: NodeConfig): read
 }
 
 /**
- * Returns the config of the metadata log. It has no retention, because only raft decides what to
+ * Returns the config of the metadata log. Retention is disabled, because only Raft decides what to
  * delete.
  */
 export function metadataLogConfig(config: NodeConfig): LogConfig {

@@ -56,12 +56,12 @@ export interface NodeOptions {
   /** Version of this software, which is recorded in the directories. */
   readonly release: string;
   readonly events: EventFeed;
-  /** Key and trust stores of the listeners with TLS. */
+  /** Key and trust stores of the TLS listeners. */
   readonly tlsStores?: TlsStores;
-  /** Interceptor that receives client requests before their handlers. Only used in tests. */
+  /** Interceptor that sees client requests before they reach their handlers. Used only in tests. */
   readonly interceptor?: RequestInterceptor;
   /**
-   * Level of `root` until IncrementalAlterConfigs changes it. Defaults to the level of the ports'
+   * Root log level until IncrementalAlterConfigs changes it. Defaults to the level of the ports'
    * logger.
    */
   readonly logLevel?: LogLevelName;
@@ -73,16 +73,15 @@ export interface NodeOptions {
    */
   readonly onReady?: () => void;
   /**
-   * Called last, when the node has stopped. `clean` is true if `shutdown()` completed and all data
-   * was written. Otherwise `reason` explains the failure to the user.
+   * Called once the node has stopped, after all other callbacks. `clean` is true if `shutdown()`
+   * completed and all data was written. Otherwise `reason` explains the failure to the user.
    */
   readonly onStopped: (reason: string, clean: boolean) => void;
 }
 
 /**
- * State of a node: `starting` (joins the quorum, registers), `recovering` (loads its logs),
- * `fenced` (registered, but the controller does not let it serve), `running`, `stopping`,
- * `stopped`.
+ * State of a node: `starting` (joining the quorum and registering), `recovering` (loading its
+ * logs), `fenced` (registered, but not yet allowed to serve), `running`, `stopping` or `stopped`.
  */
 export type NodeState = "starting" | "recovering" | "fenced" | "running" | "stopping" | "stopped";
 
@@ -94,8 +93,8 @@ export interface NodeStatus {
   /** Whether the node is running and is not about to stop because of an error. */
   readonly live: boolean;
   /**
-   * Whether a broker is registered, unfenced and caught up, or a controller-only node knows the
-   * quorum's leader.
+   * Whether the node is ready. A broker must be registered, unfenced and caught up. A
+   * controller-only node must know the quorum leader.
    */
   readonly ready: boolean;
   /** Epoch of the broker's registration; −1 if it is not registered. */
@@ -150,7 +149,7 @@ export class HoldfastNode
   private readonly listeners: NodeListeners;
   private parts: NodeParts | null;
   private phase: Phase;
-  /** Reason why the node must stop at the end of this turn; null if there is no failure. */
+  /** Reason for stopping the node at the end of this turn; null if there is no failure. */
   private failure: string | null;
   private hasNotifiedReady: boolean;
 
@@ -170,8 +169,9 @@ export class HoldfastNode
   }
 
   /**
-   * Opens the directories, and starts listening and joining the cluster. The callbacks in the
-   * options report progress. On failure, closes everything that it opened and throws StorageError.
+   * Opens the directories, starts listening and begins to join the cluster. Reports progress
+   * through the callbacks in the options. On failure, closes everything opened so far and throws
+   * StorageError.
    */
   start(): void {
     assert(this.phase === "new", "a node can be started only once");
@@ -211,10 +211,10 @@ export class HoldfastNode
   }
 
   /**
-   * Runs the checks that are due by the wall clock without waiting for their next regular run:
-   * aborts transactions that timed out, deletes expired offsets, unused transactional ids and old
-   * records, and compacts logs. Returns a description of unfinished work, or null. Call this method
-   * again until it returns null.
+   * Runs the wall-clock checks now instead of at their next scheduled time. The checks abort
+   * timed-out transactions, compact logs, and delete expired offsets, unused transactional ids and
+   * old records. Returns a description of unfinished work, or null. Call this method repeatedly
+   * until it returns null.
    */
   runDueChecks(): string | null {
     return this.parts?.broker?.runDueChecks() ?? null;
@@ -249,7 +249,7 @@ export class HoldfastNode
     return this.parts?.logs.context.flushAfterWrite ?? null;
   }
 
-  /** The latest metadata image; null before the first one was published. */
+  /** The latest metadata image; null until the first image is published. */
   get image(): MetadataImage | null {
     return this.loader.image.offset < 0 ? null : this.loader.image;
   }
@@ -258,7 +258,7 @@ export class HoldfastNode
     return this.parts?.raft ?? null;
   }
 
-  /** The broker's replicas; null before `start()`, and if the node is only a controller. */
+  /** The broker's replicas; null before `start()` or on a controller-only node. */
   get replicas(): ReplicaManager | null {
     return this.parts?.broker?.replicas ?? null;
   }
@@ -268,17 +268,17 @@ export class HoldfastNode
     return this.parts?.logs ?? null;
   }
 
-  /** Counters of requests and connections; null before `start()`. */
+  /** Request and connection counters; null before `start()`. */
   get serverMetrics(): ServerMetrics | null {
     return this.parts?.front.metrics ?? null;
   }
 
-  /** The group coordinator; null before `start()`, and if the node is only a controller. */
+  /** The group coordinator; null before `start()` or on a controller-only node. */
   get groups(): GroupCoordinator | null {
     return this.parts?.broker?.groups ?? null;
   }
 
-  /** This node's controller; null before `start()`, and if the node is only a broker. */
+  /** This node's controller; null before `start()` or on a broker-only node. */
   get controller(): Controller | null {
     return this.parts?.controllerService?.controller ?? null;
   }
@@ -390,8 +390,8 @@ export class HoldfastNode
       channel,
       services: new FrontServices(ports, config, channel, this.loggers, producerIds),
     };
-    // This publisher comes after the broker, because requests that wait for a topic continue once
-    // this broker serves the topic.
+    // This publisher is added after the broker, because requests waiting for a topic must not
+    // resume until this broker serves the topic.
     loader.addPublisher(scope.services.topicCreation);
     const front = new ServerFront(ports, config, scope, HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;
@@ -399,8 +399,8 @@ export class HoldfastNode
   }
 
   /**
-   * Returns the first records of the metadata log, from the directory's bootstrap file. If the file
-   * is missing, returns the defaults, and writes them to the file if `isNew` is true.
+   * Returns the initial records of the metadata log from the directory's bootstrap file. If the
+   * file is missing, returns the defaults, and writes them to the file if `isNew` is true.
    */
   private loadBootstrap(isNew: boolean): readonly MetadataRecord[] {
     const { ports, config } = this;
@@ -419,7 +419,7 @@ export class HoldfastNode
     return defaults;
   }
 
-  // Callbacks from raft.
+  // Callbacks from Raft.
 
   onCommit(batch: CommittedRecords): void {
     this.ports.loop.beginWork("", "metadata delta", null);
@@ -522,7 +522,7 @@ export class HoldfastNode
     this.fail(reason);
   }
 
-  /** Continues the shutdown when the other brokers no longer depend on this broker. */
+  /** Continues the shutdown once the other brokers no longer depend on this broker. */
   onLeft(): void {
     const { parts } = this;
     if (this.phase !== "leaving" || parts === null || this.failure !== null) return;
@@ -592,8 +592,8 @@ function pathsOf(directories: readonly LogDirectoryInfo[]): string[] {
 }
 
 /**
- * Turns errors that a user can act on into StorageErrors. Returns other errors unchanged, because
- * they are bugs.
+ * Converts an error that the user can act on into a StorageError. Returns any other error
+ * unchanged, because it indicates a bug.
  */
 function asStorageError(error: unknown, path: string): unknown {
   if (error instanceof DiskError) {

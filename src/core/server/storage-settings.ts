@@ -9,8 +9,8 @@ import { dynamicStorageConfig } from "./node-storage.js";
 const CLUSTER = configKey(ConfigResource.broker, "");
 
 /**
- * Applies changed broker configs to the node's logs while the node is running. Topic configs reach
- * each log separately.
+ * Applies broker config changes to the node's logs at runtime. Topic configs are applied
+ * separately, to each log.
  */
 export class StorageSettings implements MetadataPublisher {
   private readonly config: NodeConfig;

@@ -28,8 +28,8 @@ export interface StoredMetadata {
 
 /**
  * Reads the metadata log in `directory`, up to its end or the first incomplete or damaged batch.
- * Includes records that may not be committed yet, because the node with the latest log would be
- * elected leader and commit them. Returns null if there is no metadata.
+ * Includes records that may not be committed yet, because the node with the most up-to-date log
+ * would be elected leader and commit them. Returns null if there is no metadata.
  */
 export function readStoredMetadata(ports: Ports, directory: string): StoredMetadata | null {
   const path = `${directory}/${partitionDirectoryName(METADATA_TOPIC, 0)}`;

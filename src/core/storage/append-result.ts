@@ -2,13 +2,13 @@ import type { RecordError } from "../protocol/records/validate.js";
 
 /** The result of an append. Each log reuses one object, so copy any fields that you need later. */
 export class AppendResult {
-  /** Error code of the append. Unless the code is 0, nothing was appended. */
+  /** Error code of the append. If it is not 0, nothing was appended. */
   error: number;
   message: string | null;
   recordErrors: readonly RecordError[];
   firstOffset: number;
   lastOffset: number;
-  /** Append time of the broker in ms; −1 with CreateTime. */
+  /** Time at which the broker appended the records, in ms; −1 if the topic uses CreateTime. */
   logAppendTime: number;
   logStartOffset: number;
   /**

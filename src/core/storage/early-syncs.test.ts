@@ -12,13 +12,13 @@ function append(log: Log, ports: TestPorts): void {
   ports.loop.endTurn();
 }
 
-/** Advances the time by `ms`, then completes all pending disk operations. */
+/** Advances the clock by `ms`, then completes all pending disk operations. */
 function wait(ports: TestPorts, ms: number): void {
   ports.clock.moveTo(ports.clock.monotonic + ms);
   ports.settle();
 }
 
-test("if no acknowledgement waits for a sync, the log is synced once it has `backgroundFlushBytes` of unsynced data", () => {
+test("a log is synced in the background once it has `backgroundFlushBytes` of unsynced data", () => {
   const { log, ports } = openLog({}, { backgroundFlushBytes: 1000 });
   append(log, ports);
   ports.settle();
@@ -28,10 +28,10 @@ test("if no acknowledgement waits for a sync, the log is synced once it has `bac
   assert.deepEqual([log.logEndOffset, log.flushedOffset], [2, 2]);
 });
 
-test("after a slow sync, the next background sync is delayed by four times its duration", () => {
+test("after a slow sync, the next background sync waits four times as long as the slow sync took", () => {
   const { log, ports } = openLog({}, { backgroundFlushBytes: 1000 });
   /**
-   * Appends batches and runs the disk until they are written. A sync that follows stays pending.
+   * Appends batches and runs the disk until they are written. Any subsequent sync stays pending.
    */
   const grow = (): void => {
     for (let i = 0; i < 2; i++) append(log, ports);

@@ -27,8 +27,9 @@ export class EarlySyncs {
   }
 
   /**
-   * Returns whether the log should be synced now. If so, call `onFlushed` after the sync. Only one
-   * background sync runs at a time, because the file system writes the data of all logs.
+   * Returns whether the log should be synced now. If so, the caller must call `onFlushed` after the
+   * sync. Only one background sync runs at a time, because each sync makes the file system write
+   * the data of all logs.
    */
   begin(log: Log): boolean {
     if (this.log !== null && !this.log.syncer.isIdle) return false;

@@ -7,7 +7,10 @@ export const INDEX_SUFFIX = ".index";
 export const TIME_INDEX_SUFFIX = ".timeindex";
 export const TRANSACTION_INDEX_SUFFIX = ".txnindex";
 export const SNAPSHOT_SUFFIX = ".snapshot";
-/** Suffix of Holdfast's own file next to a `.snapshot`. See `encodeProducerWindows`. */
+/**
+ * Suffix of the Holdfast-specific file that accompanies a `.snapshot` file. See
+ * `encodeProducerWindows`.
+ */
 export const WINDOWS_SUFFIX = ".producers";
 export const DELETED_FILE_SUFFIX = ".deleted";
 export const CLEANED_FILE_SUFFIX = ".cleaned";
@@ -16,13 +19,13 @@ export const TEMPORARY_SUFFIX = ".tmp";
 export const LEADER_EPOCH_CHECKPOINT = "leader-epoch-checkpoint";
 export const PARTITION_METADATA = "partition.metadata";
 /**
- * Holdfast's own file in the directory of a damaged log. It contains `<offset> <end>` of the
- * damage, so that the next start marks the log as damaged again.
+ * Holdfast-specific file in the directory of a damaged log. It records the damaged range as
+ * `<offset> <end>`, so that the log is still marked as damaged after a restart.
  */
 export const DAMAGE_FILE = "holdfast.damage";
 /**
- * Holdfast's own file, which exists while a log is being truncated, so that the next start detects
- * an interrupted truncation.
+ * Holdfast-specific file that exists while a log is being truncated, so that an interrupted
+ * truncation is detected at the next startup.
  */
 export const TRUNCATION_FILE = "holdfast.truncation";
 export const METADATA_TOPIC = "__cluster_metadata";
@@ -33,7 +36,8 @@ export function offsetName(offset: number): string {
 }
 
 /**
- * Returns the offset at the start of a file name, or −1 if it is not a log file with this suffix.
+ * Returns the offset at the start of `name`, or −1 if `name` is not a log file name ending in
+ * `suffix`.
  */
 export function offsetOfName(name: string, suffix: string): number {
   if (!name.endsWith(suffix) || name.length !== 20 + suffix.length) return -1;
@@ -50,7 +54,10 @@ export function partitionDirectoryName(topic: string, partition: number): string
   return `${topic}-${partition}`;
 }
 
-/** Returns the partition of a directory name, or null if it is not the directory of a partition. */
+/**
+ * Parses a directory name into a topic and partition. Returns null if the name is not that of a
+ * partition directory.
+ */
 export function partitionOfDirectoryName(name: string): { topic: string; partition: number } | null {
   const dash = name.lastIndexOf("-");
   if (dash <= 0 || dash === name.length - 1) return null;
@@ -64,7 +71,10 @@ export function partitionOfDirectoryName(name: string): { topic: string; partiti
 
 const MAX_DIRECTORY_NAME = 255;
 
-/** Returns a unique name `<topic>-<n>.<32 hex>-delete` or `-stray` with at most 255 characters. */
+/**
+ * Returns a unique name of the form `<topic>-<n>.<32 hex>-delete` (or `-stray`), at most 255
+ * characters long.
+ */
 export function setAsideName(topic: string, partition: number, random: Random, ending: "delete" | "stray"): string {
   const bytes = new Uint8Array(16);
   random.fill(bytes);

@@ -6,7 +6,7 @@ import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../por
  */
 const MAX_CONCURRENT_SYNCS = 64;
 
-/** A file that opens when it is used, and may be closed while idle. */
+/** A file that is opened on demand and may be closed while idle. */
 export class PooledFile {
   path: string;
   file: DiskFile | null;
@@ -60,7 +60,9 @@ class FileSync implements DiskCompletion {
     this.pooled.open(false).sync(this);
   }
 
-  /** Starts a sync that had to wait for other syncs. Returns false if the file cannot be opened. */
+  /**
+   * Starts a sync that was queued behind other syncs. Returns false if the file cannot be opened.
+   */
   startLater(): boolean {
     try {
       this.start();
@@ -79,8 +81,8 @@ class FileSync implements DiskCompletion {
 }
 
 /**
- * Limits the number of open files. If more files are open than `max` or the disk's limit allows,
- * closes the least recently used ones.
+ * Limits the number of open files by closing the least recently used ones. The limit is the lower
+ * of `max` and the disk's own limit.
  */
 export class FilePool {
   readonly disk: Disk;

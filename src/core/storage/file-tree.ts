@@ -5,7 +5,7 @@ export interface FileNode {
   readonly isDirectory: false;
 }
 
-/** The entries of a directory. `D` is the class itself, or the subclass that a disk uses. */
+/** The entries of a directory. `D` is this class, or the subclass that a particular disk uses. */
 export class FileDirectory<F extends FileNode, D extends FileDirectory<F, D>> {
   readonly isDirectory = true;
   live: Map<string, F | D>;
@@ -31,8 +31,8 @@ export class FileDirectory<F extends FileNode, D extends FileDirectory<F, D>> {
 }
 
 /**
- * The directories, files and locks of an in-memory disk. Every change is immediate, and errors are
- * DiskErrors.
+ * The directories, files and locks of an in-memory disk. Changes take effect immediately, and
+ * failures are thrown as DiskErrors.
  */
 export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = null> {
   root: D;

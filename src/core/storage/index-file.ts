@@ -2,10 +2,10 @@ import { assert } from "../base/assert.js";
 import type { Disk, DiskFile } from "../ports/index.js";
 
 /**
- * An index file next to a segment, with entries of a fixed size. In memory, the entries have the
- * same format as in the file. They are read when they are first used, and can be released again.
- * Changes reach the file on `save`, which the log calls every few seconds, at each roll and on
- * close. Recovery rebuilds entries that were not saved.
+ * A segment's index file, with fixed-size entries. The entries have the same format in memory as in
+ * the file. They are loaded on first use, and their memory can be released later. Changes are
+ * written by `save`, which the log calls every few seconds, at each roll and on close. Recovery
+ * rebuilds entries that were not saved.
  */
 export class IndexFile {
   path: string;
@@ -35,7 +35,7 @@ export class IndexFile {
     this.fileExists = false;
   }
 
-  /** Opens an existing file without reading it. Returns false if there is none. */
+  /** Opens an existing file without reading it. Returns false if the file does not exist. */
   attach(): boolean {
     if (!this.disk.exists(this.path)) return false;
     const file = this.disk.open(this.path, false);
@@ -50,7 +50,7 @@ export class IndexFile {
   }
 
   /**
-   * Returns the entries as bytes, and reads the file if needed. Only the first `count` entries are
+   * Returns the entries as bytes, reading the file if needed. Only the first `count` entries are
    * valid.
    */
   load(): Uint8Array {

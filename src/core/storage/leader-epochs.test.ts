@@ -42,7 +42,7 @@ test("an epoch without records is replaced by the next epoch", () => {
   ]);
 });
 
-test("a truncation removes epochs from either end", () => {
+test("epochs can be truncated from the start or from the end", () => {
   const list = epochsFrom([1, 0], [2, 10], [3, 20]);
   list.truncateFromEnd(20);
   assert.deepEqual(toPairs(list), [

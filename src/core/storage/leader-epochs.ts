@@ -13,10 +13,10 @@ export interface EpochEndOffset {
 
 /**
  * The leader epochs of a log with their start offsets (KIP-101, KIP-279; Kafka's
- * LeaderEpochFileCache). Both epochs and offsets increase strictly.
+ * LeaderEpochFileCache). Both epochs and offsets are strictly increasing.
  */
 export class LeaderEpochs {
-  /** Whether some changes have not been written to the checkpoint file. */
+  /** Whether there are changes that have not been written to the checkpoint file. */
   dirty: boolean;
   /** Number of changes so far. */
   version: number;
@@ -57,8 +57,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Adds an epoch with its start offset. If `epoch` is already the latest, it keeps its start
-   * offset. Existing entries that contradict the new entry are removed.
+   * Adds an epoch with its start offset. If `epoch` is already the latest epoch, its start offset
+   * is left unchanged. Existing entries that conflict with the new entry are removed.
    */
   assign(epoch: number, startOffset: number): void {
     assert(epoch >= 0 && startOffset >= 0, "an epoch and its start offset must not be negative");

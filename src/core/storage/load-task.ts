@@ -86,7 +86,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       }
     }
     // Sync the directory before anything is written. The clean shutdown marker is removed here, and
-    // if it reappeared after a power failure, the next start would trust the new data without
+    // if it reappeared after a power failure, the next startup would trust the new data without
     // checking it. If an old checkpoint file reappeared, it could contain offsets that no longer
     // exist.
     directory.unsyncedDirectories.push(directory.path);
@@ -112,8 +112,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   /**
-   * Continues loading the current log, or starts the next one. Returns false when all logs are
-   * loaded.
+   * Continues loading the current log, or starts loading the next one. Returns false once all logs
+   * are loaded.
    */
   private step(): boolean {
     const current = this.current;

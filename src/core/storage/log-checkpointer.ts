@@ -65,8 +65,8 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Lowers the offsets in the checkpoint files after a log was truncated below them, then calls
-   * `done`. If the process restarted with the old files, the truncated records would look like lost
+   * Lowers the checkpointed offsets of a log that was truncated below them, then calls `done`. If
+   * the process restarted with the old checkpoint files, the truncated records would look like lost
    * data.
    */
   onTruncated(log: Log, done: () => void): void {
@@ -74,9 +74,9 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Removes the offsets of a deleted log from the checkpoint files after a new log with the same
-   * name was created, then calls `done`. If the process restarted with the old files, the new log
-   * would get the deleted log's offsets.
+   * Removes a deleted log's offsets from the checkpoint files, then calls `done`. Called when a new
+   * log with the same name is created, because that log would otherwise inherit the offsets after a
+   * restart.
    */
   onReplaced(log: Log, done: () => void): void {
     this.queueLowering({ log, done, isNew: true });
@@ -97,8 +97,8 @@ export class LogCheckpointer implements TimerTask {
   }
 
   /**
-   * Runs the periodic checkpoint immediately. The recovery points and written points cover the logs
-   * saved here only after a later call.
+   * Runs the periodic checkpoint immediately. The data saved by this call is not reflected in the
+   * recovery points and written points until a later call.
    */
   checkpointNow(): void {
     this.savePoints(this.ports.clock.monotonicMs());
@@ -182,7 +182,7 @@ export class LogCheckpointer implements TimerTask {
     );
   }
 
-  /** Returns the lines of a checkpoint file. Logs with offset 0 have no line. */
+  /** Returns the lines of a checkpoint file. Logs whose offset is 0 are omitted. */
   private checkpointLines(directory: LogDirectory, offsetOf: (log: Log) => number): string[] {
     const lines: string[] = [];
     for (const log of this.logs.logsIn(directory)) {

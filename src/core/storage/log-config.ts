@@ -23,7 +23,7 @@ export interface LogConfig {
   readonly flushMs: number;
   /** Value of `max.message.bytes`, which applies to a whole batch including its header. */
   readonly maxMessageBytes: number;
-  /** Whether `cleanup.policy` includes `compact` and `delete`, respectively. */
+  /** Whether `cleanup.policy` includes `compact`, and whether it includes `delete`. */
   readonly compact: boolean;
   readonly delete: boolean;
   /** Value of `compression.type`. A `compressionLevel` of null means the codec's default. */
@@ -82,8 +82,8 @@ export interface CleanerConfig {
   /** Value of `log.cleaner.io.max.bytes.per.second`, which covers both reads and writes. */
   readonly bytesPerSecond: number;
   /**
-   * `log.cleaner.io.buffer.size`: number of bytes to read in one turn, and roughly the number to
-   * process.
+   * `log.cleaner.io.buffer.size`: number of bytes read, and roughly the number processed, in one
+   * turn.
    */
   readonly bufferBytes: number;
   /** `log.cleaner.dedupe.buffer.size`: memory for the keys of one cleaning. */
@@ -113,7 +113,7 @@ export interface StorageConfig {
   readonly highWatermarkCheckpointMs: number;
   /**
    * Interval at which recovery points are saved, in ms. After a restart, the data below a recovery
-   * point need not be checked.
+   * point does not need to be checked.
    */
   readonly recoveryPointCheckpointMs: number;
   /**
@@ -125,13 +125,13 @@ export interface StorageConfig {
   readonly backgroundFlushBytes: number;
   /** Value of `log.retention.check.interval.ms`. */
   readonly retentionCheckMs: number;
-  /** `log.initial.task.delay.ms`: delay of the first retention check after a start. */
+  /** `log.initial.task.delay.ms`: delay between startup and the first retention check. */
   readonly firstRetentionCheckMs: number;
   /** Settings for cleaning the logs of compacted topics. */
   readonly cleaner: CleanerConfig;
   /** Value of `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: number;
-  /** `cordoned.log.dirs`: directories that get new logs only if there is no other directory. */
+  /** `cordoned.log.dirs`: directories that get new logs only if no other directory is available. */
   readonly cordonedDirectories: readonly string[];
   /** Value of `holdfast.decompressed.batch.max.bytes`. */
   readonly decompressedBatchBytes: number;

@@ -25,8 +25,8 @@ export class LogContext {
   /** Queue for jobs that process large batches in a worker thread. */
   readonly jobs: JobQueue;
   /**
-   * Buffer for reading logs at startup and during truncations. Its content is valid only until the
-   * calling function returns.
+   * Buffer for reading logs at startup and during truncations. Its contents are valid only until
+   * the calling function returns.
    */
   scanBuffer: Uint8Array;
   /** Initial `flushAfterWrite` of new logs. `LogManager.setFlushAfterWrite` changes it. */
@@ -35,11 +35,14 @@ export class LogContext {
   logsBeingCreated: number;
   /** Feed for events about validated client batches and compactions; null if there is none. */
   events: EventFeed | null;
-  /** Called first when a log fails, so that the other logs in its directory fail too. */
+  /**
+   * Called before any other callback when a log fails, so that the other logs in its directory fail
+   * too.
+   */
   onLogFailed: ((log: Log, error: DiskError, duringSync: boolean) => void) | null;
   /**
-   * Called when a log was truncated below an offset in a checkpoint file. Calls `done` when the
-   * checkpoint files no longer contain such an offset.
+   * Called after a log is truncated below a checkpointed offset. Calls `done` once the checkpoint
+   * files no longer contain such an offset.
    */
   onTruncated: ((log: Log, done: () => void) => void) | null;
 
@@ -62,7 +65,7 @@ export class LogContext {
   }
 }
 
-/** The identity of a partition's log, and its location. */
+/** The identity and location of a partition's log. */
 export interface LogIdentity {
   readonly topic: string;
   readonly partition: number;

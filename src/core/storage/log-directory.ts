@@ -27,16 +27,15 @@ const START_OFFSETS = "log-start-offset-checkpoint";
 const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
 const HIGH_WATERMARKS = "replication-offset-checkpoint";
 /**
- * Holdfast's own checkpoint file for data that was written, but may not have been synced. It
- * contains the end offset of this data for each log, and the id of the operating system boot during
- * which it was written.
+ * Holdfast-specific checkpoint file for data that was written but not necessarily synced. It
+ * contains each log's written point and the boot id of the operating system at the time of writing.
  */
 const WRITTEN_POINTS = "holdfast.written-offset-checkpoint";
 const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
 const BROKER_EPOCH = "holdfast.broker-epoch";
 /**
- * Holdfast's own marker file, which exists as long as every sync has succeeded. If it is missing
- * after an unclean stop, a sync has failed, and the operating system may have dropped data that it
+ * Holdfast-specific marker file that exists as long as every sync has succeeded. If it is missing
+ * after an unclean shutdown, a sync failed, and the operating system may have dropped data that it
  * had reported as written.
  */
 const SYNC_MARKER_FILE = "holdfast.syncs-hold";
@@ -49,10 +48,10 @@ export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, 
 }
 
 /**
- * Prepares a copied directory for its first start. The broker epoch and written offsets are stored
- * with the id of an operating system boot, and are valid only during that boot. The copy contains
- * everything that was written, so these values remain valid, and this function stamps them with the
- * id of the current boot. Throws DiskError.
+ * Prepares a copied directory for its first startup. The broker epoch and written offsets are
+ * stored with the operating system's boot id, and are valid only during that boot. The copy
+ * contains everything that was written, so these values remain valid, and this function stamps them
+ * with the current boot id. Throws DiskError.
  */
 export function adoptCopy(disk: Disk, path: string): void {
   const bootId = disk.bootId();
@@ -88,22 +87,22 @@ export class LogDirectory {
    */
   writtenPoints: OffsetCheckpoint;
   /**
-   * Partitions that may still be in the checkpoint files although their log was deleted. A new log
+   * Partitions whose logs were deleted but that may still appear in the checkpoint files. A new log
    * with the same name must not inherit their offsets.
    */
   readonly staleCheckpoints: Set<string>;
   isClean: boolean;
   /**
-   * Whether a sync failed in the last run, or may have failed. The operating system may then treat
-   * pages as written although they are not on disk, so data above the recovery points must be
-   * checked and written again.
+   * Whether a sync may have failed in the previous run. If so, the operating system may treat pages
+   * as written although they are not on disk, so data above the recovery points must be checked and
+   * written again.
    */
   mustRewrite: boolean;
   /** Directories whose new entries are not durable yet. */
   unsyncedDirectories: string[];
-  /** Broker epoch of the last run if none of its writes can have been lost; −1 otherwise. */
+  /** Broker epoch of the previous run if none of its writes could have been lost; −1 otherwise. */
   previousBrokerEpoch: number;
-  /** Whether everything from the last run was synced. */
+  /** Whether everything from the previous run was synced. */
   private isSynced: boolean;
   readonly recoveryPointFile: CheckpointWriter;
   readonly startOffsetFile: CheckpointWriter;
@@ -273,7 +272,7 @@ export class LogDirectory {
   }
 
   /**
-   * Stores the broker epoch of the last run again before anything is written. If this run ends
+   * Saves the previous run's broker epoch again before anything else is written. If this run ends
    * before the broker registers, the next run can still report that epoch, provided that this run
    * did not lose data either.
    */
@@ -285,7 +284,7 @@ export class LogDirectory {
     if (readText(disk, path) !== text) disk.writeFileAtomicallySync(path, asciiBytes(text));
   }
 
-  /** Removes the clean shutdown marker, which is valid for only one start. */
+  /** Removes the clean shutdown marker, which is valid for only one startup. */
   removeCleanMarker(): void {
     this.ports.disk.remove(`${this.path}/${CLEAN_SHUTDOWN}`);
   }
@@ -298,9 +297,9 @@ export class LogDirectory {
   }
 
   /**
-   * Stores the epoch after a registration. After an unclean stop, the next run can still report it
-   * if no write can have been lost: the operating system has not restarted, or every write was
-   * synced.
+   * Saves the broker epoch after a registration. After an unclean shutdown, the next run can still
+   * report the epoch if no write could have been lost, that is, if the operating system has not
+   * restarted or every write was synced.
    */
   writeBrokerEpoch(brokerEpoch: number, alwaysSyncs: boolean, completion: DiskCompletion): void {
     const text = epochText(brokerEpoch, this.ports.disk.bootId(), alwaysSyncs);
@@ -308,8 +307,8 @@ export class LogDirectory {
   }
 
   /**
-   * Creates the marker file `SYNC_MARKER_FILE`. If a sync failed in the last run, the caller must
-   * first rewrite all data that may have been lost. The marker need not be durable, because a power
+   * Creates `SYNC_MARKER_FILE`. If a sync failed in the previous run, the caller must first rewrite
+   * all data that may have been lost. The marker does not need to be durable, because a power
    * failure would also lose the affected pages.
    */
   createSyncMarker(): void {
@@ -347,7 +346,7 @@ function missingDirectories(disk: Disk, path: string): string[] {
 }
 
 /**
- * Replaces the content of a checkpoint file. If the content changes during a write, the latest
+ * Replaces the contents of a checkpoint file. If the contents change during a write, the latest
  * version is written next.
  */
 class CheckpointWriter implements DiskCompletion {

@@ -35,11 +35,14 @@ import type { Segment } from "./segment.js";
 export interface LoadOptions {
   /** Whether the last shutdown was clean. If so, the log is complete and its indexes are valid. */
   readonly clean: boolean;
-  /** Recovery point from the checkpoint file. All data below it was durable and must exist. */
+  /**
+   * Recovery point from the checkpoint file. All data below it was durable and must still exist.
+   */
   readonly recoveryPoint: number;
   /**
-   * Offset below which all data, indexes and a producer snapshot were written since the operating
-   * system started, so they must exist; −1 if unknown.
+   * Written point from the checkpoint file; −1 if unknown. The data, indexes and producer snapshot
+   * up to this offset were written during the current operating system boot, so they must still
+   * exist.
    */
   readonly writtenPoint: number;
   /** Log start offset from the checkpoint file; 0 if there is no entry. */
@@ -51,17 +54,17 @@ export interface LoadOptions {
   readonly mustRewrite: boolean;
 }
 
-/** Number of bytes to scan in one step, which takes a few milliseconds. */
+/** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;
 const REWRITE_BYTES = 1048576;
 const MAX_RELATIVE_OFFSET = 2147483647;
 
 /**
- * Loads a log from its directory. After a clean shutdown, it only reads the end of the last
+ * Loads a log from its directory. After a clean shutdown, the loader reads only the end of the last
  * segment. Otherwise it checks every batch above the recovery point, rebuilds the indexes and the
  * producer state, and truncates an incomplete tail. Damaged data that was durable is not truncated.
  * Instead, the log is marked as damaged. Call `step()` until it returns true. Throws DiskError.
- * Longer than 500 lines because all steps of a recovery share its position in the log.
+ * Longer than 500 lines because all recovery steps share the current position in the log.
  */
 export class LogLoader implements DiskCompletion {
   readonly log: Log;
@@ -72,7 +75,7 @@ export class LogLoader implements DiskCompletion {
    */
   private durableEnd: number;
   /**
-   * Offset of the damage that an earlier run recorded in `DAMAGE_FILE`: 0 if the file is
+   * Offset of the damage that an earlier run recorded in `DAMAGE_FILE`; 0 if the file is
    * unreadable, −1 if it does not exist.
    */
   private damagedFrom: number;
@@ -117,10 +120,7 @@ export class LogLoader implements DiskCompletion {
     this.needsSync = options.mustRewrite && !options.clean;
   }
 
-  /**
-   * Performs the next part of the work, for a few milliseconds. Returns true when the log is
-   * loaded.
-   */
+  /** Runs the next few milliseconds of loading. Returns true once the log is loaded. */
   step(): boolean {
     if (!this.isOpen) {
       this.open();
@@ -265,8 +265,8 @@ export class LogLoader implements DiskCompletion {
     }
     if (!this.isClean) log.snapshots.removeAbove(start);
     // A snapshot from the middle of a segment does not include earlier aborted transactions, and a
-    // power failure may have destroyed their index. In that case, the producer state is rebuilt
-    // from the start of the segment.
+    // power failure may have destroyed the transaction index. In that case, the producer state is
+    // rebuilt from the start of the segment.
     const isIndexed = this.isClean || this.isPartial;
     const snapshotMax = isIndexed ? start : Math.min(start, log.segmentList[this.recoverIndex].baseOffset);
     log.snapshots.load(log.producers, snapshotMax, log.logStartOffset);
@@ -291,8 +291,8 @@ export class LogLoader implements DiskCompletion {
   }
 
   /**
-   * Returns the end offset of a segment. Reads only the batches after the last index entry, without
-   * checking them.
+   * Returns the end offset of a segment. Reads only the batches after the last index entry, and
+   * does not validate them.
    */
   private segmentEndOffset(segment: Segment): number {
     const { offsetIndex } = segment;
@@ -419,8 +419,8 @@ export class LogLoader implements DiskCompletion {
   }
 
   /**
-   * Records that a truncation must be synced. If this run is killed before the sync, the marker
-   * file tells the next run to sync it.
+   * Writes a marker file to record that a truncation must be synced. If this run is killed before
+   * the sync, the next run finds the marker and performs the sync.
    */
   private recordTruncation(): void {
     this.needsSync = true;
@@ -433,7 +433,8 @@ export class LogLoader implements DiskCompletion {
     let position = 0;
     const { offsetIndex, timeIndex, transactionIndex } = segment;
     if (this.isPartial && this.index === this.recoverIndex && offsetIndex.count > 0) {
-      // Start early enough for the producer state, which needs every batch after its snapshot.
+      // Start early enough to rebuild the producer state, which requires every batch after its
+      // snapshot.
       const from = Math.min(this.isClean ? Number.MAX_SAFE_INTEGER : this.durableEnd, log.producers.endOffset);
       const entry = offsetIndex.floor(from - 1);
       if (entry >= 0 && offsetIndex.positionAt(entry) < segment.writtenBytes) {
@@ -607,7 +608,7 @@ export class LogLoader implements DiskCompletion {
 }
 
 /**
- * Loads a log synchronously. This is used for the metadata log, without which the node cannot
+ * Loads a log synchronously. Used for the metadata log, which the node needs before it can
  * continue. Throws DiskError.
  */
 export function loadLogNow(context: LogContext, identity: LogIdentity, config: LogConfig, options: LoadOptions): Log {

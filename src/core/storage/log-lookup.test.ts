@@ -24,8 +24,8 @@ class Lookup extends OffsetLookup {
 }
 
 /**
- * Returns a log of three batches, one second apart. The middle batch is large, and the worker
- * thread is stopped.
+ * Returns a log of three batches whose timestamps are one second apart. The middle batch is large,
+ * and the worker thread is paused.
  */
 function openLogWithHeldWorker() {
   const opened = openLog();
@@ -61,7 +61,7 @@ test("a worker thread searches large batches, and the main thread searches small
   assert.deepEqual(ports.worker.kinds, ["search batch"]);
 });
 
-test("a worker thread also searches small batches if there are many in one turn", () => {
+test("small batches also go to a worker thread if many are searched in one turn", () => {
   const { ports, log, finish } = openLogWithHeldWorker();
   ports.worker.loopLoad = 0.00005;
   const lookups = Array.from({ length: 20 }, () => new Lookup(BASE));
@@ -72,7 +72,7 @@ test("a worker thread also searches small batches if there are many in one turn"
   assert.ok(lookups.every(({ offset }) => offset === 0));
 });
 
-test("a search does not return a record that was truncated while the search was running", () => {
+test("a search does not return a record that is truncated while the search is running", () => {
   const { ports, log, finish } = openLogWithHeldWorker();
   const lookup = new Lookup(BASE + 500);
   log.offsetForTimestamp(lookup);
@@ -84,7 +84,7 @@ test("a search does not return a record that was truncated while the search was 
   assert.deepEqual([lookup.error, lookup.offset, lookup.foundTimestamp], [0, 1, BASE + 700]);
 });
 
-test("a search does not return records that were deleted while the search was running", () => {
+test("a search does not return records that are deleted while the search is running", () => {
   const { ports, log, finish } = openLogWithHeldWorker();
   const [inside, beyond] = [new Lookup(BASE + 500), new Lookup(BASE + 500)];
   log.offsetForTimestamp(inside);
@@ -99,7 +99,7 @@ test("a search does not return records that were deleted while the search was ru
   assert.deepEqual([beyond.isDone, beyond.offset], [true, LARGE + 1]);
 });
 
-test("a search ends with an error if its log is deleted or its job is lost, and silently if it is cancelled", () => {
+test("a search fails if its log is deleted or its job is lost, but ends silently if cancelled", () => {
   const { ports, manager, log, finish } = openLogWithHeldWorker();
   const [lost, cancelled, deleted] = [1, 2, 3].map(() => new Lookup(BASE + 500));
   for (const lookup of [lost, cancelled, deleted]) log.offsetForTimestamp(lookup);

@@ -155,11 +155,11 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     lookup.job = null;
     if (log.failure !== null) this.continueOrComplete(this.fail(ErrorCode.KAFKA_STORAGE_ERROR));
     else if (log.truncations !== this.truncations) {
-      // The found record may have been truncated, so start again.
+      // The matching record may have been truncated, so start again.
       if (this.restart(log, lookup)) lookup.onOffsetFound(lookup);
     } else if (result === null) this.continueOrComplete(this.fail(ErrorCode.REQUEST_TIMED_OUT));
     else if (result.offset >= 0 && result.offset < log.logStartOffset) {
-      // The found record was deleted in the meantime, so continue from the new log start offset.
+      // The matching record was deleted in the meantime, so continue from the new log start offset.
       this.startOffset = log.logStartOffset;
       this.continueOrComplete("next");
     } else {

@@ -33,7 +33,7 @@ function openingError(ports: TestPorts, config: Partial<StorageConfig> = {}, pat
 
 const OTHER_TOPIC_ID = "QZH3TQyVTOCWWpLhbxpxjQ";
 
-test("a data directory that this node cannot use is rejected with an error that names it", () => {
+test("an unusable data directory is rejected with an error that names the directory", () => {
   const cases: [StorageErrorCode, (ports: TestPorts) => StorageError][] = [
     ["FOREIGN_CLUSTER", (ports) => openingError(ports, { clusterId: "other" })],
     ["FOREIGN_NODE", (ports) => openingError(ports, { nodeId: 2 })],
@@ -86,7 +86,7 @@ test("a data directory that this node cannot use is rejected with an error that 
   }
 });
 
-test("a clean stop writes the same files as Kafka, and the next start reads them", () => {
+test("a clean shutdown writes the same files as Kafka, and the next startup reads them", () => {
   const opened = openLog();
   opened.log.startEpoch(0);
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
@@ -113,7 +113,7 @@ test("a clean stop writes the same files as Kafka, and the next start reads them
   assert.ok(!ports.disk.exists("/data/.kafka_cleanshutdown"));
 });
 
-test("the broker epoch survives an unclean stop only if no writes can have been lost", () => {
+test("the broker epoch survives an unclean shutdown only if no writes could have been lost", () => {
   for (const [flushAfterWrite, powerLost, expected] of [
     [false, false, 11],
     [false, true, -1],
@@ -126,7 +126,7 @@ test("the broker epoch survives an unclean stop only if no writes can have been 
   }
 });
 
-test("a broker that stopped before it registered keeps its previous epoch if no writes can have been lost", () => {
+test("a broker that stops before registering keeps its previous epoch if no writes could have been lost", () => {
   for (const [flushAfterWrite, ends, expected] of [
     [false, ["stop", "stop"], 11],
     [false, ["stop", "kill"], 11],
@@ -149,7 +149,7 @@ test("a broker that stopped before it registered keeps its previous epoch if no 
   }
 });
 
-test("a power failure discards the previous broker epoch unless every write was synced, even if the broker never registered", () => {
+test("the previous broker epoch is discarded if a run without fsync loses power before it registers", () => {
   const first = openLog({}, { flushAfterWrite: true });
   first.manager.recordBrokerEpoch(11);
   first.ports.settle();
@@ -264,7 +264,7 @@ test("a failed sync is never retried", () => {
   assert.ok(opened.manager.directories()[0].syncFailed);
 });
 
-test("only the first start after a failed sync rewrites the data", () => {
+test("data is rewritten only on the first startup after a failed sync", () => {
   const rewritten = (failsSync: boolean): string[][] => {
     const first = openLog({}, { flushAfterWrite: true });
     first.ports.settle();
@@ -291,7 +291,7 @@ test("only the first start after a failed sync rewrites the data", () => {
   assert.deepEqual(rewritten(false), [[], []]);
 });
 
-test("retention by time and by size removes whole segments below the high watermark", () => {
+test("time-based and size-based retention remove whole segments below the high watermark", () => {
   const config = { segmentBytes: 1000, retentionMs: 1000, fileDeleteDelayMs: 100 };
   const opened = openLog(config);
   const { ports, log, manager } = opened;
@@ -327,7 +327,7 @@ test("retention by time and by size removes whole segments below the high waterm
   assert.ok(again.log.sizeInBytes >= 2000 && again.log.sizeInBytes < 3000, `${again.log.sizeInBytes}`);
 });
 
-test("a reader at the end of removed segments gets the next record, even if only later records are in memory", () => {
+test("a read just past removed segments returns the next record, even if only later records are in memory", () => {
   const { ports, log, manager } = openLog({ segmentBytes: 1000, retentionMs: 1000 });
   const evictAll = () => {
     ports.settle();
@@ -348,7 +348,7 @@ test("a reader at the end of removed segments gets the next record, even if only
   assert.deepEqual(offsetsOf(readNow(ports, log, 3))[0], [3, 3]);
 });
 
-test("a new log does not get offsets from the checkpoints of a deleted log with the same name", () => {
+test("a new log does not inherit the checkpointed offsets of a deleted log with the same name", () => {
   for (const restarts of [false, true]) {
     let opened = openLog();
     for (let i = 0; i < 9; i++) appendTexts(opened.log, `old ${i}`);
@@ -371,7 +371,7 @@ test("a new log does not get offsets from the checkpoints of a deleted log with 
   }
 });
 
-test("a stray partition's directory is renamed and kept, and a deleted partition does not return after a crash", () => {
+test("a stray partition's directory is renamed and kept, while a deleted partition stays deleted after a crash", () => {
   const opened = openLog();
   appendTexts(opened.log, "a");
   opened.ports.settle();
@@ -497,7 +497,7 @@ test("the first retention check runs soon after startup", () => {
   assert.equal(log.logStartOffset, 40);
 });
 
-test("a cordoned directory gets new logs only if there is no other directory", () => {
+test("a cordoned directory gets new logs only if no other directory is available", () => {
   const ports = new TestPorts();
   const manager = openManager(ports, { cordonedDirectories: ["/a"] }, ["/a", "/b"]);
   const directories = () => [...manager.logs()].map((log) => log.parentDirectory);
@@ -515,7 +515,7 @@ test("a cordoned directory gets new logs only if there is no other directory", (
   );
 });
 
-test("if many logs are created at the same time, most directories are created only with the first record", () => {
+test("if many logs are created at once, most defer creating their directory until the first append", () => {
   const ports = new TestPorts();
   const manager = openManager(ports);
   for (let i = 0; i < 1000; i++) manager.create("many", TEST_TOPIC_ID, i, { config: DEFAULT_LOG_CONFIG });

@@ -30,13 +30,17 @@ export interface LogDirectoryInfo {
   readonly online: boolean;
   readonly error: DiskError | null;
   readonly syncFailed: boolean;
-  /** Whether the directory gets new logs only if there is no other directory. */
+  /**
+   * Whether the directory is cordoned, so that it gets new logs only if no other directory is
+   * available.
+   */
   readonly cordoned: boolean;
 }
 
 export interface CreateLogOptions {
   /**
-   * Id of the directory for the log. By default, it is the online directory with the fewest logs.
+   * Id of the directory to create the log in. Defaults to the online directory with the fewest
+   * logs.
    */
   readonly directoryId?: Uuid;
   readonly config: LogConfig;
@@ -52,8 +56,8 @@ export interface CloseCompletion {
 
 const EXPIRATION_CHECK_MS = 600000;
 /**
- * Maximum number of new logs whose directories are created immediately. The directories of further
- * logs are created on their first write.
+ * Maximum number of new logs whose directories are created immediately. Any further log creates its
+ * directory on its first write.
  */
 const MAX_EAGER_DIRECTORIES = 64;
 
@@ -155,9 +159,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   /**
-   * Broker epoch of the last run, which is sent as PreviousBrokerEpoch; −1 if unknown. The epoch is
-   * known only after a clean shutdown, or if no write can have been lost because the operating
-   * system has not restarted or every write was synced.
+   * Broker epoch of the previous run, which is sent as PreviousBrokerEpoch; −1 if unknown. The
+   * epoch is known only after a clean shutdown, or if no write could have been lost because the
+   * operating system has not restarted or every write was synced.
    */
   get previousBrokerEpoch(): number {
     const epochs = new Set(this.openDirectories.map((directory) => directory.previousBrokerEpoch));
@@ -165,8 +169,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   /**
-   * Broker epoch that the controller associates with the data in these directories: the epoch of
-   * this run or, until this run has registered, the epoch of the previous run.
+   * Broker epoch that the controller associates with the data in these directories. This is the
+   * previous run's epoch until the broker registers, and the current epoch afterwards.
    */
   private get knownBrokerEpoch(): number {
     return this.brokerEpoch >= 0 ? this.brokerEpoch : this.previousBrokerEpoch;
@@ -283,12 +287,12 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     return this.openDirectories;
   }
 
-  /** Returns the space on the file system of a directory, or null if it is unknown. */
+  /** Returns the disk space of the file system that holds `directory`, or null if it is unknown. */
   spaceOf(directory: string): DiskSpace | null {
     try {
       return this.ports.disk.space(directory);
     } catch (error) {
-      // The error need not be handled here, because the next write to the directory will also fail.
+      // The error can be ignored here, because the next write to the directory will also fail.
       if (!(error instanceof DiskError)) throw error;
       return null;
     }
@@ -300,9 +304,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   /**
-   * Creates an empty log. If only a few logs are created at the same time, the directory is created
-   * and synced immediately, so that the first records need not wait. With thousands of new logs,
-   * each directory is created with its first write. Throws DiskError.
+   * Creates an empty log. If only a few logs are being created, the directory is created and synced
+   * immediately, so that the first records do not have to wait. If thousands are, each directory is
+   * created on its log's first write. Throws DiskError.
    */
   create(topic: string, topicId: Uuid, partition: number, options: CreateLogOptions): Log {
     assert(this.log(topic, partition) === undefined, "a log must be created only once");
@@ -551,7 +555,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     directory.writeCleanMarker(brokerEpoch);
   }
 
-  /** Stops immediately, like a killed process, because the node must not write anything else. */
+  /** Stops immediately, like a killed process. Used when the node must not write anything more. */
   abandon(): void {
     this.stopMaintenance();
     for (const log of this.healthyLogs()) log.dispose("the broker stopped");

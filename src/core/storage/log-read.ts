@@ -33,8 +33,8 @@ export abstract class LogRead {
   /** Offset after the last returned batch, or `startOffset` if nothing was returned. */
   nextOffset: number;
   /**
-   * Base offset of the segment with the first returned batch, and the batch's position in it; −1 if
-   * nothing was returned.
+   * Base offset of the segment that holds the first returned batch, and the batch's position in
+   * that segment; −1 if nothing was returned.
    */
   segmentBaseOffset: number;
   position: number;
@@ -53,7 +53,7 @@ export abstract class LogRead {
     this.position = -1;
   }
 
-  /** Adds memory that holds some of the `chunks`. */
+  /** Takes ownership of a loan of memory that holds some of the `chunks`. */
   borrow(loan: Loan): void {
     if (this.loans.length === 0) this.loans = [loan];
     else this.loans.push(loan);
@@ -79,7 +79,7 @@ export abstract class OffsetLookup {
   /** Timestamp to find, in ms since 1970. Records with a later timestamp match too. */
   timestamp: number;
   error: number;
-  /** Offset of the found record; −1 if there is none. */
+  /** Offset of the matching record; −1 if there is none. */
   offset: number;
   foundTimestamp: number;
   leaderEpoch: number;
@@ -110,7 +110,9 @@ export abstract class OffsetLookup {
     this.job = null;
   }
 
-  /** Called once, in a later turn, if the log returned false and the search was not cancelled. */
+  /**
+   * Called once, in a later turn, if the lookup did not complete immediately and was not cancelled.
+   */
   abstract onOffsetFound(lookup: this): void;
 }
 

@@ -18,8 +18,8 @@ import type { ReadBuffer } from "./read-buffers.js";
 import type { Segment } from "./segment.js";
 
 /**
- * Number of additional bytes to read if the exact start is unknown, because an index entry may
- * point this far before the start.
+ * Number of extra bytes to read if the exact start position is unknown, because an index entry may
+ * point up to this far before it.
  */
 const SEEK_BYTES = 16384;
 const LARGEST_READ = 16777216;
@@ -213,7 +213,8 @@ class DiskReader implements DiskReadCompletion {
       return;
     }
     if (log.truncations !== this.truncations || this.segment.isRemoved) {
-      // The data may have been truncated or overwritten, so start again with the current log.
+      // The data may have been truncated or overwritten, so restart the read from the log's current
+      // state.
       this.releaseHeld();
       if (readLog(log, read)) read.onLogRead(read);
       return;
@@ -270,7 +271,7 @@ class DiskReader implements DiskReadCompletion {
   }
 
   /**
-   * Reads the segment from its start. Called if there is no batch where the index points, which
+   * Reads the segment from its start. Called if there is no batch at the indexed position, which
    * means that the index may be damaged.
    */
   private readFromSegmentStart(): boolean {
@@ -280,8 +281,8 @@ class DiskReader implements DiskReadCompletion {
   }
 
   /**
-   * Reads again from the start of the first batch, because the buffer contains only a part of it.
-   * Returns whether the read is complete without that batch.
+   * Reads again from the start of the first batch, because the buffer contains only part of that
+   * batch. Returns true if the read is complete without it.
    */
   private readWholeBatch(at: number, length: number): boolean {
     const { read, buffer } = this;

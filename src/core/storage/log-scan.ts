@@ -5,12 +5,14 @@ import type { Segment } from "./segment.js";
 const SCAN_BYTES = 1048576;
 
 /**
- * Reads the batches of a segment's file from a position, synchronously and in large pieces. Use it
- * only for startup, recovery and truncation. After `next()` has returned true, `bytes` contains the
- * whole batch at `at`.
+ * Reads the batches of a segment file from a given position, synchronously and in large pieces. Use
+ * this class only for startup, recovery and truncation. After `next()` returns true, `bytes`
+ * contains the whole batch at `at`.
  */
 export class SegmentScan {
-  /** Buffer with the current batch. It is shared, so the next call of `next()` overwrites it. */
+  /**
+   * Buffer that holds the current batch. It is shared, so the next call to `next()` overwrites it.
+   */
   bytes: Uint8Array;
   at: number;
   /** Position of the batch in the file, and the position after it. */
@@ -40,7 +42,7 @@ export class SegmentScan {
 
   /**
    * Moves to the next batch. Returns false at the end of the file, or if there is no valid batch
-   * (`flaw`).
+   * (see `flaw`).
    */
   next(): boolean {
     const position = this.nextPosition;

@@ -7,8 +7,8 @@ import type { Segment } from "./segment.js";
 
 /**
  * Syncs the writes of a log. Only one sync runs at a time, and it covers all waiting writes (group
- * commit). Before `flushedOffset` passes a rolled segment, its indexes and the producer snapshot
- * are synced too. For a new file, the directory is synced as well.
+ * commit). Before `flushedOffset` passes a rolled segment, that segment's indexes and the producer
+ * snapshot are synced too. For a new file, the directory is synced as well.
  */
 export class LogSyncer implements DiskCompletion {
   private readonly log: Log;
@@ -114,7 +114,7 @@ export class LogSyncer implements DiskCompletion {
   private stepsFor(segment: Segment, endOffset: number): SyncStep[] {
     const steps: SyncStep[] = [];
     if (segment.dirty) steps.push({ kind: "data", path: segment.path });
-    // The first write creates the file, so until then there is no name to sync.
+    // The first write creates the file, so until then there is no directory entry to sync.
     if (segment.nameDirty && segment.writtenBytes > 0) steps.push({ kind: "directory", path: this.log.directory });
     if (endOffset >= 0 && segment.indexesDirty && this.log.pendingTruncations.length === 0) {
       segment.saveIndexes();

@@ -95,10 +95,10 @@ function lowerPoints(log: Log, end: number): boolean {
 }
 
 /**
- * Truncates the files of a log before anything else is written to it. First lowers the checkpointed
- * offsets, then renames the files of removed segments and syncs the directory, and finally
- * truncates and syncs the last file. After a crash between these steps, the log may still contain
- * some or all of the truncated records, but never a mix of old and new data.
+ * Truncates the files of a log before anything else is written to it. It first lowers the
+ * checkpointed offsets, then renames the files of removed segments and syncs the directory, and
+ * finally truncates and syncs the last file. After a crash between these steps, the log may still
+ * contain some or all of the truncated records, but never a mix of old and new data.
  */
 export class Truncation implements DiskCompletion {
   private readonly log: Log;
@@ -120,8 +120,8 @@ export class Truncation implements DiskCompletion {
     this.mustLowerPoints = mustLowerPoints;
     log.writer.hold();
     log.pendingTruncations.push(this);
-    // The marker file need not be durable, because it is needed only if the process is killed, in
-    // which case unsynced files survive.
+    // The marker file does not have to be durable. It is needed only if the process is killed, and
+    // unsynced files survive a kill.
     if (!log.guard(() => log.context.ports.disk.open(truncationMarkerPath(log), true).close())) return;
     if (log.pendingTruncations.length === 1) this.run();
   }
@@ -148,9 +148,8 @@ export class Truncation implements DiskCompletion {
     this.step = "file";
     const { log, segment } = this;
     log.guard(() => {
-      // If another truncation of this segment is waiting, leave the file to that truncation.
-      // Otherwise the file would already have its final length before the checkpoints for it are
-      // saved.
+      // If another truncation of this segment is waiting, let it shorten the file. Otherwise the
+      // file would reach its final length before the matching checkpoints are saved.
       const isSuperseded = log.pendingTruncations.some((other) => other !== this && other.segment === segment);
       if (segment.isRemoved || !segment.hasExcessBytes || isSuperseded) {
         this.finish();
@@ -246,8 +245,8 @@ function markExcessBytes(log: Log, segment: Segment, position: number): void {
 }
 
 /**
- * Updates the newest timestamp from the last entry of the time index and the batches after the last
- * index entry.
+ * Recomputes the segment's highest timestamp from the last time index entry and the batches from
+ * the last offset index entry onwards.
  */
 function refreshNewestTimestamp(log: Log, segment: Segment): void {
   segment.maxTimestamp = segment.timeIndex.lastTimestamp;
@@ -284,8 +283,8 @@ export function rebuildProducers(log: Log): void {
 }
 
 /**
- * Visits the batches of a segment from `position` onwards: first the batches that are only in the
- * file, then the batches in memory.
+ * Visits the batches of a segment from `position` onwards: first those that exist only in the file,
+ * then those in memory.
  */
 function visitBatches(
   log: Log,

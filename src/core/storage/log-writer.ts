@@ -5,7 +5,7 @@ import type { LogContext } from "./log-context.js";
 import type { TailEntry } from "./memory-tail.js";
 import type { Segment } from "./segment.js";
 
-/** Limits of one write. The operating system accepts at most 1024 chunks. */
+/** Limits on a single write. The operating system accepts at most 1024 chunks. */
 const MAX_CHUNKS = 1024;
 const MAX_WRITE_BYTES = 8388608;
 
@@ -22,7 +22,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
   private segment: Segment | null;
   private isScheduled: boolean;
   /**
-   * Number of operations that block writing, such as a truncation. Nothing is written while this
+   * Number of operations that block writing, such as truncations. Nothing is written while this
    * count is above 0, because the log's files must be changed first.
    */
   private holds: number;
@@ -55,8 +55,8 @@ export class LogWriter implements TurnTask, DiskCompletion {
   }
 
   /**
-   * Calls `task` when no write is in progress: immediately, or after the current write. Never calls
-   * `task` if the write fails.
+   * Calls `task` immediately if no write is in progress, or else after the current write. Never
+   * calls `task` if that write fails.
    */
   whenIdle(task: () => void): void {
     if (this.segment === null) task();

@@ -5,7 +5,7 @@ import type { Log, LogListener } from "./log.js";
 import { batchOf, batchOfBytes, offsetsOf, readNow, TestRead } from "./testing/batches.js";
 import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "./testing/opened.js";
 
-test("appended records can be read immediately, and are written at the end of the turn", () => {
+test("appended records are readable immediately and written at the end of the turn", () => {
   const { ports, log } = openLog();
   appendTexts(log, "a", "b");
   appendTexts(log, "c");
@@ -21,7 +21,7 @@ test("appended records can be read immediately, and are written at the end of th
   assert.equal((ports.disk.counts.get("write") ?? 0) - writes, 1);
 });
 
-test("a follower's log releases written records from memory, unless a client reads the log", () => {
+test("a follower's log evicts written records from memory unless a client is reading the log", () => {
   const { ports, log } = openLog();
   const { tail } = log.context;
   const take = (text: string): { readonly message: Uint8Array; readonly reads: number } => {
@@ -89,7 +89,7 @@ test("one sync covers everything that was written during the previous sync", () 
   assert.equal((ports.disk.counts.get("sync") ?? 0) - before, 2);
 });
 
-test("every offset can be read from disk, in whole batches and across segments", () => {
+test("a disk read at any offset, in any segment, starts with the batch that contains the offset", () => {
   const opened = openLog({ segmentBytes: 1000, indexIntervalBytes: 300 });
   for (let i = 0; i < 60; i++) appendTexts(opened.log, `a${i}`, `b${i}`, `c${i}`);
   opened.ports.settle();
@@ -107,7 +107,7 @@ test("every offset can be read from disk, in whole batches and across segments",
   assert.equal(readNow(ports, log, 181).error, ErrorCode.OFFSET_OUT_OF_RANGE);
 });
 
-test("a read respects maxOffset and maxBytes, but can return a larger first batch on request", () => {
+test("a read respects maxOffset and maxBytes, but can return an oversized first batch on request", () => {
   for (const onDisk of [false, true]) {
     const opened = openLog();
     for (let i = 0; i < 5; i++) {
@@ -142,7 +142,7 @@ test("a batch larger than one disk read is returned in full", () => {
   assert.ok(read.bytes > 2000000);
 });
 
-test("after a crash, complete records are kept, and an incomplete batch at the end is truncated", () => {
+test("crash recovery keeps complete records and truncates an incomplete final batch", () => {
   const opened = openLog();
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
   opened.ports.settle();
@@ -159,7 +159,7 @@ test("after a crash, complete records are kept, and an incomplete batch at the e
   assert.equal(reopenAfterCrash({ ports, manager: opened.manager, log }).log.appendEndOffset, 10);
 });
 
-test("a log with corrupt durable data is marked as damaged instead of truncated, even after a restart", () => {
+test("a log with corrupt durable data is marked as damaged rather than truncated, and stays so after a restart", () => {
   const opened = openLog({ segmentBytes: 1000 }, { flushAfterWrite: true });
   for (let i = 0; i < 30; i++) appendTexts(opened.log, `record ${i}`);
   opened.ports.settle();
@@ -179,7 +179,7 @@ test("a log with corrupt durable data is marked as damaged instead of truncated,
   closeCleanly(again);
   again = openLog({ segmentBytes: 1000 }, { flushAfterWrite: true }, again.ports);
   assert.equal(again.log.damage?.offset, bad.baseOffset);
-  // A follower has fetched the data again from a valid leader, so the damage is repaired.
+  // A follower refetches the data from a healthy leader, which repairs the damage.
   for (let i = bad.baseOffset; i < 30; i++) {
     assert.equal(again.log.appendAsFollower(batchOf([`record ${i}`], { baseOffset: i, leaderEpoch: 0 })).error, 0);
   }
@@ -191,7 +191,7 @@ test("a log with corrupt durable data is marked as damaged instead of truncated,
   assert.equal(again.log.appendEndOffset, 30);
 });
 
-test("data after the damage is removed when the repaired log continues in a new segment", () => {
+test("repairing a log removes the damaged tail, even if the refetched records go into a new segment", () => {
   const config = { segmentBytes: 1000 };
   const opened = openLog(config, { flushAfterWrite: true });
   for (let i = 0; i < 6; i++) appendTexts(opened.log, `record ${i}`);
@@ -220,7 +220,7 @@ test("data after the damage is removed when the repaired log continues in a new 
   assert.equal(again.log.damage, null);
 });
 
-test("a log that lost durable records at its end is marked as damaged", () => {
+test("a log that is missing durable records at its end is marked as damaged", () => {
   const opened = openLog();
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
   opened.ports.settle();
@@ -232,7 +232,7 @@ test("a log that lost durable records at its end is marked as damaged", () => {
   assert.equal(log.damage?.offset, 0);
 });
 
-test("corrupted data is not returned to readers, and the log is marked as damaged", () => {
+test("a read of corrupt data marks the log as damaged and does not return that data", () => {
   const opened = openLog();
   for (let i = 0; i < 10; i++) appendTexts(opened.log, `r${i}`);
   opened.ports.settle();
@@ -268,7 +268,7 @@ test("truncation removes batches in memory, on disk and in earlier segments", ()
   }
 });
 
-test("a truncation during a write takes effect", () => {
+test("a truncation takes effect even while a write is in progress", () => {
   const { ports, log, manager } = openLog();
   appendTexts(log, "a");
   ports.settle();
@@ -342,7 +342,7 @@ class Later extends TestRead {
   }
 }
 
-test("a killed process's logs are not synced at the next start, unless something was truncated", () => {
+test("after the process is killed, logs are synced at startup only if something was truncated", () => {
   const opened = openLog();
   appendTexts(opened.log, "a");
   opened.ports.settle();

@@ -44,7 +44,7 @@ import type { BatchGuard } from "./verification-guard.js";
 export type AppendOrigin = "client" | "coordinator" | "raft";
 
 /**
- * A listener for the events of a log, implemented by a partition or by raft. Unless stated
+ * A listener for the events of a log, implemented by a partition or by Raft. Unless stated
  * otherwise, each call comes in its own turn of the event loop.
  */
 export interface LogListener {
@@ -61,8 +61,8 @@ export interface LogListener {
   /** Called immediately when the log start offset has moved. */
   onLogStartMoved?(log: Log): void;
   /**
-   * Called when the log can no longer be written or read, and its directory goes offline. The
-   * listener is not called again afterwards.
+   * Called when the log can no longer be written or read. The log's directory goes offline, and the
+   * listener is never called again.
    */
   onLogFailed(log: Log, error: DiskError): void;
   /**
@@ -98,16 +98,16 @@ export interface LogDamage {
 }
 
 /**
- * Result of loading a log. `truncatedBytes` is the size of the incomplete tail, which was never
- * synced and was truncated.
+ * Result of loading a log. `truncatedBytes` is the size of the incomplete, unsynced tail that was
+ * removed.
  */
 export interface LogRecovery {
   readonly clean: boolean;
   readonly truncatedBytes: number;
   readonly truncatedFrom: number;
   /**
-   * Whether data was truncated, now or in the last run, and the truncation may not be durable yet.
-   * In that case, it must be synced before anything is written.
+   * Whether a truncation from this run or the previous one may not be durable yet. If so, it must
+   * be synced before anything is written.
    */
   readonly needsSync: boolean;
 }
@@ -129,11 +129,11 @@ export class Log implements TurnTask {
   readonly topic: string;
   readonly partition: number;
   topicId: Uuid;
-  /** Path and id of the log directory that this log is in. */
+  /** Path and id of the log directory that contains this log. */
   readonly parentDirectory: string;
   readonly directoryId: Uuid;
   readonly directory: string;
-  /** Whether the partition's directory exists. An empty log may have none yet. */
+  /** Whether the partition's directory exists. An empty log may not have one yet. */
   hasDirectory: boolean;
   config: LogConfig;
   listener: LogListener | null;
@@ -161,8 +161,8 @@ export class Log implements TurnTask {
   highWatermark: number;
 
   /**
-   * The segments by base offset, for use within this folder only. There is at least one, and the
-   * last one is active.
+   * The segments, ordered by base offset. There is at least one, and the last one is active. For
+   * use within this folder only.
    */
   segmentList: Segment[];
   readonly tail: LogTail;
@@ -184,8 +184,8 @@ export class Log implements TurnTask {
   readHintPosition: number;
   readHintSegment: Segment | null;
   /**
-   * `appendEndOffset` when indexes and snapshots were last saved; −1 if they have never been saved,
-   * or the log was truncated since then.
+   * Value of `appendEndOffset` when indexes and snapshots were last saved; −1 if they have never
+   * been saved or the log has since been truncated.
    */
   checkpointedOffset: number;
   /** Offsets for the checkpoint files. Set by the checkpointer. */
@@ -260,8 +260,8 @@ export class Log implements TurnTask {
   }
 
   /**
-   * The last stable offset. This is the lower of the high watermark and the first offset of the
-   * earliest transaction that is open or whose marker is not replicated.
+   * The last stable offset: the first offset of the earliest unstable transaction, capped at the
+   * high watermark. A transaction is unstable until its marker is replicated.
    */
   get lastStableOffset(): number {
     const first = this.producers.firstUnstableOffset;
@@ -294,9 +294,10 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Appends batches from a producer, a coordinator or raft. Writes offsets, epoch and timestamps
-   * into `records`, which then belongs to the log. Only raft may append several batches at a time.
-   * Other callers append one batch, which may already have been validated (`checked`).
+   * Appends batches from a producer, a coordinator or Raft. Writes the offsets, epoch and
+   * timestamps into `records`, and takes ownership of that buffer. Only Raft may append several
+   * batches at a time. Other callers append one batch, which may already have been validated
+   * (`checked`).
    */
   appendAsLeader(
     records: Uint8Array,
@@ -351,8 +352,8 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Appends batches that the raft leader has prepared. They get the next offsets, and are not
-   * validated.
+   * Appends batches that the Raft leader has prepared. They are assigned the next offsets and are
+   * not validated.
    */
   private appendPrepared(records: Uint8Array, leaderEpoch: number): AppendResult {
     const result = this.result;
@@ -372,11 +373,11 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Appends batches from the leader, which keep their offsets and epochs. Ignores an incomplete
-   * batch at the end, and batches with a later epoch than `leaderEpoch`. Fails with
-   * OFFSET_OUT_OF_RANGE if the first batch starts below the end of the log (`firstOffset` is then
-   * the offset of that batch), and with CORRUPT_MESSAGE if the CRC of a batch is wrong. In both
-   * cases, nothing is appended.
+   * Appends batches from the leader, keeping their offsets and epochs. Ignores an incomplete batch
+   * at the end, and batches with a later epoch than `leaderEpoch`. Fails with OFFSET_OUT_OF_RANGE
+   * if the first batch starts below the end of the log (`firstOffset` is then the offset of that
+   * batch), and with CORRUPT_MESSAGE if the CRC of a batch is wrong. In both cases, nothing is
+   * appended.
    */
   appendAsFollower(records: Uint8Array, leaderEpoch = 2147483647): AppendResult {
     const result = this.result;
@@ -412,8 +413,8 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Stores whole batches with their final offsets in memory. They are written at the end of the
-   * turn. If this method fails halfway, the log's memory, indexes and producer state are
+   * Stores whole batches in memory, to be written at the end of the turn. Their offsets must be
+   * final. If this method fails halfway, the log's memory, indexes and producer state are
    * inconsistent, so the node must stop.
    */
   private store(records: Uint8Array, newest: number, nowMs: number): void {
@@ -459,7 +460,7 @@ export class Log implements TurnTask {
     result.lastOffset = end - 1;
     result.bytes = records.length;
     result.maxTimestamp = newest;
-    // The log may have failed while it rolled to a new segment.
+    // The log may have failed while rolling to a new segment.
     if (this.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
   }
 
@@ -630,7 +631,9 @@ export class Log implements TurnTask {
     this.scheduleNotification();
   }
 
-  /** Takes the log offline, because one of its operations failed or its directory went offline. */
+  /**
+   * Takes the log offline. Called when one of its operations fails or its directory goes offline.
+   */
   fail(error: DiskError, duringSync: boolean): void {
     if (this.failure !== null) return;
     this.failure = error;
@@ -659,7 +662,7 @@ export class Log implements TurnTask {
     this.listener?.onLogDamaged(this);
   }
 
-  /** Marks the log as no longer damaged, after the data has been refetched. */
+  /** Clears the damage mark once the data has been refetched. */
   clearDamage(): void {
     if (this.damage === null) return;
     this.damage = null;
@@ -700,7 +703,7 @@ export class Log implements TurnTask {
   }
 
   /**
-   * Closes the log's files, because the log was deleted or the broker is stopping. The log can no
+   * Closes the log's files when the log is deleted or the broker stops. Afterwards, the log can no
    * longer be read or written.
    */
   dispose(why: string): void {

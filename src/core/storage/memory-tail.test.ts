@@ -12,7 +12,7 @@ function addEntry(tail: MemoryTail, bytes: Uint8Array): Uint8Array {
   return entry.bytes;
 }
 
-test("records do not keep their receive buffer in memory, unless they fill most of it", () => {
+test("records do not pin their receive buffer unless they fill most of it", () => {
   const tail = new MemoryTail(1_000_000);
   const message = new Uint8Array(1_000_000).fill(7);
   for (const end of [16_100, 300_100]) {
@@ -27,7 +27,7 @@ test("records do not keep their receive buffer in memory, unless they fill most 
   assert.equal(tail.keptCount, 1, "the caller can see that its buffer is still in use");
 });
 
-test("a log with a hanging write does not keep records of other logs in memory", () => {
+test("a log with a hung write does not keep other logs' records in memory", () => {
   const { ports, manager, log: stalled } = openLog({}, { memoryTailBytes: 100_000 });
   const quick = manager.create("quick", TEST_TOPIC_ID, 0, { config: stalled.config });
   const { tail } = manager.context;
@@ -67,7 +67,7 @@ test("a log with a hanging write does not keep records of other logs in memory",
   assert.equal(tail.unwrittenBytes, 0);
 });
 
-test("logs whose disk hangs leave room for other logs, even after large batches", () => {
+test("logs on a hung disk leave memory for other logs, even after appending large batches", () => {
   const { ports, manager, log: first } = openLog({}, { memoryTailBytes: 100_000 });
   const { tail } = manager.context;
   const create = (name: string) => manager.create(name, TEST_TOPIC_ID, 0, { config: first.config });

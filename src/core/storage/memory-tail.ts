@@ -10,8 +10,8 @@ export class TailEntry {
   readonly position: number;
   bytes: Uint8Array;
   /**
-   * Memory block that contains the bytes; null if they have their own memory or are still in the
-   * receive buffer.
+   * Memory block that contains the bytes; null if they were allocated separately or are still in
+   * the receive buffer.
    */
   slab: Slab | null;
   readonly baseOffset: number;
@@ -25,10 +25,7 @@ export class TailEntry {
   isWritten: boolean;
   /** Whether the entry was truncated or evicted. */
   isDropped: boolean;
-  /**
-   * Whether the entry must be evicted as soon as it is written, because it was due for eviction
-   * earlier.
-   */
+  /** Whether the entry is overdue for eviction and must be evicted as soon as it is written. */
   mustEvictWhenWritten: boolean;
   readonly age: number;
 
@@ -56,7 +53,7 @@ export class TailEntry {
   }
 }
 
-/** A queue whose first elements can be removed cheaply. */
+/** A queue that supports cheap removal from the front. */
 class Fifo<T> {
   items: T[];
   head: number;
@@ -85,7 +82,7 @@ export class LogTail {
   reads: number;
   /** Value of `MemoryTail.age` when the log was last read, from memory or disk. */
   readAge: number;
-  /** Size of the entries that are not written yet, in bytes. */
+  /** Total size of the unwritten entries, in bytes. */
   unwrittenBytes: number;
   /** The part of `unwrittenBytes` that counts towards `MemoryTail.occupiedBytes`. */
   occupiedBytes: number;
@@ -148,13 +145,13 @@ export class LogTail {
 }
 
 /**
- * Limit for written entries, in bytes. This is enough for consumers that read at the end of the
- * log, and fits into the CPU's caches.
+ * Maximum total size of the written entries, in bytes. This is enough for consumers that read at
+ * the end of the log, and fits in the CPU caches.
  */
 const MAX_WRITTEN_BYTES = 8388608;
 /** Number of ticks after which entries are evicted, even if there is room. */
 const KEPT_TICKS = 8;
-/** Divisor of the block size. Batches larger than the resulting size get their own memory. */
+/** Batches larger than the block size divided by this value are allocated separately. */
 const SLAB_DIVISOR = 2;
 /**
  * A large batch stays in its receive buffer if it fills at least half of that buffer. Otherwise the
@@ -162,16 +159,13 @@ const SLAB_DIVISOR = 2;
  */
 const KEEP_DIVISOR = 2;
 
-/**
- * Divisor of the memory limit. The memory counts as full if less than the resulting size is free.
- */
+/** The memory counts as full if less than 1/`FREE_DIVISOR` of the limit is free. */
 const FREE_DIVISOR = 64;
 
 /**
- * Memory that the tails of all logs share. The oldest written entries are evicted first. Unwritten
- * entries stay, but do not delay the eviction of other logs' entries. A log's unwritten bytes may
- * not exceed the total free memory. Therefore, logs whose disk hangs always leave room for other
- * logs.
+ * Memory shared by the tails of all logs. The oldest written entries are evicted first. Unwritten
+ * entries are kept, but do not delay the eviction of other logs' entries. A log's unwritten bytes
+ * must not exceed the total free memory, so logs on a hung disk always leave room for other logs.
  */
 export class MemoryTail {
   readonly limit: number;
@@ -189,7 +183,7 @@ export class MemoryTail {
   keptCount: number;
   /**
    * Like `unwrittenBytes`, but each append counts as at most half of the remaining room, so that
-   * large batches for a hanging disk cannot use up all the memory.
+   * large batches for a hung disk cannot use up all the memory.
    */
   private occupiedBytes: number;
   private readonly maxWrittenBytes: number;
@@ -271,9 +265,9 @@ export class MemoryTail {
   }
 
   /**
-   * Releases the written entries of a follower's log, unless a client reads that log. `reads` is
-   * the value of `log.tail.reads` before the entries were appended. Returns whether neither the log
-   * nor a reader still uses the memory of these entries.
+   * Releases the written entries of a follower's log, unless a client is reading that log. `reads`
+   * is the value of `log.tail.reads` before the entries were appended. Returns whether the entries'
+   * memory is now unused by both the log and its readers.
    */
   releaseWritten(log: Log, reads: number): boolean {
     const { tail } = log;
@@ -287,8 +281,8 @@ export class MemoryTail {
   }
 
   /**
-   * Moves the entry out of its receive buffer, unless it fills most of that buffer. Otherwise a
-   * small entry would keep the whole buffer in memory.
+   * Moves the entry out of its receive buffer, so that a small entry does not pin the whole buffer.
+   * An entry that fills most of the buffer stays there.
    */
   private leaveReceiveBuffer(entry: TailEntry): void {
     const { bytes, slab } = entry;

@@ -4,8 +4,8 @@ const BLOCK_BYTES = 65536;
 const SMALL_BYTES = 1024;
 
 /**
- * Content of an in-memory file. It is stored in blocks, so that a growing log is never copied.
- * Small files, such as indexes and checkpoints, have a single block that doubles in size.
+ * Contents of an in-memory file, stored in blocks so that a growing log is never copied. Small
+ * files, such as indexes and checkpoints, have a single block that doubles in size as needed.
  */
 export class FileBytes implements FileNode {
   readonly isDirectory = false;
@@ -42,9 +42,7 @@ export class FileBytes implements FileNode {
     }
   }
 
-  /**
-   * Returns a copy that shares the blocks with this file until one of the two files changes them.
-   */
+  /** Returns a copy-on-write clone that shares this file's blocks. */
   fork(): FileBytes {
     const fork = new FileBytes(this.modifiedMs);
     fork.length = this.length;

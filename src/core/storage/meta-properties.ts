@@ -51,8 +51,8 @@ export function encodeVersionStamp(release: string): Uint8Array {
 }
 
 /**
- * Reads `holdfast.version`. Returns null if the file is missing, because the directory is new or
- * was written by Apache Kafka.
+ * Reads `holdfast.version`. Returns null if the file is missing, which means that the directory is
+ * new or was written by Apache Kafka.
  */
 export function readVersionStamp(disk: Disk, directory: string): { format: number; release: string } | null {
   const values = readProperties(disk, `${directory}/${VERSION_STAMP}`);

@@ -6,7 +6,7 @@ import { IndexFile } from "./index-file.js";
 /**
  * The `.index` file of a segment. Each entry contains the last offset of a batch, relative to the
  * segment's base offset, and the batch's position, both as int32. Not every batch has an entry.
- * Offsets and positions increase.
+ * Offsets and positions are in ascending order.
  */
 export class OffsetIndex extends IndexFile {
   readonly baseOffset: number;

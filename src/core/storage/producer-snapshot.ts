@@ -56,12 +56,12 @@ export function decodeProducerSnapshot(digest: Digest, bytes: Uint8Array): Produ
 }
 
 /**
- * Encodes a `.producers` file. It belongs to the snapshot with the same offset, and contains all
- * remembered batches of each producer, not only the last one. With this file, a retry of any of the
+ * Encodes a `.producers` file, which accompanies the snapshot with the same offset and contains all
+ * remembered batches of each producer, not just the last one. With this file, a retry of any of the
  * last five batches is still recognized after a restart. Format: int16 version 1, uint32 CRC-32C of
- * the rest, int64 offset and uint32 CRC of the snapshot, int32 count, then for each producer id
- * int64, int8 batches, and for each batch last sequence int32, last offset int64, offset delta
- * int32, timestamp int64. Apache Kafka ignores the file.
+ * the rest, the snapshot's int64 offset and uint32 CRC, and an int32 producer count. Each producer
+ * has an int64 id and an int8 batch count. Each batch has an int32 last sequence, int64 last
+ * offset, int32 offset delta and int64 timestamp. Apache Kafka ignores the file.
  */
 export function encodeProducerWindows(digest: Digest, state: ProducerState, snapshot: Uint8Array): Uint8Array {
   let size = 22;

@@ -9,8 +9,8 @@ import {
 import type { ProducerState } from "./producer-state.js";
 
 /**
- * The `.snapshot` files of a log. There is one at the base offset of each segment, and a more
- * recent snapshot that is replaced every few seconds. Each snapshot has a companion file with the
+ * The `.snapshot` files of a log. There is one at the base offset of each segment, plus a more
+ * recent one that is replaced every few seconds. Each snapshot has a companion file with the
  * producers' older batches.
  */
 export class ProducerSnapshots {
@@ -46,8 +46,8 @@ export class ProducerSnapshots {
   }
 
   /**
-   * Returns the paths of both files of the snapshot at this offset, or an empty array if there is
-   * no snapshot.
+   * Returns the paths of the snapshot at `offset` and its companion file, or an empty array if
+   * there is no such snapshot.
    */
   pathsOf(offset: number): string[] {
     return this.offsets.includes(offset) ? [this.windowsPath(offset), this.path(offset)] : [];
@@ -72,7 +72,7 @@ export class ProducerSnapshots {
     this.offsets.sort((a, b) => a - b);
   }
 
-  /** Removes snapshots that are neither at a segment's base offset nor the latest. */
+  /** Removes all snapshots except the latest one and those at a segment's base offset. */
   removeStrays(segmentBases: readonly number[]): void {
     const latest = this.latestOffset;
     this.removeWhere((offset) => offset !== latest && !segmentBases.includes(offset));
@@ -102,11 +102,11 @@ export class ProducerSnapshots {
   }
 
   /**
-   * Loads the newest valid snapshot at or below `offset` into `state`. If there is none, the state
-   * is empty and starts at `logStartOffset`. Afterwards, `state.endOffset` is the offset of the
-   * snapshot. Damaged snapshots are removed. So are snapshots whose `.producers` file does not
-   * belong to them, because retries of older batches would not be recognized. Snapshots written by
-   * Apache Kafka have no such file, and are used without it.
+   * Loads the newest valid snapshot at or below `offset` into `state`, and sets `state.endOffset`
+   * to the snapshot's offset. If there is no such snapshot, the state is empty and starts at
+   * `logStartOffset`. Damaged snapshots are removed. So are snapshots with a mismatched
+   * `.producers` file, because retries of older batches would not be recognized. Snapshots written
+   * by Apache Kafka have no such file, and are used without it.
    */
   load(state: ProducerState, offset: number, logStartOffset: number): void {
     for (let i = this.offsets.length - 1; i >= 0; i--) {

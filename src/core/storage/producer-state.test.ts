@@ -17,7 +17,7 @@ function mark(log: Log, commit: boolean, epoch = 0, coordinatorEpoch = 0, id = 9
   return log.appendAsLeader(marker, 0, "coordinator");
 }
 
-test("a retry of one of the last five batches returns its offset, and a retry of an older batch is rejected", () => {
+test("a retry returns the original offset only for the last five batches, and is rejected otherwise", () => {
   const { log } = openLog();
   for (let i = 0; i < 7; i++) assert.equal(produce(log, i * 2, 0, 2).error, 0);
   for (let i = 2; i < 7; i++) {
@@ -30,7 +30,7 @@ test("a retry of one of the last five batches returns its offset, and a retry of
   assert.equal(log.appendEndOffset, 14);
 });
 
-test("a gap in the sequences is rejected, a new producer epoch starts at sequence 0, and an old epoch is fenced", () => {
+test("a batch is rejected for a sequence gap, a stale epoch, or a new epoch that does not start at sequence 0", () => {
   const { log } = openLog();
   assert.equal(produce(log, 0).error, 0);
   assert.equal(produce(log, 2).error, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
@@ -38,13 +38,13 @@ test("a gap in the sequences is rejected, a new producer epoch starts at sequenc
   assert.equal(produce(log, 2, 1).error, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(produce(log, 0, 1).error, 0);
   assert.equal(produce(log, 2, 0).error, ErrorCode.INVALID_PRODUCER_EPOCH);
-  // An unknown producer may have been writing for longer than the log has existed, so its first
-  // sequence is accepted. Its later sequences are checked.
+  // An unknown producer may have been writing for longer than the log has existed, so any first
+  // sequence number is accepted. Later sequence numbers are checked.
   assert.equal(produce(log, 55, 3, 1, false, 10).error, 0);
   assert.equal(produce(log, 57, 3, 1, false, 10).error, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 });
 
-test("producer sequences wrap around from 2^31 − 1 to 0", () => {
+test("producer sequence numbers wrap around from 2^31 − 1 to 0", () => {
   const { log } = openLog();
   assert.equal(produce(log, 2147483646, 0, 3).error, 0);
   assert.equal(log.producers.lastEntry(9)?.lastSequence, 0);
@@ -52,7 +52,7 @@ test("producer sequences wrap around from 2^31 − 1 to 0", () => {
   assert.equal(produce(log, 1).error, 0);
 });
 
-test("the last five batches are remembered on a follower and after a crash, a power failure or a clean stop", () => {
+test("the last five batches are remembered by followers and across crashes, power failures and clean shutdowns", () => {
   const opened = openLog({ segmentBytes: 400 });
   for (let i = 0; i < 8; i++) assert.equal(produce(opened.log, i).error, 0);
   opened.ports.settle();
@@ -90,7 +90,7 @@ test("truncation rebuilds the producer state from the remaining log", () => {
   }
 });
 
-test("the last stable offset waits for open transactions and for their markers to be replicated", () => {
+test("the last stable offset does not pass a transaction until its marker is replicated", () => {
   const { log } = openLog();
   appendTexts(log, "plain");
   assert.equal(produce(log, 0, 0, 1, true).error, 0);
@@ -137,7 +137,7 @@ test("an open transaction is still open after a restart", () => {
   assert.equal(produce(log, 1).error, ErrorCode.INVALID_TXN_STATE);
 });
 
-test("markers from old coordinators or with old producer epochs are rejected", () => {
+test("markers with a stale coordinator epoch or producer epoch are rejected", () => {
   const { log } = openLog();
   produce(log, 0, 5, 1, true);
   assert.equal(mark(log, true, 4).error, ErrorCode.INVALID_PRODUCER_EPOCH);
@@ -161,7 +161,7 @@ test("if a producer snapshot is damaged, the previous snapshot is used", () => {
   assert.equal(log.producers.lastEntry(9)?.lastSequence, 8);
 });
 
-test("idle producers expire, unless they have an open transaction", () => {
+test("idle producers expire unless they have an open transaction", () => {
   const { log } = openLog();
   produce(log, 0);
   produce(log, 0, 0, 1, true, 10);
@@ -170,7 +170,7 @@ test("idle producers expire, unless they have an open transaction", () => {
   assert.notEqual(log.producers.lastEntry(10), undefined);
 });
 
-test("aborted transactions are found after a power failure destroyed their index, even if there is a later producer snapshot", () => {
+test("aborted transactions are still found if a power failure destroys their index but not a later producer snapshot", () => {
   const first = openLog();
   produce(first.log, 0, 0, 2, true);
   mark(first.log, false);

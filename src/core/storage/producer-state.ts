@@ -81,7 +81,10 @@ export class ProducerEntry {
     batches[WINDOW - 1] = reused;
   }
 
-  /** Returns the remembered batch with exactly this epoch and these sequences, or null. */
+  /**
+   * Returns the remembered batch with exactly this epoch and sequence range, or null if there is
+   * none.
+   */
   findDuplicate(epoch: number, first: number, last: number): ProducedBatch | null {
     if (epoch !== this.epoch) return null;
     for (const batch of this.batches) {
@@ -100,7 +103,7 @@ interface Transaction {
   lastOffset: number;
 }
 
-/** A transaction that a marker completed. */
+/** A transaction that has been completed by a marker. */
 export interface CompletedTransaction {
   readonly producerId: number;
   readonly firstOffset: number;
@@ -118,9 +121,11 @@ export interface CompletedTransaction {
 export class ProducerState {
   /** Offset below which all batches are included in the state. */
   endOffset: number;
-  /** Earlier batch that the last checked batch repeats; null if it is not a retry. */
+  /**
+   * Earlier batch that the last checked batch duplicates; null if the checked batch is not a retry.
+   */
   duplicate: ProducedBatch | null;
-  /** Explanation of the last failed check. */
+  /** Error message of the last failed check. */
   message: string | null;
   private readonly entries: Map<number, ProducerEntry>;
   /**
@@ -162,7 +167,7 @@ export class ProducerState {
 
   /**
    * Returns the guard for a batch whose transaction must be verified. A producer keeps the same
-   * guard until the state of its transactions changes.
+   * guard until its transaction state changes.
    */
   guardFor(id: number, epoch: number, firstSequence: number, isV2: boolean, nowMs: number): VerificationGuard {
     const existing = this.guards.get(id);
@@ -193,8 +198,8 @@ export class ProducerState {
   }
 
   /**
-   * Checks whether the batch at `at` in `b` can be appended. Returns an ErrorCode. If `duplicate`
-   * is set afterwards, the batch had already been appended. For a marker, `transactionVersion`
+   * Checks whether the batch at position `at` in `b` can be appended, and returns an error code.
+   * Sets `duplicate` if the batch has already been appended. For a marker, `transactionVersion`
    * comes from the WriteTxnMarkers request.
    */
   check(
@@ -215,8 +220,9 @@ export class ProducerState {
     const first = baseSequence(b, at);
     if (entry === undefined) {
       if (guard !== undefined && !this.isVerified(b, at, guard)) return this.unverifiedError(id);
-      // An unknown producer is not necessarily new. The topic may have been recreated, or the
-      // producer may have been idle for a long time, so it may continue with its sequence.
+      // An unknown producer is not necessarily new, because the topic may have been recreated or
+      // the producer may have been idle for a long time. It is therefore allowed to continue its
+      // sequence.
       const mayContinue = guard?.isV2 ? first === 0 : first <= (guard?.lowestSequence ?? first);
       if (!fromClient || mayContinue) return 0;
       return this.outOfOrderError(
@@ -249,8 +255,8 @@ export class ProducerState {
   }
 
   /**
-   * Returns whether the batch may be part of a transaction: the transaction is already open in this
-   * partition, or the coordinator has verified the transaction and it has not ended since then.
+   * Returns whether the batch may be appended to a transaction. The transaction must either be open
+   * in this partition already, or have been verified by the coordinator and not have ended since.
    */
   private isVerified(b: Uint8Array, at: number, guard: VerificationGuard | null): boolean {
     if (!isTransactional(b, at)) return true;
@@ -273,7 +279,7 @@ export class ProducerState {
   ): number {
     if (entry === undefined) return 0;
     const stale = transactionVersion >= 2 ? epoch <= entry.epoch : epoch < entry.epoch;
-    // The marker may be repeated after its transaction has ended, which has no effect
+    // A marker may be resent after its transaction has ended. Such a retry has no effect
     // (KAFKA-19999).
     const isRetry =
       transactionVersion >= 2 && epoch === entry.epoch && (entry.transactionFirstOffset < 0 || epoch === 32767);
@@ -298,7 +304,7 @@ export class ProducerState {
 
   /**
    * Updates the state with a batch that was appended, replicated or recovered. If the batch is a
-   * marker that completes a transaction, returns this transaction for the transaction index.
+   * marker that completes a transaction, returns that transaction for the transaction index.
    */
   update(b: Uint8Array, at: number, cursor: RecordCursor): CompletedTransaction | null {
     const offset = lastOffset(b, at);
@@ -321,9 +327,9 @@ export class ProducerState {
   }
 
   /**
-   * Drops the producer's guard, because the state of its transactions has changed. If each
-   * transaction has its own epoch, a marker already has the epoch of the next transaction. A marker
-   * with the guard's epoch therefore belongs to the previous transaction, and the guard stays.
+   * Drops the producer's guard after its transaction state has changed. If each transaction has its
+   * own epoch, a marker already carries the epoch of the next transaction. A marker with the
+   * guard's epoch therefore belongs to the previous transaction, so the guard is kept.
    */
   private dropGuard(id: number, isMarker: boolean, epoch: number): void {
     const guard = this.guards.get(id);
@@ -333,7 +339,7 @@ export class ProducerState {
 
   private applyMarker(b: Uint8Array, at: number, id: number, cursor: RecordCursor): CompletedTransaction | null {
     cursor.reset(b, at);
-    // Compaction may have removed the marker, but kept its batch without records.
+    // Compaction may have removed the marker record but kept the empty batch.
     if (!cursor.next()) return null;
     const type = controlTypeOf(cursor.key);
     if (type !== ControlType.ABORT && type !== ControlType.COMMIT) return null;
@@ -369,7 +375,7 @@ export class ProducerState {
     this.unreplicated = this.unreplicated.filter((transaction) => transaction.lastOffset >= offset);
   }
 
-  /** Clears the state, for an empty log that starts at `offset`. */
+  /** Resets the state to that of an empty log that starts at `offset`. */
   clear(offset: number): void {
     this.entries.clear();
     this.guards.clear();

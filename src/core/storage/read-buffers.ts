@@ -3,8 +3,8 @@ import type { Loan } from "./slabs.js";
 /** A reused buffer may be larger than requested by up to this factor. */
 const MAX_SIZE_FACTOR = 2;
 /**
- * Maximum number of unused buffers that are kept for reuse. Buffers of reads in progress and of
- * responses that are being sent do not count.
+ * Maximum number of unused buffers that are kept for reuse. Buffers held by reads in progress or by
+ * outgoing responses do not count.
  */
 const MAX_UNUSED_BUFFERS = 16;
 
@@ -34,7 +34,7 @@ export class ReadBuffers {
     this.unused = [];
   }
 
-  /** Returns a buffer with at least `length` bytes. */
+  /** Returns a buffer of at least `length` bytes. */
   take(length: number): ReadBuffer {
     const { unused } = this;
     for (let i = unused.length - 1; i >= 0; i--) {

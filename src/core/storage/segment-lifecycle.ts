@@ -11,8 +11,8 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   const old = log.activeSegment;
   log.guard(() => {
     old.completeTimeIndex();
-    // During a truncation, the index files of removed segments may still have these names. In that
-    // case, the checkpointer saves the indexes later.
+    // During a truncation, the index files of removed segments may still exist under these names.
+    // In that case, the checkpointer saves the indexes later.
     if (log.pendingTruncations.length === 0) {
       // Remove damaged data at the end of the file. Usually the next write does this, but this
       // segment will not be written again.
@@ -34,9 +34,9 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
 }
 
 /**
- * Removes old segments. These are segments completely below the log start offset and, if
- * `cleanup.policy` includes delete, segments that are older than `retention.ms` or exceed
- * `retention.bytes`. Never removes a segment that reaches above the high watermark.
+ * Removes the segments that lie entirely below the log start offset. If `cleanup.policy` includes
+ * `delete`, also removes segments that exceed `retention.ms` or `retention.bytes`. Never removes a
+ * segment that extends beyond the high watermark.
  */
 export function removeSegments(log: Log): void {
   if (log.failure !== null || log.pendingTruncations.length > 0 || log.compaction?.isSwapping === true) return;
@@ -70,7 +70,7 @@ export function removeSegments(log: Log): void {
 }
 
 /**
- * Returns how many of the oldest segments can be removed, if only segments that end at or below
+ * Returns how many of the oldest segments can be removed. Only segments that end at or below
  * `offset` are considered.
  */
 export function countRemovable(log: Log, offset: number): number {
@@ -98,8 +98,8 @@ export function countRemovable(log: Log, offset: number): number {
 }
 
 /**
- * Removes old segments after a sync of the directory. The name of the new first segment must be
- * durable first, because it records where the log continues.
+ * Removes old segments after syncing the directory. The file name of the new first segment must be
+ * durable beforehand, because it records where the log continues.
  */
 class RemovalAfterSync implements DiskCompletion {
   private readonly log: Log;
@@ -129,8 +129,8 @@ export function dropTailBelow(log: Log, offset: number): void {
 }
 
 /**
- * Marks segments that were removed from the log, so that they are no longer read or written. Their
- * files still exist.
+ * Marks the segments as removed, so that they are no longer read or written. Does not delete their
+ * files.
  */
 export function retireSegments(segments: readonly Segment[]): void {
   for (const segment of segments) {
@@ -156,8 +156,8 @@ export function discardSegments(log: Log, segments: readonly Segment[]): void {
 }
 
 /**
- * Deletes the files of removed segments in the background. They are moved into a new directory,
- * which is then deleted as a whole.
+ * Deletes the files of removed segments in the background, by moving them into a new directory and
+ * then deleting that directory.
  */
 class DelayedRemoval implements TimerTask, DiskCompletion {
   private readonly context: LogContext;

@@ -18,7 +18,7 @@ import { TransactionIndex } from "./transaction-index.js";
 const MAX_RELATIVE_OFFSET = 2147483647;
 
 /**
- * A segment of a log: a file with record batches, and three indexes. `size` is the number of
+ * A segment of a log: one file of record batches and three indexes. `size` is the number of
  * appended bytes, and `writtenBytes` is the number of bytes written to the file, so 0 ≤
  * writtenBytes ≤ size.
  */
@@ -42,13 +42,16 @@ export class Segment {
   modifiedMs: number;
   bytesSinceIndexEntry: number;
   rollJitterMs: number;
-  /** Whether the file has written bytes that are not synced yet. */
+  /** Whether the file contains bytes that were written but not yet synced. */
   dirty: boolean;
-  /** Whether the file's directory entry is not synced yet. */
+  /** Whether the file's directory entry still needs to be synced. */
   nameDirty: boolean;
-  /** Whether the indexes have changed since they were last synced, on roll or on close. */
+  /**
+   * Whether the indexes have changed since they were last synced. They are synced on roll and on
+   * close.
+   */
   indexesDirty: boolean;
-  /** Target size of a truncation that waits for the current write; −1 if there is none. */
+  /** Target size of a truncation that is waiting for the current write; −1 if there is none. */
   pendingSize: number;
   /**
    * Whether the file has truncated or damaged bytes after `writtenBytes`, which must be removed
@@ -176,8 +179,8 @@ export class Segment {
   }
 
   /**
-   * Returns the cluster time after which the segment is too old for more records; infinity if it is
-   * empty. Throws DiskError.
+   * Returns the cluster time after which the segment is too old to accept more records, or infinity
+   * if the segment is empty. Throws DiskError.
    */
   rollTimeMs(config: LogConfig, clock: Clock): number {
     if (this.size === 0) return Number.POSITIVE_INFINITY;
@@ -205,7 +208,7 @@ export class Segment {
     return this.firstTimestamp;
   }
 
-  /** Adds the newest timestamp as the last entry of the time index, on roll and on close. */
+  /** Adds the newest timestamp as the last entry of the time index. Called on roll and on close. */
   completeTimeIndex(): void {
     if (this.newestTimestamp() >= 0) this.timeIndex.maybeAppend(this.maxTimestamp, this.offsetOfMaxTimestamp);
   }
@@ -275,8 +278,8 @@ export class Segment {
 }
 
 /**
- * Returns the position of the batch that contains `offset`, or −1. `b` contains whole batches from
- * `at` to `end`.
+ * Returns the position of the batch that contains `offset`, or −1 if there is none. `b` contains
+ * whole batches from `at` to `end`.
  */
 export function findBatch(b: Uint8Array, at: number, end: number, offset: number): number {
   while (end - at >= 61) {

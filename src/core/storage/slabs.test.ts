@@ -12,7 +12,7 @@ test("a memory block is reused only after all of its contents have been released
   first.use();
   first.put(HALF);
   first.use();
-  // A reader still uses the first record when the log drops both.
+  // A reader is still using the first record when the log drops both records.
   first.use();
   const second = slabs.withRoom(1);
   assert.notEqual(second, first);

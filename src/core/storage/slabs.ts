@@ -15,8 +15,8 @@ export class Slab implements Loan {
   private readonly slabs: Slabs;
   private at: number;
   /**
-   * Number of current uses. Each batch in the block counts, as does each reader of a batch, and the
-   * block itself while it is being filled.
+   * Reference count. Each batch in the block holds a reference, as does each reader of a batch. The
+   * block holds one itself while it is being filled.
    */
   private uses: number;
 

@@ -4,9 +4,9 @@ import type { Disk } from "../ports/index.js";
 import { IndexFile } from "./index-file.js";
 
 /**
- * The `.timeindex` file of a segment. Each entry contains the largest timestamp so far as int64,
- * and the last offset of its batch, relative to the segment's base offset, as int32. Timestamps
- * increase strictly, and offsets never decrease.
+ * The `.timeindex` file of a segment. Each entry contains the largest timestamp so far (int64) and
+ * the last offset of its batch, relative to the segment's base offset (int32). Timestamps are
+ * strictly increasing, and offsets never decrease.
  */
 export class TimeIndex extends IndexFile {
   readonly baseOffset: number;

@@ -3,14 +3,14 @@ import { test } from "node:test";
 import { openLog } from "./testing/opened.js";
 import { TransactionIndex } from "./transaction-index.js";
 
-test("partial entries that a power failure left at the end are removed", () => {
+test("partial trailing entries left by a power failure are removed", () => {
   const { log, ports } = openLog();
   const index = new TransactionIndex(ports.disk, `${log.directory}/00000000000000000050.txnindex`);
   const fill = (): void => {
     index.keepFirst(0);
     index.append(9, 50, 52, 53);
     index.append(9, 60, 62, 63);
-    // Of the last two entries, only the producer ids reached the disk. If these entries were kept,
+    // Only the producer ids of the last two entries reached the disk. If these entries were kept,
     // consumers would skip everything that this producer ever wrote.
     index.append(9, 0, 0, 0);
     index.append(9, 0, 0, 0);

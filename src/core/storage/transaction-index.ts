@@ -10,9 +10,9 @@ export interface IndexedTransaction extends AbortedTransaction {
 }
 
 /**
- * The `.txnindex` file of a segment, with the aborted transactions whose marker is in the segment.
- * Each entry contains int16 version 0, and int64 producer id, first offset, last offset and last
- * stable offset.
+ * The `.txnindex` file of a segment, which lists the aborted transactions whose marker is in the
+ * segment. Each entry contains an int16 version (0), followed by four int64 values: producer id,
+ * first offset, last offset and last stable offset.
  */
 export class TransactionIndex extends IndexFile {
   constructor(disk: Disk, path: string) {
@@ -63,8 +63,8 @@ export class TransactionIndex extends IndexFile {
   }
 
   /**
-   * Removes the transactions that ended at or above `offset`. Also removes a partial entry at the
-   * end, which a power failure may leave.
+   * Removes the transactions that ended at or above `offset`. Also removes any partial trailing
+   * entry left by a power failure.
    */
   truncateTo(offset: number): void {
     let keep = this.count;

@@ -23,14 +23,16 @@ class TransactionalLog {
     this.isV2 = isV2;
   }
 
-  /** Returns the guard that a batch gets before the request to the coordinator. */
+  /**
+   * Returns the guard that a batch gets before the verification request is sent to the coordinator.
+   */
   createGuard(sequence: number, epoch = 0): VerificationGuard {
     return this.log.producers.guardFor(PRODUCER, epoch, sequence, this.isV2, TIME_MS);
   }
 
   /**
-   * Appends a batch with its guard, like a broker after the coordinator has confirmed the
-   * transaction. `guard` is null if no verification was requested. Returns the name of the error.
+   * Appends a batch with its guard, as a broker does once the coordinator has verified the
+   * transaction. `guard` is null if no verification was requested. Returns the error name.
    */
   write(sequence: number, guard: VerificationGuard | null, epoch = 0): string {
     const batch = batchOf(["x"], {
@@ -47,7 +49,7 @@ class TransactionalLog {
     return errorName(this.log.appendAsLeader(marker, 0, "coordinator", 12, this.isV2 ? 2 : 0).error);
   }
 
-  /** Advances the time by `ms`. Returns the new time. */
+  /** Advances the clock by `ms` and returns the new time. */
   advance(ms: number): number {
     this.clock.wall += ms;
     return this.clock.wall;
@@ -70,7 +72,7 @@ test("a batch that arrives after its transaction was aborted does not open a new
   assert.deepEqual([v1.isOpen, v2.isOpen], [false, false]);
 });
 
-test("the marker of a transaction invalidates earlier verifications", () => {
+test("a transaction marker invalidates earlier verifications", () => {
   for (const isV2 of [false, true]) {
     const partition = new TransactionalLog(isV2);
     const guard = partition.createGuard(0);
@@ -87,7 +89,7 @@ test("the marker of a transaction invalidates earlier verifications", () => {
   }
 });
 
-test("the marker of a transaction does not cancel the verification of the next transaction", () => {
+test("a transaction marker does not invalidate the verification of the next transaction", () => {
   const partition = new TransactionalLog(true);
   assert.equal(partition.write(0, partition.createGuard(0)), "NONE");
   // EndTxn returns before the markers are written, so the producer continues immediately with the
@@ -97,7 +99,7 @@ test("the marker of a transaction does not cancel the verification of the next t
   assert.equal(partition.write(0, guard, 1), "NONE");
 });
 
-test("a batch that overtook an earlier batch is rejected until the earlier batch has arrived", () => {
+test("a batch that overtakes an earlier batch is rejected until the earlier batch arrives", () => {
   for (const isV2 of [false, true]) {
     const partition = new TransactionalLog(isV2);
     // The verification of the first batch failed, because the coordinator did not respond. The
@@ -126,7 +128,7 @@ function clockAt(nowMs: number) {
   return { wallMs: () => nowMs, clusterTimeOf: (timestamp: number) => timestamp };
 }
 
-test("a producer is remembered after its marker even if its records are old, so that an old coordinator stays fenced", () => {
+test("a recent marker keeps a producer with old records from expiring, so that an old coordinator stays fenced", () => {
   const partition = new TransactionalLog(false);
   partition.write(0, partition.createGuard(0));
   const endedMs = partition.advance(30 * HOUR_MS);

@@ -10,8 +10,8 @@ export class VerificationGuard {
   /** Whether the producer gets a new epoch for each transaction. */
   readonly isV2: boolean;
   /**
-   * Lowest sequence of the batches that wait for verification. No batch with a higher sequence may
-   * be appended before the batch with this sequence.
+   * Lowest sequence number among the batches awaiting verification. No batch with a higher sequence
+   * number may be appended before that batch.
    */
   lowestSequence: number;
   readonly createdMs: number;

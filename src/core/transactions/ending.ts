@@ -14,9 +14,7 @@ export interface Marker extends TransactionEnd {
   readonly transactionVersion: number;
 }
 
-/**
- * A transaction that was committed or aborted, and whose partitions are now getting their markers.
- */
+/** A committed or aborted transaction whose markers are being written. */
 export class Ending {
   readonly transactionalId: string;
   /** Partition of `__transaction_state` that stores the transactional id. */
@@ -24,7 +22,7 @@ export class Ending {
   /** Partitions that have no marker yet. */
   readonly remainingPartitions: Map<string, Set<number>>;
   /**
-   * Whether this broker no longer leads `partition`. If so, the new coordinator writes the
+   * Whether this broker has lost leadership of `partition`. If so, the new coordinator writes the
    * remaining markers.
    */
   isCancelled: boolean;
@@ -75,10 +73,7 @@ export class Ending {
     if (this.remainingPartitions.size === 0) this.onEnded();
   }
 
-  /**
-   * Called when a partition has rejected the marker, because it has seen a higher coordinator
-   * epoch.
-   */
+  /** Called when a partition rejects the marker because it has seen a higher coordinator epoch. */
   onFenced(coordinatorEpoch: number): void {
     this.fencedEpoch = coordinatorEpoch;
     this.onStalled();

@@ -10,9 +10,7 @@ type MarkerEntry = NonNullable<RequestOf<typeof Apis.WriteTxnMarkers>["markers"]
 
 /** Writes markers into partitions that this broker leads. */
 export interface MarkerWriter {
-  /**
-   * Writes a marker. Replies with an ErrorCode as in WriteTxnMarkers once the marker is committed.
-   */
+  /** Writes a marker. Once the marker is committed, replies with a WriteTxnMarkers error code. */
   write(marker: Marker, topic: string, partition: number, reply: (errorCode: number) => void): void;
 }
 
@@ -28,8 +26,8 @@ interface PendingMarker {
 const RETRY_MS = 100;
 
 /**
- * Sends the markers of transactions to their partitions (Kafka: TransactionMarkerChannelManager).
- * Each broker gets one request at a time. Markers that are added during a request go into the next
+ * Sends transaction markers to their partitions (Kafka: TransactionMarkerChannelManager). Each
+ * broker gets one request at a time. Markers added while a request is in flight go into the next
  * request.
  */
 export class MarkerSender implements TurnTask, TimerTask {
@@ -39,9 +37,7 @@ export class MarkerSender implements TurnTask, TimerTask {
   private readonly writer: MarkerWriter;
   private image: MetadataImage;
   private readonly outboxes: Map<number, Outbox>;
-  /**
-   * Markers whose partitions have no leader or whose leader rejected them. They are retried soon.
-   */
+  /** Markers to retry soon, because their partition has no leader or its leader rejected them. */
   private delayed: PendingMarker[];
   /**
    * Markers that were rejected by partitions that have seen a higher coordinator epoch. They are
@@ -103,7 +99,7 @@ export class MarkerSender implements TurnTask, TimerTask {
     const found = this.image.topics.byName.get(topic)?.partitions[partition];
     if (found === undefined) {
       // The partition existed when it was added to the transaction, so its topic must have been
-      // deleted. Partitions that only lack a leader still get their marker later.
+      // deleted. Partitions that merely lack a leader still get their marker later.
       ending.onMarked(topic, partition);
     } else if (found.leader < 0) {
       this.delay(pending);
@@ -219,7 +215,7 @@ function hasEpochIncreased({ ending, coordinatorEpoch }: PendingMarker): boolean
   return ending.marker.coordinatorEpoch > coordinatorEpoch;
 }
 
-/** Markers for one broker, and the request to it that is in progress. */
+/** The markers for one broker, and the in-flight request to that broker. */
 class Outbox implements CallHandler<typeof Apis.WriteTxnMarkers> {
   readonly brokerId: number;
   waiting: PendingMarker[];

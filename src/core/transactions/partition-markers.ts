@@ -56,8 +56,8 @@ class MarkerOperation extends AppendOperation {
 }
 
 /**
- * Maps an error of the group coordinator to the corresponding partition error, because
- * `MarkerSender` expects only partition errors.
+ * Maps a group coordinator error to the corresponding partition error, because `MarkerSender`
+ * expects only partition errors.
  */
 function toPartitionError(errorCode: number): number {
   switch (errorCode) {

@@ -24,8 +24,8 @@ export interface DecisionContext {
 export interface Outcome {
   /**
    * Error code for the response. CONCURRENT_TRANSACTIONS means that the client must retry after the
-   * current transaction has ended. In that case, `next` may be the state that starts ending the
-   * transaction.
+   * current transaction has ended. In that case, `next` may hold the state change that begins to
+   * end that transaction.
    */
   readonly errorCode: number;
   /** Producer id in the response; −1 if the response has none. */
@@ -37,7 +37,7 @@ export interface Outcome {
   readonly lastEpoch: number;
   /**
    * Whether the decision was postponed because it needs a new producer id. The request must then be
-   * repeated with that id.
+   * retried once an id is available.
    */
   readonly needsProducerId: boolean;
 }
@@ -63,8 +63,8 @@ function grantProducerId(next: TransactionFields, lastEpoch: number): Outcome {
 }
 
 /**
- * Gives a new or restarted producer its id and epoch. If its predecessor left a transaction open,
- * that transaction is aborted first.
+ * Assigns an id and epoch to a new or restarted producer. If the previous producer left a
+ * transaction open, that transaction is aborted first.
  */
 export function initProducerId(
   transaction: Transaction | undefined,
@@ -92,7 +92,7 @@ export function initProducerId(
   const hasPreviousId = isPredecessor(fields, request);
   if (hasProducerId && request.producerId !== producerId && !hasPreviousId) return rejection(ErrorCode.PRODUCER_FENCED);
   if (fields.state === "Ongoing") {
-    // Apache Kafka would abort the transaction here, although the producer is fenced.
+    // Apache Kafka would abort the transaction here, even though the producer is fenced.
     if (hasProducerId && request.producerEpoch !== producerEpoch) return rejection(ErrorCode.PRODUCER_FENCED);
     return fence(transaction, { nowMs, level, freshProducerId });
   }
@@ -119,9 +119,9 @@ function isPredecessor({ previousProducerId }: TransactionFields, request: Produ
 }
 
 /**
- * Aborts an open transaction, and increases the epoch so that its producer is fenced. From
- * `transaction.version` 2 on, the producer may request the new epoch and continue with it. If the
- * epochs are exhausted, the producer gets a new id.
+ * Aborts an open transaction and bumps the epoch to fence its producer. From `transaction.version`
+ * 2 on, the producer may request the new epoch and continue with it. If the epochs are exhausted,
+ * the producer gets a new id.
  */
 export function fence(transaction: Transaction, { nowMs, level, freshProducerId }: DecisionContext): Outcome {
   const { fields } = transaction;
@@ -141,8 +141,8 @@ export function fence(transaction: Transaction, { nowMs, level, freshProducerId 
 }
 
 /**
- * Adds partitions to the producer's transaction, which starts with the first partition. `isV2`
- * means that a partition's leader sent the request, not the producer.
+ * Adds partitions to the producer's transaction. Adding the first partition starts the transaction.
+ * `isV2` means that the request came from a partition leader rather than the producer.
  */
 export function addPartitions(
   transaction: Transaction | undefined,
@@ -152,8 +152,8 @@ export function addPartitions(
   nowMs: number,
 ): Outcome {
   if (transaction === undefined) return rejection(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
-  // This check comes first, because the producer may already use its next id or epoch while the
-  // current transaction is ending.
+  // This check comes first, because the producer may already be using its next id or epoch while
+  // the current transaction is ending.
   if (transaction.isInitializing || transaction.isEnding) return rejection(ErrorCode.CONCURRENT_TRANSACTIONS);
   const { fields } = transaction;
   if (request.producerId !== fields.producerId) return rejection(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
@@ -185,7 +185,7 @@ function union(known: PartitionSets, added: PartitionSets): PartitionSets {
 
 /**
  * Returns an error code if the producer is unknown or fenced, or if its transaction is ending.
- * Otherwise, returns 0, and the partitions can be verified.
+ * Returns 0 if the partitions can be verified.
  */
 export function verifyError(transaction: Transaction | undefined, request: ProducerIdentity): number {
   if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -226,7 +226,7 @@ function endV1(
 }
 
 /**
- * Ends a transaction by the rules of KIP-890, where each transaction has its own epoch. The
+ * Ends a transaction according to KIP-890, under which each transaction has its own epoch. The
  * response contains the next epoch.
  */
 function endV2(
@@ -249,8 +249,7 @@ function endV2(
       : { ...DONE, producerId, producerEpoch };
   }
   if (request.producerEpoch !== producerEpoch) return rejection(ErrorCode.PRODUCER_FENCED);
-  // A producer may abort an empty transaction to get its next epoch, but may not commit an empty
-  // transaction.
+  // A producer may abort an empty transaction to get its next epoch, but may not commit one.
   if (state !== "Ongoing" && request.isCommit) return rejection(ErrorCode.INVALID_TXN_STATE);
   const needsNewId = producerEpoch >= LAST_EPOCH;
   if (needsNewId && freshProducerId < 0) return NEEDS_PRODUCER_ID;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ErrorCode } from "../protocol/errors.js";
 import { TransactionLab } from "./testing/transaction-lab.js";
 
-test("a committed transaction writes one marker to each partition, and then the next transaction may start", () => {
+test("a commit writes one marker to each partition before the next transaction may start", () => {
   const lab = new TransactionLab();
   assert.equal(lab.init().value, "1000/0");
   assert.equal(lab.add("1000/0", { orders: [0, 2] }).value, "NONE");
@@ -27,7 +27,7 @@ test("with KIP-890, each transaction has its own epoch, and its markers fence th
 });
 
 /**
- * Responses to EndTxn by state. Each state has three pairs, for commit and abort: versions 0–4 with
+ * Expected EndTxn responses by state. Each state has three (commit, abort) pairs: versions 0–4 with
  * the current epoch, version 5 with the current epoch, and version 5 with the previous epoch.
  */
 const END_TXN = {
@@ -94,7 +94,7 @@ test("a fenced producer cannot abort its successor's transaction with InitProduc
   assert.equal(lab.state, "Ongoing 1000/1");
 });
 
-test("a retried InitProducerId increments the epoch only once, but is fenced after a coordinator failover", () => {
+test("a retried InitProducerId bumps the epoch only once, and is fenced if the coordinator has failed over", () => {
   const lab = new TransactionLab();
   lab.init();
   assert.equal(lab.init({ producerId: 1000, epoch: 0 }).value, "1000/1");
@@ -128,7 +128,7 @@ test("a request waits until the previous transaction's markers are written", () 
   assert.equal(lab.state, "Ongoing 1000/0");
 });
 
-test("a request that waits too long gets a single response, CONCURRENT_TRANSACTIONS", () => {
+test("a request that waits too long fails exactly once with CONCURRENT_TRANSACTIONS", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0] });
@@ -217,7 +217,7 @@ test("a fenced marker is not resent until the coordinator's epoch increases", ()
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a transaction that times out is aborted, and its producer may continue under transaction.version 2", () => {
+test("a timed-out transaction is aborted, but under transaction.version 2 its producer may continue", () => {
   for (const level of [0, 1, 2]) {
     const lab = new TransactionLab(level);
     lab.init({ timeoutMs: 5_000 });
@@ -241,7 +241,7 @@ test("an unused transactional id expires", () => {
   assert.equal(lab.add("1000/0", { orders: [0] }).value, "INVALID_PRODUCER_ID_MAPPING");
 });
 
-test("a producer that has used the last epoch gets a new id, with and without KIP-890", () => {
+test("a producer that exhausts its epochs gets a new id, with or without KIP-890", () => {
   for (const isV2 of [false, true]) {
     const lab = new TransactionLab();
     lab.setEpoch(32766);
@@ -259,7 +259,7 @@ test("a producer that has used the last epoch gets a new id, with and without KI
   }
 });
 
-test("after a timeout in the last epoch, the next producer gets a new producer id", () => {
+test("if a transaction times out in the last epoch, the next producer gets a new producer id", () => {
   for (const level of [0, 2]) {
     const lab = new TransactionLab(level);
     lab.setEpoch(32766);
@@ -270,7 +270,7 @@ test("after a timeout in the last epoch, the next producer gets a new producer i
   }
 });
 
-test("the event feed reports the states of a transaction and their causes", () => {
+test("the event feed reports each transaction state change and its cause", () => {
   const lab = new TransactionLab();
   const events: string[] = [];
   lab.events.subscribe({
@@ -309,7 +309,7 @@ test("partitions are verified against the open transaction", () => {
   assert.equal(lab.verify("1/0", "orders", 0).value, "INVALID_PRODUCER_ID_MAPPING");
 });
 
-test("a transaction's state survives a coordinator failover and writes that fail below the minimum ISR", () => {
+test("a transaction's state survives failed writes below the minimum ISR and a coordinator failover", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0] });
@@ -351,7 +351,7 @@ test("with KIP-890, a late EndTxn does not end the next transaction", () => {
   assert.equal(lab.state, "Ongoing 1000/1");
 });
 
-test("a new coordinator resends all markers, so that late markers of the old coordinator are fenced", () => {
+test("a new coordinator resends all markers, so that late markers from the old coordinator are fenced", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0], payments: [0] });
@@ -365,7 +365,7 @@ test("a new coordinator resends all markers, so that late markers of the old coo
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a response to a marker from an earlier coordinator epoch does not complete the transaction", () => {
+test("acknowledging a marker sent in an earlier coordinator epoch does not complete the transaction", () => {
   const lab = new TransactionLab();
   lab.init();
   lab.add("1000/0", { orders: [0] });
@@ -382,7 +382,7 @@ test("a response to a marker from an earlier coordinator epoch does not complete
   assert.equal(lab.state, "CompleteCommit 1000/0");
 });
 
-test("a producer can continue after the EndTxn response, before the transaction is complete", () => {
+test("a producer can continue as soon as EndTxn returns, even before the transaction is complete", () => {
   for (const epoch of [0, 32766]) {
     const lab = new TransactionLab();
     if (epoch > 0) lab.setEpoch(epoch);
@@ -407,7 +407,7 @@ test("a producer can continue after the EndTxn response, before the transaction 
   }
 });
 
-test("requests to add partitions succeed only when the change is committed", () => {
+test("a request to add partitions succeeds only once the change is committed", () => {
   for (const isV2 of [false, true]) {
     const lab = new TransactionLab();
     lab.init();

@@ -28,8 +28,8 @@ import { type TransactionSettings, transactionSettings } from "./transaction-set
 import { type TransactionHost, TransactionShard } from "./transaction-shard.js";
 
 /**
- * Maximum time that a client's request waits for the previous transaction, in ms. After that, the
- * request fails with CONCURRENT_TRANSACTIONS.
+ * Maximum time that a client's request waits for the previous transaction to end, in ms. After
+ * that, the request fails with CONCURRENT_TRANSACTIONS.
  */
 const MAX_WAIT_MS = 1000;
 
@@ -37,7 +37,8 @@ const MAX_WAIT_MS = 1000;
 export type ProducerIdSource = (receive: (producerId: number) => void) => void;
 
 /**
- * A response of the coordinator. `producerId` and `producerEpoch` are −1 if the response has none.
+ * A response from the coordinator. `producerId` and `producerEpoch` are −1 if the response does not
+ * include them.
  */
 export interface TransactionResponse extends ProducerIdentity {
   readonly errorCode: number;
@@ -54,9 +55,10 @@ export interface CoordinatorParts {
 
 /**
  * The transaction coordinator of one broker (Kafka: TransactionCoordinator). It coordinates the
- * transactional ids whose partitions of `__transaction_state` this broker leads. Responses contain
- * only committed state. If the markers of the previous transaction are still being written, a
- * request waits briefly, whereas Apache Kafka rejects it immediately with CONCURRENT_TRANSACTIONS.
+ * transactional ids in the `__transaction_state` partitions that this broker leads. Responses
+ * contain only committed state. If the markers of the previous transaction are still being written,
+ * a request waits briefly, whereas Apache Kafka rejects it immediately with
+ * CONCURRENT_TRANSACTIONS.
  */
 export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
@@ -114,7 +116,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     this.parts.producerIds(receive);
   }
 
-  /** Returns the partition of `__transaction_state` for a transactional id. */
+  /** Returns the `__transaction_state` partition for a transactional id. */
   partitionFor(transactionalId: string): number {
     const topic = this.image.topics.byName.get(TRANSACTION_COORDINATOR.topic);
     return TRANSACTION_COORDINATOR.partitionOf(
@@ -139,8 +141,8 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 
   /**
    * Adds partitions to a transaction. Replies with one ErrorCode for all partitions. `isV2` means
-   * that a partition's leader sent the request while handling a Produce request, so it can wait
-   * only briefly.
+   * that the request came from a partition leader that is handling a Produce request and can
+   * therefore wait only briefly.
    */
   addPartitions(
     id: string,
@@ -221,9 +223,9 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   }
 
   /**
-   * Runs an operation for a request. If another broker may already be the coordinator, the
-   * operation is rejected, as in Apache Kafka. Otherwise, this broker's response could be fatal for
-   * a producer that already uses the new coordinator.
+   * Runs an operation for a request. As in Apache Kafka, the operation is rejected if another
+   * broker may already be the coordinator, because this broker's response could be fatal for a
+   * producer that has switched to the new coordinator.
    */
   write(id: string, operation: ShardOperation<TransactionShard>): void {
     const { logs } = this.parts;
@@ -235,8 +237,8 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   }
 
   /**
-   * Aborts transactions that timed out and deletes unused transactional ids immediately, instead of
-   * at the next check. Returns whether these changes are complete and committed.
+   * Aborts timed-out transactions and deletes unused transactional ids now, instead of at the next
+   * check. Returns whether these changes are complete and committed.
    */
   expireNow(): boolean {
     return this.runtime.runCheck((shard) => shard.expireNow());
@@ -250,8 +252,8 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
 type Rule = (transaction: Transaction | undefined, decisionContext: DecisionContext) => Outcome;
 
 /**
- * A pending request. It is repeated when a new producer id has been received, or when the previous
- * transaction has ended.
+ * A pending request, which is retried when a new producer id arrives or the previous transaction
+ * ends.
  */
 class PendingRequest implements TimerTask {
   private readonly coordinator: TransactionCoordinator;

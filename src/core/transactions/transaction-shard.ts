@@ -19,9 +19,7 @@ import type { TransactionSettings } from "./transaction-settings.js";
 
 const TIMEOUTS_KEY = "timeouts";
 const EXPIRY_KEY = "expiry";
-/**
- * Delay before the completion of a transaction is retried if the log rejected its record, in ms.
- */
+/** Delay in ms before retrying the completion of a transaction whose record the log rejected. */
 const RETRY_MS = 100;
 
 /** The part of the coordinator that a shard uses. */
@@ -51,7 +49,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   private readonly context: ShardContext;
   private readonly host: TransactionHost;
   private readonly endings: Map<string, Ending>;
-  /** Callbacks of requests that wait for a transaction to end, by transactional id. */
+  /** Callbacks of requests that are waiting for a transaction to end, by transactional id. */
   private waiting: Map<string, (() => void)[]>;
   /** Callbacks of waiting requests that resume at the end of this turn of the event loop. */
   private resumed: (() => void)[];
@@ -82,8 +80,8 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   /**
-   * Aborts transactions that timed out, and deletes unused transactional ids. Returns whether all
-   * transactions that timed out have ended, which requires a marker in each of their partitions.
+   * Aborts timed-out transactions and deletes unused transactional ids. Returns whether all
+   * timed-out transactions have ended, which requires a marker in each of their partitions.
    */
   expireNow(): boolean {
     this.abortAllTimedOut();
@@ -112,15 +110,15 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
     this.isUnloaded = true;
     for (const ending of this.endings.values()) ending.isCancelled = true;
     this.endings.clear();
-    // The waiting requests are repeated, and then fail with NOT_COORDINATOR.
+    // The waiting requests are retried and then fail with NOT_COORDINATOR.
     for (const waiting of this.waiting.values()) this.resumed.push(...waiting);
     this.waiting.clear();
     this.wakeLater();
   }
 
   /**
-   * Returns the partitions that have no marker yet if the transaction is ending, otherwise all of
-   * its partitions.
+   * Returns the transaction's partitions. If the transaction is ending, returns only those that
+   * have no marker yet.
    */
   partitionsOf(transaction: Transaction): PartitionSets {
     return this.endings.get(transaction.id)?.remainingPartitions ?? transaction.fields.partitions;
@@ -131,15 +129,14 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   /**
-   * Returns whether the transaction is ending, but blocked until the coordinator's epoch increases.
+   * Returns whether the transaction cannot finish ending until the coordinator's epoch increases.
    */
   isStalled(id: string): boolean {
     return this.endings.get(id)?.isStalled ?? false;
   }
 
   /**
-   * Calls `wake` once, when the current transaction has ended, is blocked, or has moved to another
-   * coordinator.
+   * Calls `wake` once, when the current transaction ends, stalls or moves to another coordinator.
    */
   whenEnded(id: string, wake: () => void): void {
     const waiting = this.waiting.get(id);
@@ -148,8 +145,8 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   /**
-   * Returns a result with the record that applies an outcome. The optional `cause` explains the
-   * outcome in the event feed.
+   * Returns a result containing the record that applies `outcome`. The optional `cause` explains
+   * the outcome in the event feed.
    */
   decide(id: string, outcome: Outcome, cause = ""): CoordinatorResult {
     const { next, lastEpoch } = outcome;
@@ -194,8 +191,8 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   /**
-   * Writes the markers of a loaded transaction when its records are committed. Until then, the
-   * outcome could still be lost, although a marker would already have revealed it.
+   * Writes the markers of a loaded transaction once its state records are committed. Writing them
+   * earlier would reveal an outcome that could still be lost.
    */
   private endWhenCommitted(transaction: Transaction): void {
     const completion = {

@@ -3,7 +3,7 @@ import { ProtocolError } from "../protocol/protocol-error.js";
 import type { TransactionLogValue } from "../protocol/transaction-records/00-transaction-log.js";
 import { TransactionRecords } from "../protocol/transaction-records.js";
 
-/** States in the order of their ids in log records. The last two are never written. */
+/** Transaction states, indexed by the id used in log records. The last two are never written. */
 const STATES = [
   "Empty",
   "Ongoing",
@@ -39,7 +39,7 @@ export interface TransactionFields {
   readonly producerEpoch: number;
   /** Previous producer id, whose epochs were exhausted; −1 if there is none. */
   readonly previousProducerId: number;
-  /** Producer id after this transaction; −1 if it does not change. */
+  /** Producer id to use after this transaction; −1 if it does not change. */
   readonly nextProducerId: number;
   readonly timeoutMs: number;
   readonly partitions: PartitionSets;

@@ -12,7 +12,7 @@ import { type ProducerIdSource, TransactionCoordinator } from "./transaction-coo
 import { Verifier } from "./verifier.js";
 
 /**
- * The transaction support of a broker. It coordinates a share of the transactions, verifies every
+ * The transaction subsystem of a broker. It coordinates a share of the transactions, verifies every
  * transaction that writes to this broker's partitions, and writes markers to those partitions.
  */
 export class Transactions implements Coordinator {

@@ -20,8 +20,8 @@ export interface VerificationRequest extends ProducerIdentity {
   readonly transactionalId: string;
   readonly partitions: PartitionSets;
   /**
-   * Whether partitions are added to the transaction if they are missing. Newer clients leave this
-   * to the partition's leader.
+   * Whether to add partitions that are not in the transaction yet. Newer clients leave this to the
+   * partition leader.
    */
   readonly addsPartitions: boolean;
   /** Called once, with a function that returns the result for each partition. */

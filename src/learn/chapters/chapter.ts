@@ -4,8 +4,8 @@ import type { ConsoleEvent, StoryBase } from "../../console/event.js";
 export type Role = "leader" | "copy" | "third" | "all";
 
 /**
- * Ways in which a program joins or leaves its consumer group. With `leave` it sends LeaveGroup,
- * with `die` it crashes without doing so.
+ * Ways in which a program joins or leaves its consumer group. `leave` sends LeaveGroup, whereas
+ * `die` crashes without sending it.
  */
 export const GROUP_STEPS = ["join", "leave", "die"] as const;
 export type GroupStep = (typeof GROUP_STEPS)[number];
@@ -13,8 +13,8 @@ export type GroupStep = (typeof GROUP_STEPS)[number];
 /** One action of a `Move`. The actions of a move are executed in order. */
 export type ChapterAction =
   /**
-   * Sends a message. `to` is another topic that the chapter has created with `make`. If `isAsync`
-   * is set, the next action does not wait for the acknowledgement.
+   * Sends a message. `to` names another topic that the chapter has created with `make`. If
+   * `isAsync` is set, the next action does not wait for the acknowledgement.
    */
   | {
       readonly do: "send";
@@ -49,13 +49,13 @@ export type ChapterAction =
   /** Changes a config of the chapter's topic. */
   | { readonly do: "setting"; readonly name: string; readonly value: string }
   /**
-   * Moves the committed offset of a group by `by`. `group` is the group of a `cook` program; if
-   * omitted, the group of the page's own consumer.
+   * Shifts a group's committed offset by the amount `by`. `group` names the group of a `cook`
+   * program, and defaults to the group of the page's own consumer.
    */
   | { readonly do: "reread"; readonly by: number; readonly group?: string }
   /**
-   * Runs a program that processes the messages one by one, and crashes on an invalid one. `saves`
-   * says whether it commits each offset after or before processing the message, or never.
+   * Runs a program that processes the messages one by one, and crashes on an invalid message.
+   * `saves` determines when it commits each offset: after processing, before processing, or never.
    */
   | { readonly do: "cook"; readonly group: string; readonly saves: "after" | "before" | "never" }
   | { readonly do: GroupStep; readonly member: string };
@@ -88,11 +88,11 @@ export interface ExpectedEvent {
 }
 
 /**
- * A choice that the learner has in a chapter: a button with its actions, the events that they must
- * cause, and the text that explains the result.
+ * A choice offered to the learner in a chapter. It consists of a button, its actions, the events
+ * that the actions must cause, and the text that explains the result.
  */
 export interface Move {
-  /** Id of the move, to which `Answer.see` can refer. */
+  /** Id by which `Answer.see` can refer to this move. */
   readonly id?: string;
   readonly button: string;
   readonly do: readonly ChapterAction[];
@@ -109,11 +109,12 @@ export interface Move {
 export interface Answer {
   readonly say: string;
   readonly right?: boolean;
-  /** Explanation of when a wrong answer would be right, or why the right answer is right. */
-  readonly reply: string;
   /**
-   * Chapter in which a wrong answer is right, and the move that shows this, such as `alone/wipe`.
+   * Feedback on the answer. It explains why a correct answer is correct, or when a wrong answer
+   * would be.
    */
+  readonly reply: string;
+  /** Chapter and move that show when this wrong answer would be right, such as `alone/wipe`. */
   readonly see?: string;
 }
 
@@ -122,7 +123,7 @@ export interface Step {
   readonly answers?: readonly Answer[];
   /** Whether the page shows indicators of the cluster's state next to the question. */
   readonly showsIndicators?: boolean;
-  /** The moves from which the learner chooses, or the only one. */
+  /** The moves that the learner can choose from. There may be only one. */
   readonly moves: readonly Move[];
 }
 
@@ -228,8 +229,8 @@ function sameIds(a: readonly number[], b: readonly number[]): boolean {
 }
 
 /**
- * Returns the moves that lead to the end of a chapter, or to the move with the given id. Moves that
- * are traps are left out, unless `id` names one.
+ * Returns the moves that lead to the end of a chapter, or to the move with the given id. Traps are
+ * omitted, unless `id` names one.
  */
 export function movesTo({ steps }: Chapter, id: string | null = null): readonly Move[] {
   const way: Move[] = [];
@@ -253,7 +254,7 @@ export interface WhatIf {
 }
 
 /**
- * The progress of a learner in a chapter. A move is complete when all its expected events have
+ * A learner's progress through a chapter. A move is complete when all its expected events have
  * arrived in order.
  */
 export class ChapterRun {
@@ -261,7 +262,7 @@ export class ChapterRun {
   readonly cast: Cast;
   /** Number of completed steps. */
   completedSteps = 0;
-  /** Move in progress; null while the learner chooses one. */
+  /** Move in progress; null while the learner is choosing one. */
   move: Move | null = null;
   /** Text that explains the last move. */
   explanation = "";
@@ -269,15 +270,17 @@ export class ChapterRun {
   guess: Answer | null = null;
   /** Completed moves, in order. */
   readonly completedMoves: Move[] = [];
-  /** Wrong answer that this run demonstrates; null if the learner plays the chapter. */
+  /** Wrong answer that this run demonstrates; null if the learner is playing the chapter. */
   whatIf: WhatIf | null = null;
   /** Whether the demonstration has made all its moves. */
   isOver = false;
-  /** Message shown while the page is busy, for example preparing the chapter; "" otherwise. */
+  /**
+   * Message shown while the page is busy, for example while it prepares the chapter; "" otherwise.
+   */
   progressLabel = "";
   /**
-   * Description of a forbidden event that occurred, which means that the chapter or the cluster has
-   * a bug; "" if there was none.
+   * Description of a forbidden event that occurred; "" if there was none. Such an event indicates a
+   * bug in the chapter or the cluster.
    */
   unexpectedEvent = "";
   private metEvents = 0;
@@ -294,8 +297,8 @@ export class ChapterRun {
   }
 
   /**
-   * Whether the learner has copied the message to another topic, whose events the page does not
-   * receive.
+   * Whether the learner has copied the message to another topic. The page does not receive that
+   * topic's events.
    */
   get isMoved(): boolean {
     return this.completedMoves.some((move) => move.do.some((action) => action.do === "make"));

@@ -6,7 +6,7 @@ import { EVERY_CHAPTER, findChapter } from "./chapters.js";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 
-test("each step of a chapter has at most 40 words, and each sentence at most 16", () => {
+test("chapter steps have at most 40 words, in sentences of at most 16 words", () => {
   const words = (text: string): number => text.split(/\s+/).filter(Boolean).length;
   for (const { id, scene, end, steps } of EVERY_CHAPTER) {
     const texts = steps.flatMap(({ ask = "", answers = [], moves }) => [
@@ -41,7 +41,7 @@ function event(kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): Console
   return { seq: 1, tNs: 0, broker: 1, ...more, kind };
 }
 
-test("a move is complete when its expected events have arrived in order", () => {
+test("a move completes once its expected events have arrived in order", () => {
   const late = findChapter("late");
   assert.ok(late);
   const run = new ChapterRun(late, CAST);
@@ -62,7 +62,7 @@ test("a move is complete when its expected events have arrived in order", () => 
   assert.match(wrong.unexpectedEvent, /“leader” must not occur/);
 });
 
-test("a move that is a trap can be played to its end, but does not advance the chapter", () => {
+test("a trap move can be played to its end but does not advance the chapter", () => {
   const blocked = findChapter("blocked");
   assert.ok(blocked);
   const run = new ChapterRun(blocked, CAST);
@@ -77,7 +77,7 @@ test("a move that is a trap can be played to its end, but does not advance the c
   assert.equal(run.completedSteps, 1);
 });
 
-test("roles in an expected event match the brokers that have these roles", () => {
+test("a role in an expected event matches the broker that has that role", () => {
   assert.ok(matches(event("isr", { isr: [3] }), { kind: "isr", isr: ["leader"] }, CAST));
   assert.ok(!matches(event("isr", { isr: [3, 1] }), { kind: "isr", isr: ["leader"] }, CAST));
   assert.ok(matches(event("leader", { leader: -1 }), { kind: "leader", leader: -1 }, CAST));

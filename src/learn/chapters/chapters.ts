@@ -25,7 +25,7 @@ export const CHAPTERS: readonly Chapter[] = [
   half,
 ];
 
-/** Chapters in which the learner has to repair something, from the easiest to the hardest. */
+/** Chapters in which the learner has to repair something, from easiest to hardest. */
 export const CHALLENGES: readonly Chapter[] = [failingDisk, blocked, leaderless, lying, destroy];
 
 /** All chapters, including those that are reachable only from other chapters or lessons. */

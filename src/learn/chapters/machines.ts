@@ -178,8 +178,8 @@ export const early: Chapter = {
         {
           button: "Send",
           do: [send("Rent paid", { acks: 1 })],
-          // Wait for the followers, because the text describes them but the acknowledgement does
-          // not wait for them.
+          // Wait for the followers, because the text mentions them and acks=1 does not wait for
+          // them.
           expect: [{ kind: "high-watermark", offset: 1 }],
           say: "All three replicas have it.",
         },

@@ -12,8 +12,8 @@ const partition = 0;
 /** Consumer group of the page's own consumer. */
 const READER_GROUP = "breakdown-reader";
 /**
- * Fault commands, by the name of the action in a chapter. `start` heals all faults of a broker,
- * because a network partition or a pause would otherwise remain.
+ * Fault commands, by chapter action name. `start` heals all faults of a broker, because a network
+ * partition or a pause would otherwise remain.
  */
 const VERBS = { kill: "kill", start: "heal", wipe: "wipe", cut: "partition", freeze: "pause" } as const;
 
@@ -64,7 +64,7 @@ export function requestFor(
 /** The functions that a chapter needs from its host, such as the page. */
 export interface ChapterHost {
   command(path: string, body: unknown): Promise<unknown>;
-  /** Resolves when `holds` returns true, which is checked after each event. */
+  /** Resolves once `holds` returns true. `holds` is called after each event. */
   waitUntil(holds: () => boolean): Promise<void>;
   nameRun(): string;
   /** Returns the page's message at this offset, or null if there is none. */
@@ -72,8 +72,9 @@ export interface ChapterHost {
 }
 
 /**
- * Event kinds by action. Such an action first waits for all expected events that precede the first
- * event of its kind. For example, a restarted broker must be registered before it can be elected.
+ * The event kind that each of these actions causes. The action first waits for all expected events
+ * that precede the first event of that kind. For example, a restarted broker must be registered
+ * before it can be elected.
  */
 const WAITS_FOR: Partial<Record<ChapterAction["do"], ConsoleEventKind>> = { read: "read", elect: "leader" };
 

@@ -180,7 +180,7 @@ export const half: Chapter = {
   next: ["twice", "last"],
 };
 
-/** A chapter that shows when a consumer reads only half of a payment. */
+/** A chapter that shows how a consumer can end up reading only half of a payment. */
 export const apart: Chapter = {
   id: "apart",
   title: "Two messages, each on its own",

@@ -27,10 +27,7 @@ export class Account {
   readonly elections: Election[] = [];
   /** Committed offset of each consumer group. */
   readonly committedOffsets = new Map<string, number>();
-  /**
-   * Values of messages that the console's own producer sent without getting an acknowledgement in
-   * time.
-   */
+  /** Values of the messages from the console's own producer that were not acknowledged in time. */
   readonly failedValues: string[] = [];
   /** Last broker whose process ended or was paused; null if there is none. */
   death: { readonly broker: number; readonly wasLeader: boolean } | null = null;

@@ -1,6 +1,6 @@
 import { FIRST_SCENE } from "./first-scene.js";
 
-/** A flash card with a question. The learner thinks of the answer before flipping the card. */
+/** A flashcard with a question. The learner thinks of the answer before flipping the card. */
 export interface Card {
   readonly id: string;
   readonly question: string;

@@ -14,7 +14,7 @@ function errorOf(code: string): string | null {
   }
 }
 
-test("the line of a syntax error is found", () => {
+test("a syntax error is traced to its line", () => {
   const lines = SEND.split("\n");
   const with_ = (line: number, text: string): string => lines.with(line - 1, text).join("\n");
   for (const [code, line] of [
@@ -31,7 +31,7 @@ test("the line of a syntax error is found", () => {
     assert.equal(findSyntaxError(code, errorOf)?.line ?? null, line, code);
 });
 
-test("the line of an endless loop is found", () => {
+test("an endless loop is traced to its line", () => {
   const code = "const a = 1;\nfor (const b of [1]) a;\nconsole.log(a);\n// while it runs\nwhile (true) {\n  a;\n}";
   assert.equal(guessLoopLine(code, 1), 2);
   assert.equal(guessLoopLine(code, 3), 5);
@@ -39,7 +39,7 @@ test("the line of an endless loop is found", () => {
   assert.equal(guessLoopLine("forever();", 1), 1);
 });
 
-test("the line of a thrown error is found in the stack formats of different JavaScript engines", () => {
+test("a thrown error is traced to its line in the stack formats of different JavaScript engines", () => {
   assert.equal(lineInStack("Error: x\n    at f (worker.js:9:1)\n    at eval (your-lines.js:5:7)", 2), 3);
   assert.equal(lineInStack("anonymous@your-lines.js:3:9\n@worker.js:1:1", 2), 1);
   assert.equal(lineInStack("Error: x", 2), null);
@@ -52,7 +52,7 @@ test("if producer.send fails because `await` is missing, the error message sugge
   assert.equal(errorText("x is not defined", "x();"), "x is not defined.");
 });
 
-test("the code to copy is the learner's code plus the lines that create the Kafka client", () => {
+test("the copied code contains the learner's code and the lines that create the Kafka client", () => {
   const copied = withKafkajs(SEND, "127.0.0.1:9092,127.0.0.1:9093");
   assert.ok(copied.includes('brokers: ["127.0.0.1:9092", "127.0.0.1:9093"]'));
   assert.ok(copied.includes(SEND));

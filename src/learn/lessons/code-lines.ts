@@ -1,9 +1,9 @@
-/** Name of the learner's code in stack traces. */
+/** File name of the learner's code in stack traces. */
 export const CODE_FILE = "your-lines.js";
 
 /**
- * Returns the first line of the learner's code in a stack trace, or null if there is none. `before`
- * is the number of lines that the JavaScript engine adds before the code.
+ * Returns the line number of the topmost stack frame in the learner's code, or null if there is
+ * none. `before` is the number of lines that the JavaScript engine adds before the code.
  */
 export function lineInStack(stack: string | undefined, before: number): number | null {
   const [, line] = /your-lines\.js:(\d+)/.exec(stack ?? "") ?? [];
@@ -44,7 +44,7 @@ export function guessLoopLine(code: string, after: number): number {
   return before >= 0 ? before + 1 : after;
 }
 
-/** Returns the message for an error in a line, with a suggestion if there is one. */
+/** Returns the error message to show for `line`, with a suggested fix if there is one. */
 export function errorText(message: string, line: string): string {
   const text = message.replace(/\.?$/, ".");
   if (/iterable|undefined.*(then|baseOffset)/.test(message) && /\.send\(/.test(line) && !/\bawait\b/.test(line))

@@ -13,7 +13,7 @@ export const done = (says: string): StepResult => ({ isDone: true, says });
 export interface CodeStep {
   readonly heading: string;
   readonly text: string;
-  /** Checks the step. `account` contains only events since the step began. */
+  /** Checks whether the step is complete. `account` contains only events since the step began. */
   check(account: Account): StepResult;
 }
 

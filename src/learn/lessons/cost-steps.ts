@@ -79,10 +79,7 @@ export const COST_STEPS: readonly CostStep[] = [
   },
 ];
 
-/**
- * The last questions of the lesson. In each of them, the learner chooses `acks` for one kind of
- * data.
- */
+/** The final questions of the lesson. In each, the learner chooses `acks` for one kind of data. */
 export const CHOICES: readonly (Question & { readonly right: string; readonly why: string })[] = [
   {
     ask: "What would you choose for a payment?",

@@ -1,8 +1,8 @@
 import type { ConsoleEvent } from "../../console/event.js";
 
 /**
- * The work that the messages of a topic caused on the brokers. The values are counts rather than
- * times, so they are the same on every machine.
+ * The work that the brokers did for a topic's messages. The values are counts rather than times, so
+ * they are the same on every machine.
  */
 export interface Work {
   readonly messages: number;

@@ -20,7 +20,7 @@ test("only wrong guesses are listed, each with the right answer", () => {
   );
 });
 
-test("only the latest guess for each of the last 200 questions is kept", () => {
+test("only the latest guess per question is kept, for up to 200 questions", () => {
   assert.deepEqual(withGuess([guess(1, 0), guess(3, 0)], guess(1, 1)), [guess(3, 0), guess(1, 1)]);
   let all: readonly StoredGuess[] = [];
   for (let step = 0; step < 300; step++) all = withGuess(all, guess(step, 0));

@@ -1,6 +1,6 @@
 import type { Answer } from "../chapters/chapter.js";
 
-/** The learner's first answer to a question, with the wording of the question at that time. */
+/** The learner's first answer to a question, with the question as it was worded at the time. */
 export interface StoredGuess {
   /**
    * Id of the chapter. Together with the step number, it identifies the question, so playing the
@@ -10,7 +10,10 @@ export interface StoredGuess {
   readonly step: number;
   readonly ask: string;
   readonly said: string;
-  /** Explanation of when the answer would be right, or why it is right. */
+  /**
+   * Feedback on the answer. It explains why a correct answer is correct, or when a wrong answer
+   * would be.
+   */
   readonly reply: string;
   /** The right answer; "" if the learner's answer was right. */
   readonly right: string;
@@ -29,7 +32,7 @@ export function createGuess(
   return { ...place, said, reply, right: best?.say ?? "", why: best?.reply ?? "" };
 }
 
-/** Returns the answers with `guess` appended. */
+/** Returns the answers with `guess` appended, replacing any earlier answer to the same question. */
 export function withGuess(all: readonly StoredGuess[], guess: StoredGuess): readonly StoredGuess[] {
   const others = all.filter(({ chapter, step }) => chapter !== guess.chapter || step !== guess.step);
   return [...others, guess].slice(-MAX_GUESSES);

@@ -18,7 +18,7 @@ export const STOPS_QUESTION: Question<PathPart> = {
   ],
 };
 
-/** Reply to each wrong guess, which says when that guess would be right. */
+/** Feedback for each wrong guess, explaining when that guess would be right. */
 export const WRONG_GUESS_REPLIES: Readonly<Record<PathPart, string>> = {
   write: "With one replica on a slow disk, you would be right.",
   copy: "With replicas on another continent, you would be right.",

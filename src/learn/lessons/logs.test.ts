@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { Logs } from "./logs.js";
 
-test("each broker's log reflects appends, replication and truncation, with leader epochs", () => {
+test("each broker's log tracks leader epochs through appends, replication and truncation", () => {
   const logs = new Logs("t", [1, 2]);
   let seq = 0;
   const emit = (broker: number, kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent> = {}): void =>

@@ -17,8 +17,8 @@ export interface BrokerLog {
 }
 
 /**
- * The logs of all brokers with a replica of the topic, since its creation. Each log is based on its
- * broker's own events.
+ * Each replica's log since the topic was created, reconstructed from the events of that replica's
+ * broker.
  */
 export class Logs {
   readonly byBroker = new Map<number, BrokerLog>();

@@ -24,9 +24,9 @@ const MIN_ACKNOWLEDGED = 5;
 const CONSOLE_CLIENT = /^holdfast-breakdown-/;
 
 /**
- * Returns the steps of the proof. `countsConsoleClients` says whether messages from the console's
- * own producer are accepted as proof. A page with simulated brokers needs this, because it has no
- * other producer.
+ * Returns the steps of the proof. If `countsConsoleClients` is true, messages from the console's
+ * own producer are accepted as proof. A page with simulated brokers needs this option, because it
+ * has no other producer.
  */
 export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] {
   return [

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { buildGroupStates, currentPhase, PROTOCOLS_TOPIC } from "./protocols.js";
 
-test("a consumer's failure resets the lesson and shows the reason", () => {
+test("a consumer failure resets the lesson and shows the reason", () => {
   const detail = { protocol: "consumer", group: "g", name: "Ben", state: "failed", partitions: "" };
   const cause = "No broker is running.";
   const event: ConsoleEvent = { seq: 1, tNs: 0, broker: -1, kind: "program", topic: PROTOCOLS_TOPIC, cause, detail };

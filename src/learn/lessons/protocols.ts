@@ -1,6 +1,6 @@
 import type { ConsoleEvent } from "../../console/event.js";
 
-// The lesson in which a consumer dies in two groups, one for each group protocol.
+// The lesson in which a consumer dies in each of two groups, one group per protocol.
 
 export const PROTOCOLS_TOPIC = "lesson-protocols";
 export const PARTITION_COUNT = 6;
@@ -10,7 +10,7 @@ export type GroupProtocol = (typeof PROTOCOLS)[number];
 export const CONSUMERS = ["Ann", "Ben", "Cat"] as const;
 export const VICTIM = CONSUMERS[0];
 
-/** The detail of the `program` event that a consumer of the lesson publishes. */
+/** The `detail` field of the `program` events that the lesson's consumers publish. */
 export type ConsumerReport = {
   readonly protocol: GroupProtocol;
   readonly group: string;
@@ -32,11 +32,11 @@ export interface GroupState {
   killedNs: number | null;
   /** Time from the kill until the survivors owned all partitions, in ns; null until then. */
   takeoverNs: number | null;
-  /** Number of partitions that survivors gave up during the takeover. */
+  /** Number of partitions that the surviving consumers gave up during the takeover. */
   givenUp: number;
   /** Events of the takeover, with their times after the kill in ns. */
   readonly lines: { readonly seq: number; readonly afterNs: number; readonly text: string }[];
-  /** Reason why a consumer has failed; null if none has. */
+  /** Why a consumer failed; null if none has failed. */
   problem: string | null;
 }
 
@@ -44,7 +44,7 @@ function newGroupState(protocol: GroupProtocol, group: string): GroupState {
   return { protocol, group, owned: new Map(), killedNs: null, takeoverNs: null, givenUp: 0, lines: [], problem: null };
 }
 
-/** Returns the latest group of each protocol according to the events. */
+/** Builds the state of the most recent group of each protocol from `events`. */
 export function buildGroupStates(events: readonly ConsoleEvent[]): GroupState[] {
   return PROTOCOLS.map((protocol) => {
     let side = newGroupState(protocol, "");
@@ -97,7 +97,7 @@ function addLine({ killedNs, takeoverNs, lines }: GroupState, { seq, tNs }: Cons
   if (killedNs !== null && takeoverNs === null) lines.push({ seq, afterNs: tNs - killedNs, text });
 }
 
-/** Returns the live consumer that owns each partition, or null if there is none. */
+/** Returns, for each partition, the live consumer that owns it, or null if it has no owner. */
 export function ownersOf({ owned }: GroupState): (string | null)[] {
   return Array.from(
     { length: PARTITION_COUNT },

@@ -22,13 +22,13 @@ function shownCards(deck: Deck, turns: number, unknown: readonly number[]): numb
   return found;
 }
 
-test("only a card that the learner did not know is repeated on the same day, after two other cards", () => {
+test("only missed cards are repeated on the same day, with up to two other cards in between", () => {
   assert.deepEqual(shownCards(NEW_DECK, 9, [0]), [0, 1, 2, 0, 3, 4]);
   assert.deepEqual(shownCards(NEW_DECK, 9, [3]), [0, 1, 2, 3, 4, 3]);
   assert.deepEqual(shownCards(NEW_DECK, 9, []), [0, 1, 2, 3, 4]);
 });
 
-test("a known card returns after 1, 3, 7 and 21 days, and then every 21 days", () => {
+test("a correctly answered card is due again after 1, 3, 7 and 21 days, and then every 21 days", () => {
   const one = CARDS.slice(0, 1);
   let deck = NEW_DECK;
   let day = TODAY;
@@ -48,7 +48,7 @@ test("a known card returns after 1, 3, 7 and 21 days, and then every 21 days", (
   assert.equal(daysUntilNext(deck, one, day), 1, "after a wrong answer, the intervals start over");
 });
 
-test("choosing the next card handles an empty deck and a wrong clock", () => {
+test("card selection copes with an empty deck and an incorrect clock", () => {
   assert.equal(nextCard(NEW_DECK, [], TODAY), null);
   assert.equal(daysUntilNext(NEW_DECK, [], TODAY), null);
   const later = withAnswer(NEW_DECK, fiveCards[0].id, true, TODAY + 5000);
@@ -58,7 +58,7 @@ test("choosing the next card handles an empty deck and a wrong clock", () => {
 test("a day begins at midnight in the learner's time zone", () => {
   const midnight = Date.UTC(2026, 0, 2);
   assert.equal(dayAt(midnight, 0) - dayAt(midnight - 1, 0), 1);
-  // At midnight in Berlin, it is 11 p.m. in UTC.
+  // Midnight in Berlin is 11 p.m. UTC.
   assert.equal(dayAt(midnight - 3_600_000, -60), dayAt(midnight, 0));
   assert.equal(dayAt(midnight - 3_600_001, -60), dayAt(midnight, 0) - 1);
 });

@@ -1,8 +1,7 @@
 import type { Card } from "./cards.js";
 
 /**
- * Number of days until a card is shown again, after the first, second, third and each later right
- * answer.
+ * Days until a card is shown again after one, two, three, and four or more right answers in a row.
  */
 const REPEAT_DAYS = [1, 3, 7, 21] as const;
 /** Number of turns after which a card that the learner did not know may be shown again. */
@@ -36,8 +35,8 @@ export function withAnswer({ turn, answered }: Deck, id: string, isKnown: boolea
 }
 
 /**
- * Returns the next card. Cards that are due come first, followed by new cards. If no card is due or
- * new, a card that the learner did not know is shown again early, because no other cards are left.
+ * Returns the next card. Due cards come first, followed by new cards. If there are neither, a card
+ * that the learner missed is repeated early.
  */
 export function nextCard(deck: Deck, cards: readonly Card[], today: number): Card | null {
   const due = cards.filter(({ id }) => dueDay(deck, id, today) <= today);
@@ -58,7 +57,7 @@ function dueDay({ answered }: Deck, id: string, today: number): number {
 }
 
 /**
- * Returns the number of the learner's local day at time `ms`. `minutesBehind` comes from
+ * Returns the learner's local day number at time `ms`. `minutesBehind` comes from
  * `getTimezoneOffset`.
  */
 export function dayAt(ms: number, minutesBehind: number): number {

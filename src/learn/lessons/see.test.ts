@@ -4,7 +4,7 @@ import { FATES, ROWS, SEE_STEPS, SENT_ONCE } from "./see.js";
 
 const wordsIn = (text: string): number => text.split(/\s+/).filter((word) => word !== "").length;
 
-test("each step of the lesson about killing the leader has at most 40 words, and each sentence at most 16", () => {
+test("steps of the leader failure lesson have at most 40 words, in sentences of at most 16 words", () => {
   const steps = SEE_STEPS.map(({ heading, text, button }) => `${heading} ${text} ${button}`);
   for (const step of steps) assert.ok(wordsIn(step) <= 40, step);
   const others = [

@@ -9,8 +9,8 @@ export interface SeeStep {
   readonly text: string;
   readonly button: string;
   /**
-   * Id of the row that the button fills by killing the leader at each event, one after another;
-   * null if the button does something else.
+   * Id of the row that the button fills by killing the leader at each event in turn; null if the
+   * button does something else.
    */
   readonly row: RowId | null;
 }

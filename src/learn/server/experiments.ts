@@ -11,9 +11,9 @@ const TIMEOUT_MS = 15_000;
 const RETRY_MS = 20;
 
 /**
- * Recreates the topic of the experiment, so that its log is empty. The topic has two replicas, and
- * one replica is enough to acknowledge a message. When only one replica's broker has restarted, a
- * third broker is needed for a majority of the controllers.
+ * Recreates the experiment's topic, so that its log is empty. The topic has two replicas, and one
+ * is enough to acknowledge a message. A third broker is needed to keep a controller majority while
+ * only one of the two replicas is back up.
  */
 export async function prepareStaleReplica(target: Target): Promise<{ topic: string; replicas: readonly number[] }> {
   requireTemporaryCluster(target);
@@ -61,11 +61,11 @@ async function recreateTopic(
 }
 
 /**
- * Pattern of the topic names for chapters. These topics are recreated for each run and deleted
- * afterwards.
+ * Pattern that matches the names of chapter topics. These topics are recreated for each run and
+ * deleted afterwards.
  */
 const CHAPTER_TOPIC = /^lesson-[a-z]+$/;
-/** Pattern of the topic names that belong to the page. The data of these topics may be lost. */
+/** Pattern that matches the names of the page's own topics. Losing their data is acceptable. */
 const OWN_TOPIC = /^breakdown(-|$)/;
 
 /** Names of topics for lessons that have their own page. */
@@ -77,8 +77,8 @@ function isLessonTopic(topic: string): boolean {
 }
 
 /**
- * Throws a `Failure` unless all topics belong to lessons and the cluster is temporary. On a cluster
- * that keeps its data, users may have topics with such names.
+ * Throws a `Failure` unless all topics belong to lessons and the cluster is temporary. On a
+ * persistent cluster, users may have their own topics with the same names.
  */
 export function requireLessonTopics(target: Target, topics: readonly string[]): void {
   requireTemporaryCluster(target);
@@ -88,7 +88,7 @@ export function requireLessonTopics(target: Target, topics: readonly string[]): 
 
 /**
  * Creates an empty topic for a chapter, with one partition and `copies` replicas. Calls `onValid`
- * before it changes anything.
+ * before changing anything.
  */
 export async function prepareChapterTopic(
   target: Target,
@@ -113,7 +113,7 @@ export async function electUncleanly(target: Target, topic: string, partition: n
   await target.ask(async (admin) => {
     const changes = [{ name: "unclean.leader.election.enable", value: "true" }];
     await alterConfigs(admin, { type: "topic", name: topic }, changes);
-    // Request the election, because the controller looks for partitions without a leader only
+    // Request the election explicitly, because the controller checks for leaderless partitions only
     // periodically.
     await electLeaders(admin, "unclean", [{ topic, partition }]);
   });

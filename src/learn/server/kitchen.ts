@@ -5,8 +5,7 @@ import type { Target } from "../../console/server/target.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 
 /**
- * The time at which the program commits its offset: after processing an order, before processing
- * it, or never.
+ * When the program commits its offset: after processing an order, before processing it, or never.
  */
 export type CommitTime = "after" | "before" | "never";
 
@@ -19,7 +18,7 @@ export interface KitchenRequest {
 const LIMITS = { bytes: 65_536, waitMs: 0, records: 1 };
 
 /**
- * Runs the program of a chapter that processes orders. It starts at its group's committed offset,
+ * Runs a chapter's order-processing program. The program starts at its group's committed offset,
  * processes the orders one by one up to the end of the topic, and crashes on an invalid order.
  * Returns the offset at which it stopped.
  */

@@ -95,7 +95,10 @@ class IdempotentRequest implements ProducerIdReceiver {
     this.request.run(() => this.request.respond({ producerId, producerEpoch: 0 }));
   }
 
-  /** Fails the request with the same retriable error as a Kafka broker that has no block of ids. */
+  /**
+   * Fails the request with the retriable error that Apache Kafka returns when it has no block of
+   * producer ids.
+   */
   onNoProducerId(): void {
     this.request.run(() => respondWithError(this.request, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
   }

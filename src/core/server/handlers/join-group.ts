@@ -7,7 +7,7 @@ import { groupClient } from "./group-client.js";
 
 /**
  * JoinGroup (key 11): adds a member to a classic group. Version 0 has no rebalance timeout and uses
- * the session timeout instead. From version 7, the protocol's name may be null.
+ * the session timeout instead. From version 7 on, the protocol name may be null.
  */
 export const joinGroup = handler({
   api: Apis.JoinGroup,

@@ -45,7 +45,7 @@ function receiveOffset(client: TestClient): [number, number] {
   return [errorCode, offset];
 }
 
-test("an offset lookup by timestamp completes when the worker thread has searched the batch", () => {
+test("an offset lookup by timestamp completes once the worker thread has searched the batch", () => {
   const { client, worker, finish } = benchWithBlockedWorker();
   requestOffset(client);
   assert.equal(client.nextFrame(), null);
@@ -54,7 +54,7 @@ test("an offset lookup by timestamp completes when the worker thread has searche
   assert.deepEqual(worker.kinds, ["search batch"]);
 });
 
-test("an offset lookup fails if the broker stops leading the partition, or the topic is deleted, during the search", () => {
+test("an offset lookup in progress fails if the broker loses leadership or the topic is deleted", () => {
   const { bench, client, finish } = benchWithBlockedWorker();
   requestOffset(client);
   bench.cluster.heartbeat(1, { wantFence: true });

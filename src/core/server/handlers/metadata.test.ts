@@ -6,7 +6,7 @@ import { ConfigResource } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { FrontBench, type TestClient } from "../front/front.test.support.js";
 
-/** Returns three brokers with the topic `a`, which has two partitions. */
+/** Returns three brokers that host the two-partition topic `a`. */
 function threeBrokers(properties: Record<string, string> = {}) {
   const bench = new FrontBench(properties);
   for (const id of [1, 2, 3]) bench.cluster.join(id);
@@ -22,7 +22,7 @@ function requestTopics(client: TestClient, version: number, ...names: string[]) 
 }
 
 for (let version = 0; version <= Apis.Metadata.maxVersion; version++) {
-  test(`Metadata v${version} returns the brokers' addresses on the listener, and each partition's leader and replicas`, () => {
+  test(`Metadata v${version} returns broker addresses for the client's listener, partition leaders and replicas`, () => {
     const { client } = threeBrokers();
     const { brokers, topics } = requestTopics(client, version, "a");
     assert.deepEqual(
@@ -59,7 +59,7 @@ test("the Metadata response contains the cluster id and reports a live broker as
   );
 });
 
-test("a null topic list requests all topics, and an empty list requests none, except in version 0", () => {
+test("a null topic list requests all topics, while an empty list does so only in version 0", () => {
   const { client } = threeBrokers();
   assert.equal(client.call(Apis.Metadata, 0, { topics: [] }).topics.length, 1);
   assert.equal(client.call(Apis.Metadata, 1, { topics: null }).topics.length, 1);
@@ -84,7 +84,7 @@ test("topics can be requested by id, and an unknown id returns an error", () => 
   );
 });
 
-test("Metadata requests with a topic id are rejected in versions that do not support topic ids", () => {
+test("a request by topic id is rejected in Metadata versions without topic id support", () => {
   const { client, topicId } = threeBrokers();
   const { topics } = client.call(Apis.Metadata, 10, { topics: [{ topicId, name: null }] });
   assert.deepEqual([topics[0].errorCode, topics[0].name], [42, ""]);
@@ -104,7 +104,7 @@ test("a missing topic is reported as unknown, and an invalid name as invalid", (
   assert.equal(bench.calls.length, 0, "nothing is created");
 });
 
-test("a partition without a leader returns LEADER_NOT_AVAILABLE and its offline replicas", () => {
+test("a leaderless partition is reported with LEADER_NOT_AVAILABLE and its offline replicas", () => {
   const { bench, client } = threeBrokers();
   bench.cluster.controller.fenceDead([1, 2, 3]);
   bench.cluster.commit();
@@ -121,7 +121,7 @@ test("Metadata v0 omits offline replicas and returns REPLICA_NOT_AVAILABLE", () 
   assert.deepEqual(requestTopics(client, 5, "a").topics[0].partitions[0].offlineReplicas, [3]);
 });
 
-test("a leader without the client's listener returns LISTENER_NOT_FOUND from version 6 on", () => {
+test("from version 6 on, LISTENER_NOT_FOUND is returned if the leader lacks the client's listener", () => {
   const { bench, client } = threeBrokers();
   const other = { name: "OTHER", host: "localhost", port: 1, securityProtocol: 0 };
   bench.cluster.join(4, { listeners: [other] } as never);
@@ -158,7 +158,7 @@ test("a topic that several clients request is created once, and every client wai
   }
 });
 
-test("a coordinator's topic requested by a client is created with the coordinator's settings", () => {
+test("an internal topic requested by a client is created with its coordinator's settings", () => {
   const { bench, client } = threeBrokers({ "transaction.state.log.num.partitions": "4", "num.partitions": "2" });
   client.send(Apis.Metadata, 12, { topics: [{ name: "__transaction_state" }] });
   bench.forwardCalls();
@@ -180,7 +180,7 @@ test("a failed topic creation is reported immediately, logged with its reason, a
   assert.equal(line?.fields.error, "INVALID_REPLICATION_FACTOR");
 });
 
-test("a topic that no controller creates is reported as unknown after a second, and later requests do not wait", () => {
+test("if no controller creates a topic, only the first request waits a second before reporting it as unknown", () => {
   const { bench, client } = threeBrokers();
   client.send(Apis.Metadata, 12, { topics: [{ name: "new" }] });
   bench.testPorts.advance(999);

@@ -4,7 +4,10 @@ import type { ServerScope } from "../front/scope.js";
 
 type NodeEndpoint = NonNullable<Input<typeof FetchResponse>["nodeEndpoints"]>[number];
 
-/** Returns the addresses, on the client's listener, of leaders named in a response (KIP-951). */
+/**
+ * Returns the addresses of the brokers in `ids` on `listener`, for responses that name a new leader
+ * (KIP-951).
+ */
 export function nodeEndpoints(scope: ServerScope, ids: ReadonlySet<number>, listener: string): NodeEndpoint[] {
   const endpoints: NodeEndpoint[] = [];
   for (const nodeId of ids) {

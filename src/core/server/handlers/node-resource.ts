@@ -1,6 +1,6 @@
 /**
- * Returns why `name` is not the id of this node, or null if it is. Only the node itself can
- * describe its own configs.
+ * Returns an error message if `name` is not this node's id, or null if it is. A node can describe
+ * only its own configs.
  */
 export function nodeIdError(name: string, nodeId: number): string | null {
   if (name === "") return "Node id must not be empty";

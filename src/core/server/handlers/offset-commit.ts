@@ -56,8 +56,8 @@ function emitCommitted(events: EventFeed, body: OffsetCommitRequest, results: re
 type RequestedTopic = Omit<CommitTopic, "topicId"> & { readonly topicId?: Uuid };
 
 /**
- * Returns the topics and partitions that exist and that the client may read, with names and ids.
- * Adds the remaining partitions to `rejected`.
+ * Returns the existing topics and partitions that the client may read, with each topic's name and
+ * id. Adds the remaining partitions to `rejected`.
  */
 export function selectExisting(
   topics: readonly RequestedTopic[],
@@ -110,8 +110,8 @@ function failedTopic(
 }
 
 /**
- * Merges the results like Apache Kafka: topics with rejected partitions come first, and within a
- * topic, rejected partitions come first.
+ * Merges the results in Apache Kafka's order: topics with rejected partitions come first, and
+ * within a topic, rejected partitions come first.
  */
 export function mergeResults(
   results: readonly CommitTopicResult[],

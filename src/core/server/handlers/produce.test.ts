@@ -36,7 +36,7 @@ test("a transactional batch that arrives before this broker becomes the leader f
   const bench = new FrontBench();
   bench.startReplicas();
   bench.cluster.join(2);
-  // Broker 2 coordinates all transactions, and does not respond.
+  // Broker 2 coordinates all transactions but does not respond.
   bench.cluster.createTopicWithReplicas("__transaction_state", [2]);
   bench.cluster.createTopicWithReplicas("elsewhere", [2, 1]);
   bench.cluster.createTopicWithReplicas("here", [1]);
@@ -138,7 +138,7 @@ test("a produce request that waits for the disk longer than its timeout fails an
   assert.equal(log().appendEndOffset, 2);
 });
 
-test("a log whose disk hangs does not delay other clients' records for other logs", () => {
+test("a hung write to one log does not delay other clients' writes to other logs", () => {
   const { bench, produce, results, recover } = withHangingDisk();
   bench.cluster.createTopicWithReplicas("b", [1]);
   bench.testPorts.settle();

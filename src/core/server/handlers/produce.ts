@@ -24,7 +24,7 @@ type PartitionResponse = NonNullable<TopicResponse["partitionResponses"]>[number
 const ADMIN_CLIENT = "__admin_client";
 /** First version in which topics are identified by id. */
 const TOPIC_IDS_FROM = 13;
-/** First version whose errors contain the current leader and its address. */
+/** First version whose error responses contain the current leader and its address. */
 const LEADER_HINTS_FROM = 10;
 
 /** Produce (key 0): appends to partitions that this broker leads, as one operation per request. */
@@ -41,7 +41,7 @@ export const produce = handler({
     }
     const { transactionalId } = request.body;
     // Transactional records require a transactional id. Without one, the transaction could never
-    // end, and consumers with read_committed would be blocked.
+    // end, and read_committed consumers would be blocked.
     const isDenied =
       transactionalId === null
         ? hasTransactionalRecords(request.body.topicData)

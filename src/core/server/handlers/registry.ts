@@ -62,7 +62,7 @@ import { writeTxnMarkers } from "./write-txn-markers.js";
 /** The handlers and forwarding rule of an API. */
 export interface ServedApi {
   /**
-   * One handler, or one per listener type. If empty, the API is not supported, and therefore not
+   * One handler, or one per listener type. Empty if the API is unsupported and therefore not
    * advertised.
    */
   readonly handlers: readonly Handler[];
@@ -73,7 +73,7 @@ export interface ServedApi {
   readonly isForwardable: boolean;
 }
 
-/** Rules for users' requests, which can be of any size and have a timeout. */
+/** Rules for client requests, which can be of any size and have a timeout. */
 const USER_REQUEST_RULES = { isSplittable: true, expiresImmediately: true };
 
 /**

@@ -65,7 +65,7 @@ export const saslAuthenticate = handler({
 });
 
 /**
- * Responds to a failed login and closes the connection, after a delay that slows down password
+ * Responds to a failed login and closes the connection. Waits first, to slow down password
  * guessing.
  */
 function rejectLater(connection: ClientConnection, scope: ServerScope, reason: string, respond: () => void): void {

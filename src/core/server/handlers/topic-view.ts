@@ -19,7 +19,10 @@ const NO_LEADER_ID = -1;
 /** First version with a separate error for a leader that lacks the client's listener. */
 const LISTENER_NOT_FOUND_FROM = 6;
 
-/** Describes topics as in a Metadata response, for one version, listener and set of rights. */
+/**
+ * Describes topics for Metadata responses that share a version, a listener and a set of
+ * permissions.
+ */
 export class TopicView {
   readonly image: MetadataImage;
   readonly version: number;
@@ -38,7 +41,9 @@ export class TopicView {
     this.scope = scope;
   }
 
-  /** Returns the leaders to report, by partition, or null if they equal those of the image. */
+  /**
+   * Returns the leaders to report, by partition, or null if they match the leaders in the image.
+   */
   otherLeaders(topic: TopicImage): readonly number[] | null {
     if (!this.mayReportOtherLeaders) return null;
     let leaders: number[] | null = null;

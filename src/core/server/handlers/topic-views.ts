@@ -10,8 +10,8 @@ import { type MetadataTopic, TopicView } from "./topic-view.js";
 const MANY_PARTITIONS = 1000;
 
 /**
- * Describes topics for one request. Topics on which the client has the same rights share a
- * `TopicView`, so that their encoding can be shared with other clients.
+ * Describes topics for one request. Topics on which the client has the same permissions share a
+ * `TopicView`, so that their encoding can be reused for other clients.
  */
 export class TopicViews {
   private readonly request: Request<typeof Apis.Metadata>;

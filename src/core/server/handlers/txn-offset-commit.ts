@@ -15,7 +15,9 @@ import { failedTopics, mergeResults, selectExisting } from "./offset-commit.js";
 
 type TxnOffsetCommit = typeof Apis.TxnOffsetCommit;
 
-/** First version in which committing offsets adds their partition to the transaction implicitly. */
+/**
+ * First version in which an offset commit implicitly adds the offsets partition to the transaction.
+ */
 const ADDS_PARTITIONS_FROM = 5;
 /** First version whose clients support TRANSACTION_ABORTABLE. */
 const ABORTABLE_FROM = 4;

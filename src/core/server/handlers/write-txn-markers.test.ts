@@ -4,7 +4,7 @@ import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { FrontBench } from "../front/front.test.support.js";
 
-test("a transaction marker is rejected if its coordinator epoch exceeds every coordinator's epoch", () => {
+test("a transaction marker is rejected if its coordinator epoch is higher than that of any coordinator", () => {
   const bench = new FrontBench();
   bench.startReplicas();
   for (const id of [1, 2]) bench.cluster.join(id);
@@ -21,7 +21,7 @@ test("a transaction marker is rejected if its coordinator epoch exceeds every co
   };
   assert.equal(write(1), ErrorCode.REQUEST_TIMED_OUT);
   assert.equal(write(0), ErrorCode.NONE);
-  // The second partition moves to broker 1, in the next epoch.
+  // Broker 1 becomes the leader of the second partition, in the next epoch.
   bench.cluster.controller.fenceDead(2);
   bench.cluster.commit();
   bench.testPorts.settle();

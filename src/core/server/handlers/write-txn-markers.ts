@@ -5,8 +5,8 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
 
 /**
- * WriteTxnMarkers (key 27): ends transactions in partitions led by this broker, for coordinators
- * and for operators who abort a hanging transaction.
+ * WriteTxnMarkers (key 27): ends transactions in partitions led by this broker. Sent by
+ * coordinators, and by operators to abort a hanging transaction.
  */
 export const writeTxnMarkers = handler({
   api: Apis.WriteTxnMarkers,

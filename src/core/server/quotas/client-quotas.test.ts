@@ -29,7 +29,7 @@ function brokerWithTopic(): FrontBench {
   return bench;
 }
 
-/** Sends a record of this size. Returns the throttle time in ms. */
+/** Produces a record of size `bytes` and returns the throttle time in ms. */
 function produce(bench: FrontBench, client: TestClient, bytes: number): number {
   const topicData = [{ name: "orders", partitionData: [{ index: 0, records: batchOf(["x".repeat(bytes)]) }] }];
   client.send(Apis.Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
@@ -74,7 +74,7 @@ test("a producer with acks=0 is also throttled", () => {
   assert.equal(client.socket.isPaused, true);
 });
 
-test("a consumer above its quota is throttled, and each fetch is limited to ten seconds of quota", () => {
+test("a consumer that exceeds its quota is throttled, and fetches at most ten seconds' worth of quota at a time", () => {
   const bench = brokerWithTopic();
   const client = bench.connect();
   for (let i = 0; i < 10; i++) produce(bench, client, 3000);
@@ -85,7 +85,7 @@ test("a consumer above its quota is throttled, and each fetch is limited to ten 
   assert.ok(fetch(bench, client).throttleTimeMs > 5 * SECOND_MS);
 });
 
-test("the most specific quota applies, and default quotas apply to each client separately", () => {
+test("the most specific quota applies, and a default quota is tracked per client", () => {
   const user = { user: "ANONYMOUS" };
   const steps: readonly (readonly [Entity, number])[] = [
     [{ "client-id": null }, 100],
@@ -109,7 +109,7 @@ test("the most specific quota applies, and default quotas apply to each client s
   }
 });
 
-test("a default user quota applies to each user separately, and is shared by that user's clients", () => {
+test("a default user quota is tracked per user and shared by that user's clients", () => {
   const bench = brokerWithTopic();
   const { quotas } = bench.services;
   const produceAs = (name: string, clientId: string): number => {
@@ -168,7 +168,7 @@ test("a client that creates too many partitions gets THROTTLING_QUOTA_EXCEEDED",
   assert.deepEqual(create(5, "c", 2), ["NONE", 3000], "clients that do not know the error only pause");
 });
 
-test("connections above an address's creation rate are closed after a delay", () => {
+test("connections that exceed an IP address's connection rate quota are closed after a delay", () => {
   const bench = new FrontBench();
   setQuota(bench, { ip: "10.0.0.9" }, "connection_creation_rate", 1);
   const clients = Array.from({ length: 12 }, () => bench.connect());

@@ -12,7 +12,7 @@ const CLIENT_EVICTION_THRESHOLD = 1000;
 
 type Quotas = MetadataImage["clientQuotas"];
 
-/** The client of a request. */
+/** The client that sent a request. */
 interface Client {
   readonly caller: RequestContext;
   readonly clientId: string | null;
@@ -33,7 +33,10 @@ export class ClientQuotas {
   private quotas: Quotas | null;
   /** Quotas of clients that have sent requests, by quota name, client id and user. */
   private quotaCache: Map<string, ClientQuota | null>;
-  /** Connection rate limits per second, by IP address. The default limit has an empty address. */
+  /**
+   * Maximum connections per second, by IP address. The default limit is stored under the empty
+   * string.
+   */
   private byAddress: Map<string, number>;
   /** Whether any quota limits request processing time. */
   private hasTimeQuota: boolean;
@@ -125,8 +128,8 @@ export class ClientQuotas {
     const rate = this.rates.of(`connection_creation_rate ${host}`, nowMs);
     rate.add(1, nowMs);
     const throttleTimeMs = Math.min(this.windows.ms, rate.throttleTimeMs(limit, nowMs));
-    // A rejected connection is not counted, because otherwise a client that keeps retrying could
-    // never connect.
+    // A rejected connection is not counted, or a client that keeps retrying would never be able to
+    // connect.
     if (throttleTimeMs > 0) rate.subtract(1);
     return throttleTimeMs;
   }

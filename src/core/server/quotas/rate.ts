@@ -35,7 +35,10 @@ export class Rate {
     if (last !== undefined) last.amount -= amount;
   }
 
-  /** Returns the time until the rate falls back to `limit` if nothing is added, in ms. */
+  /**
+   * Returns the time in ms until the rate falls back to `limit`, assuming that nothing more is
+   * added.
+   */
   throttleTimeMs(limit: number, nowMs: number): number {
     this.expireWindows(nowMs);
     if (this.recent.length === 0) return 0;
@@ -56,8 +59,8 @@ export class Rate {
   }
 
   /**
-   * Returns the length of the measured period, in ms. The period spans at least all but one of the
-   * windows, so that a client may start with a burst.
+   * Returns the length of the measured period, in ms. The period is never shorter than N − 1 of the
+   * N windows, so that a client may start with a burst.
    */
   private lengthMs(nowMs: number): number {
     const { count, ms } = this.windows;

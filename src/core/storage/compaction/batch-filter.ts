@@ -47,15 +47,16 @@ interface KeptRecord {
 }
 
 /**
- * Removes records from a batch if a later record has the same key. The batch keeps its offsets and
- * sequences, even if its first or last record is removed. Tombstones, and markers of transactions
- * without remaining data, stay until the delete horizon. The first cleaning that finds them writes
- * the horizon into the batch (KIP-534; Kafka: Cleaner.cleanInto, MemoryRecords.filterTo).
+ * Removes each record of a batch that is superseded by a later record with the same key. The batch
+ * keeps its offsets and sequence numbers, even if its first or last record is removed. Tombstones,
+ * and markers of transactions without remaining data, are kept until the delete horizon. The first
+ * cleaning that finds them writes the horizon into the batch (KIP-534; Kafka: Cleaner.cleanInto,
+ * MemoryRecords.filterTo).
  */
 export class BatchFilter {
   /** The remaining part of the batch, if `apply` returned "some". */
   result: Uint8Array;
-  /** Reason why the batch cannot be read; null if it can be read. */
+  /** Why the batch is unreadable; null if it is readable. */
   flaw: string | null;
   private readonly ports: { digest: Digest; compression: Compression };
   private readonly settings: FilterSettings;
@@ -73,9 +74,9 @@ export class BatchFilter {
 
   /**
    * Filters the batch at `at`, and returns how much of it remains. `isDiscardable` means that the
-   * batch contains data of an aborted transaction, or the marker of a transaction without remaining
-   * data. `mustKeepEmpty` means that the batch stays even without records, because its offset or
-   * its producer's sequence is needed.
+   * batch contains either aborted data or the marker of a transaction without remaining data.
+   * `mustKeepEmpty` means that the batch is kept even if it becomes empty, because its offset or
+   * its producer's sequence number is needed.
    */
   apply(bytes: Uint8Array, at: number, isDiscardable: boolean, mustKeepEmpty: boolean): FilterOutcome {
     this.flaw = null;
@@ -104,7 +105,7 @@ export class BatchFilter {
     return "some";
   }
 
-  /** Fills `kept` with the remaining records. Returns whether one of them is a tombstone. */
+  /** Fills `kept` with the remaining records. Returns whether any of them is a tombstone. */
   private collectKept(bytes: Uint8Array, at: number, isMarker: boolean, isExpired: boolean): boolean {
     const { cursor, kept } = this;
     const { map, mapEnd } = this.settings;
@@ -113,8 +114,8 @@ export class BatchFilter {
     cursor.reset(bytes, at);
     while (cursor.next()) {
       if (!isMarker && cursor.offset < mapEnd) {
-        // Records without keys are removed. Compacted topics reject such records, so they predate
-        // the change of the cleanup policy.
+        // Records without keys are removed. Compacted topics reject such records, so these were
+        // written before compaction was enabled.
         if (cursor.keyLength < 0) continue;
         if (cursor.offset < map.get(cursor.bytes, cursor.keyAt, cursor.keyLength)) continue;
         if (cursor.valueLength < 0 && isExpired) continue;
@@ -205,7 +206,7 @@ export class BatchFilter {
 }
 
 /**
- * Returns the time until which tombstones of the batch must stay, in ms, or −1 if no cleaning has
+ * Returns the time in ms until which the batch's tombstones must be kept, or −1 if no cleaning has
  * set it yet.
  */
 export function deleteHorizon(bytes: Uint8Array, at: number): number {

@@ -4,8 +4,8 @@ import type { RecordCursor } from "../../protocol/records/cursor.js";
 import type { IndexedTransaction, TransactionIndex } from "../transaction-index.js";
 
 /**
- * Tracks transactions while a log is cleaned batch by batch, in order. Finds the data of aborted
- * transactions, which is removed, and the markers of transactions without remaining data (Kafka:
+ * Tracks transactions while a log is cleaned batch by batch, in order. Identifies aborted data,
+ * which is removed, and the markers of transactions without remaining data (Kafka:
  * CleanedTransactionMetadata).
  */
 export class CleanedTransactions {
@@ -26,9 +26,9 @@ export class CleanedTransactions {
   }
 
   /**
-   * Returns whether the whole batch can be removed, because it contains data of an aborted
-   * transaction or the marker of a transaction without remaining data. If the marker of an aborted
-   * transaction must stay, adds the transaction to `index`.
+   * Returns whether the whole batch can be removed, which is the case for aborted data and for the
+   * marker of a transaction without remaining data. If an abort marker must be kept, adds its
+   * transaction to `index`.
    */
   onBatch(bytes: Uint8Array, at: number, cursor: RecordCursor, index: TransactionIndex | null): boolean {
     const end = lastOffset(bytes, at);
@@ -56,7 +56,7 @@ export class CleanedTransactions {
     index: TransactionIndex | null,
   ): boolean {
     cursor.reset(bytes, at);
-    // An earlier cleaning emptied this batch, and kept it only for the producer's sequence.
+    // An earlier cleaning emptied this batch and kept it only for the producer's sequence number.
     if (!cursor.next()) return true;
     const type = controlTypeOf(cursor.key);
     if (type === ControlType.COMMIT) return !this.ongoingCommitted.delete(id);

@@ -49,9 +49,9 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
 
 /**
  * Returns the base offset of the first segment that must not be cleaned. That is the active
- * segment, or an earlier one that is too young, is not stable and replicated, or is not below the
- * recovery point. Compaction leaves offset gaps, which recovery accepts only below the recovery
- * point.
+ * segment, or an earlier one that is too recent, not yet both stable and replicated, or not below
+ * the recovery point. The recovery point matters because compaction leaves offset gaps, which
+ * recovery accepts only below that point.
  */
 function cleanableEnd(log: Log, nowMs: number): number {
   const bound = Math.min(log.lastStableOffset, log.highWatermark, log.recoveryPoint, log.flushedOffset);
@@ -68,8 +68,8 @@ function cleanableEnd(log: Log, nowMs: number): number {
 }
 
 /**
- * Groups the segments below `end`. Each group is merged into one segment, within the size limits of
- * a segment (Kafka: groupSegmentsBySize).
+ * Groups the segments below `end` so that each group can be merged into one segment without
+ * exceeding the segment size limits (Kafka: groupSegmentsBySize).
  */
 export function groupSegments(log: Log, end: number): Segment[][] {
   const groups: Segment[][] = [];

@@ -4,7 +4,7 @@ import { RecordCursor } from "../../protocol/records/cursor.js";
 import type { JobKind } from "../jobs/job-kind.js";
 import { OffsetMap, type OffsetMapMemory } from "./offset-map.js";
 
-/** Reason why the cleaner cannot read a batch. */
+/** The reason why the cleaner cannot read a batch. */
 export interface BatchFlaw {
   readonly offset: number;
   readonly reason: string;

@@ -22,7 +22,7 @@ const COMPACT: Partial<LogConfig> = {
   fileDeleteDelayMs: 1000,
 };
 const STORAGE: Partial<StorageConfig> = { backgroundFlushMs: 1000 };
-/** Time within which the cleaner starts and finishes. */
+/** Enough time for the cleaner to start and finish, in ms. */
 const CLEANING_MS = 40000;
 
 /** Parses records from a string such as `a=1 b`, where `k=v` is a record and `k` a tombstone. */
@@ -104,7 +104,7 @@ test("compaction keeps only the last record of each key, and leaves the active s
   append(opened, "c=2 a=3");
   opened.log.setHighWatermark(opened.log.appendEndOffset);
   opened.ports.advance(CLEANING_MS);
-  // Keys in the active segment do not replace earlier records yet.
+  // Keys in the active segment do not supersede earlier records yet.
   assert.equal(contents(opened), "2:a=2 3:c=1 4:b=2 5:c=2 6:a=3");
   assert.deepEqual(baseOffsets(opened.log), [0, 5]);
   clean(opened);
@@ -135,7 +135,7 @@ test("records above the high watermark and records of open transactions are not 
   assert.equal(contents(opened), "2:t=1 3:a=3 4:marker");
 });
 
-test("a tombstone stays for delete.retention.ms after its first compaction", () => {
+test("a tombstone is retained for delete.retention.ms after its first compaction", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1 b=1");
   append(opened, "a x=1");
@@ -174,7 +174,7 @@ test("compaction preserves timestamps, even if a delete horizon replaces the bas
   assert.equal(lookup.foundTimestamp, start + 3000);
 });
 
-test("compaction removes aborted records, but keeps their marker and each producer's last batch", () => {
+test("compaction removes aborted records but keeps the abort marker and each producer's last batch", () => {
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, STORAGE);
   append(opened, "a=1", { producerId: 5, producerEpoch: 0, baseSequence: 0, isTransactional: true });
   endTransaction(opened, 5, false);
@@ -243,7 +243,7 @@ test("min.cleanable.dirty.ratio, min.compaction.lag.ms and max.compaction.lag.ms
   assert.deepEqual(baseOffsets(late.log).slice(-1), [3]);
 });
 
-test("keys that do not fit into memory are compacted in several rounds", () => {
+test("a log whose keys do not fit into memory is compacted in several rounds", () => {
   const cleaner = { isEnabled: true, backoffMs: 15000, bytesPerSecond: 1e9, bufferBytes: 200, keyBytes: 24 * 3 };
   const opened = openLog({ ...COMPACT, minCleanableDirtyRatio: 0 }, { ...STORAGE, cleaner });
   for (let i = 0; i < 20; i++) append(opened, `k${i % 10}=${i}`);
@@ -254,7 +254,7 @@ test("keys that do not fit into memory are compacted in several rounds", () => {
   for (let i = 10; i < 20; i++) assert.ok(remaining.includes(`${i}:k${i % 10}=${i}`), `${i}`);
 });
 
-test("with log.cleaner.enable=false nothing is compacted", () => {
+test("nothing is compacted if log.cleaner.enable=false", () => {
   const cleaner = { isEnabled: false, backoffMs: 1, bytesPerSecond: 1e9, bufferBytes: 200, keyBytes: 1e6 };
   const opened = openLog(COMPACT, { ...STORAGE, cleaner });
   append(opened, "a=1 a=2");
@@ -305,7 +305,7 @@ test("a worker thread compacts large batches with the same result as the main th
   assert.deepEqual([...new Set(onWorker.ports.worker.kinds)], ["collect keys", "filter batches"]);
 });
 
-test("a worker thread compacts zstd batches, because the main thread may not have the codec loaded", () => {
+test("zstd batches are compacted in a worker thread, because the main thread may lack the codec", () => {
   const compression = {
     supports: () => true,
     compress: (_codec: number, bytes: Uint8Array) => bytes,
@@ -320,7 +320,7 @@ test("a worker thread compacts zstd batches, because the main thread may not hav
   assert.ok(ports.worker.kinds.includes("filter batches"));
 });
 
-test("if a codec runs out of memory, appends and lookups fail with a retriable error, and compaction is retried", () => {
+test("a codec that runs out of memory causes retriable failures in appends, lookups and compaction", () => {
   let hasMemory = true;
   const compression = {
     supports: () => true,
@@ -353,7 +353,7 @@ test("if a codec runs out of memory, appends and lookups fail with a retriable e
   assert.equal(contents(opened), "1:a=2");
 });
 
-test("the CRC of a very large batch is checked in steps, and a wrong CRC is detected", () => {
+test("a wrong CRC is detected in a very large batch that is checked in steps", () => {
   for (const isDamaged of [false, true]) {
     const opened = openLog({ ...COMPACT, segmentBytes: 20_000_000, maxMessageBytes: 10_000_000 }, STORAGE);
     const { ports, log } = opened;
@@ -373,7 +373,7 @@ test("the CRC of a very large batch is checked in steps, and a wrong CRC is dete
   }
 });
 
-test("a compaction is retried after the worker thread lost its job", () => {
+test("a compaction is retried if the worker thread loses its job", () => {
   const opened = openLog(COMPACT, STORAGE);
   const { worker, logger } = opened.ports;
   worker.loopLoad = 0;
@@ -391,7 +391,7 @@ test("a compaction is retried after the worker thread lost its job", () => {
   assert.ok(logger.lines.some(({ message }) => message.startsWith("A compaction was interrupted")));
 });
 
-test("the result of a worker job is discarded if its log was truncated or deleted in the meantime", () => {
+test("the result of a worker job is discarded if the log is truncated or deleted while the job runs", () => {
   for (const change of ["truncate", "delete"] as const) {
     const opened = openLog(COMPACT, STORAGE);
     const { ports, log, manager } = opened;

@@ -27,8 +27,8 @@ import { SegmentWalk, type WalkVisitor } from "./segment-walk.js";
 
 export interface CompactionOwner {
   /**
-   * Called in its own turn of the event loop when the cleaning has ended. `error` is the reason why
-   * the log cannot be cleaned at all. `error` is null after a success or an interruption.
+   * Called in its own turn of the event loop when the cleaning has ended. `error` explains why the
+   * log cannot be cleaned at all, or is null if the cleaning succeeded or was merely interrupted.
    */
   onCompacted(log: Log, error: string | null): void;
 }
@@ -43,10 +43,10 @@ export interface CompactionResult {
 const ZSTD = 4;
 
 /**
- * Cleans a log once. First reads the keys of the dirty part. Then rewrites the segments group by
- * group without superseded records, and swaps each group in. A worker thread processes large
- * batches. If the log is truncated, closed or deleted, the cleaning is aborted, but groups that
- * were already swapped in stay.
+ * Cleans a log once. It first reads the keys of the dirty range, then rewrites the segments group
+ * by group without superseded records, and swaps each group in. A worker thread processes large
+ * batches. If the log is truncated, closed or deleted, the cleaning is aborted, but completed swaps
+ * are not undone.
  */
 export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, TimerTask {
   readonly log: Log;
@@ -73,8 +73,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private load: number;
   private job: QueuedJob | null;
   /**
-   * The last batch of each producer. These batches must stay, because the producer state is rebuilt
-   * from the log.
+   * The last batch of each producer. These batches must be kept, because the producer state is
+   * rebuilt from the log.
    */
   private readonly lastBatches: Map<number, { readonly offset: number; readonly epoch: number }>;
   private phase: "keys" | "records" | "files" | "swap" | "done";
@@ -162,8 +162,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   }
 
   /**
-   * Aborts the cleaning, because the log was truncated, closed or deleted. No more segments are
-   * swapped in, but a swap that cannot be undone is completed.
+   * Aborts the cleaning when the log is truncated, closed or deleted. A swap that can no longer be
+   * undone is completed, but no further segments are swapped in.
    */
   abort(): void {
     if (this.phase === "done") return;
@@ -239,9 +239,9 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   }
 
   /**
-   * Returns whether the batch must stay even without records. This applies to the last batch of
-   * each producer, for its sequence, and to the last batch of the cleaned range, so that followers
-   * can continue after it.
+   * Returns whether the batch must be kept even if it becomes empty. Each producer's last batch is
+   * kept for its sequence number. The last batch of the cleaned range is kept so that followers can
+   * continue after it.
    */
   private mustKeepEmpty(bytes: Uint8Array, at: number): boolean {
     const last = lastOffset(bytes, at);
@@ -277,7 +277,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }
 
-  /** Processes a piece, in a worker thread if it would block this thread for too long. */
+  /** Processes a piece, using a worker thread if the work would block this thread for too long. */
   private processPiece<J extends WorkerJob, R extends WorkerResult>(
     kind: JobKind<J, R>,
     job: Omit<J, "kind">,
@@ -460,8 +460,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       cleaned.completeTimeIndex();
       cleaned.offsetIndex.save();
       cleaned.timeIndex.save();
-      // Write the transaction index even if it is empty. After a restart, the missing file would
-      // mean that the files of the swap are incomplete.
+      // Write the transaction index even if it is empty, because after a restart a missing file
+      // would make the swap look incomplete.
       cleaned.transactionIndex.save();
       this.files = cleaned.paths().map((path) => disk.open(path, false));
     });

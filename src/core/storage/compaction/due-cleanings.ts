@@ -3,7 +3,7 @@ import type { LogContext } from "../log-context.js";
 import { rollLog } from "../segment-lifecycle.js";
 import { type CleaningPlan, planCleaning } from "./cleaning-plan.js";
 
-/** The state of a compacted log when time was skipped. */
+/** The state of a compacted log at the moment when the clock skipped ahead. */
 interface SkippedLog {
   /** Log end offset at the time of the skip. Later records are left to the regular cleanings. */
   readonly end: number;
@@ -13,9 +13,9 @@ interface SkippedLog {
 
 /**
  * Finds the cleanings that would have happened during skipped time. A segment is rolled and cleaned
- * as of the moment when it became due, so the delete horizon of its tombstones may be within the
- * skip too. In that case, a second cleaning removes them. `min.cleanable.dirty.ratio` is ignored,
- * so that the result does not depend on the sizes of records.
+ * as of the moment when it became due, so the delete horizon of its tombstones may also fall within
+ * the skip. In that case, a second cleaning removes the tombstones. `min.cleanable.dirty.ratio` is
+ * ignored, so that the result does not depend on record sizes.
  */
 export class DueCleanings {
   private readonly context: LogContext;
@@ -69,7 +69,7 @@ export class DueCleanings {
     return log.recoveryPoint < Math.min(skipped.end, log.activeSegment.baseOffset);
   }
 
-  /** Returns whether the skip rolled a segment that is not completely replicated. */
+  /** Returns whether a segment that was rolled because of the skip is not yet fully replicated. */
   needsReplication(log: Log): boolean {
     const rolledAt = this.logs.get(log)?.rolledAt ?? -1;
     return isHealthy(log) && log.highWatermark < Math.min(rolledAt, log.appendEndOffset);
@@ -95,7 +95,7 @@ export class DueCleanings {
   }
 
   /**
-   * Returns the time at which all segments below `end` had been rolled and were old enough to
+   * Returns the earliest time at which all segments below `end` were both rolled and old enough to
    * clean.
    */
   private cleanableSinceMs(log: Log, end: number): number {

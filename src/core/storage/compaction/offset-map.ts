@@ -1,11 +1,11 @@
 import type { Random, Worker } from "../../ports/index.js";
 
-/** Size of a slot: 16 bytes of hash and the offset as a float64. */
+/** Size of a slot in bytes: a 16-byte hash and a float64 offset. */
 const SLOT_BYTES = 24;
 const FIRST_CAPACITY = 1024;
 /**
- * Maximum number of slots at which the map grows in the main thread. Growing a larger map would
- * block the event loop for too long.
+ * Largest capacity, in slots, at which the map may grow on the main thread. Growing a larger map
+ * would block the event loop for too long.
  */
 const LOOP_CAPACITY = 131072;
 
@@ -54,7 +54,7 @@ export class OffsetMap {
     };
   }
 
-  /** Returns the load of growing the map, where 1 is the maximum for one turn of the event loop. */
+  /** Returns the cost of growing the map, where 1 is the budget for one turn of the event loop. */
   static growthLoad({ offsets }: OffsetMapMemory): number {
     return offsets.length / LOOP_CAPACITY;
   }

@@ -6,7 +6,7 @@ import { discardSegments, dropTailBelow } from "../segment-lifecycle.js";
 
 export interface SwapOwner {
   onSwapped(): void;
-  /** Aborts the cleaning, because the log changed before the old segments were removed. */
+  /** Aborts the cleaning. Called if the log changes before the old segments are removed. */
   abort(): void;
 }
 

@@ -24,7 +24,7 @@ export interface WalkVisitor {
   onReadFailed(error: DiskError): void;
 }
 
-/** Maximum number of bytes whose CRC is computed in one turn, which takes a few milliseconds. */
+/** Maximum number of bytes to checksum in one turn. This amount takes a few milliseconds. */
 const CHECKED_BYTES = 4194304;
 
 /**

@@ -15,10 +15,10 @@ import { Segment } from "../segment.js";
 const INDEXES = [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX];
 
 /**
- * Completes the swaps that `SegmentSwap` had started before a restart. Records with the suffix
- * `.swap` are complete, and replace all segments within their offset range. The indexes are only
- * known to belong to these records if all four files still have that suffix. Otherwise the indexes
- * are deleted and rebuilt. Returns the remaining file names. Throws DiskError.
+ * Completes the swaps that `SegmentSwap` started before a restart. A record file with the suffix
+ * `.swap` is complete and replaces all segments within its offset range. Its indexes are trusted
+ * only if all four files still have that suffix. Otherwise the indexes are deleted and rebuilt.
+ * Returns the remaining file names. Throws DiskError.
  */
 export function finishSwaps(context: LogContext, log: Log, names: readonly string[]): string[] {
   const { disk, logger } = context.ports;

@@ -3,7 +3,7 @@ import { type CheckSettings, checkBatch } from "../../protocol/records/batch-che
 import type { CheckedBatch } from "../../protocol/records/validate.js";
 import type { JobKind } from "./job-kind.js";
 
-/** Client batches to validate, with the settings for each. */
+/** Client batches to validate, each with its own settings. */
 export interface CheckJob extends WorkerJob {
   readonly settings: readonly CheckSettings[];
 }

@@ -36,7 +36,7 @@ test("a small job does not wait for another owner's queue of large jobs, and eve
   ]);
 });
 
-test("a cancelled job is not reported, and does not start if it was waiting", () => {
+test("a cancelled job never reports a result, and never starts if it is still queued", () => {
   const { ports, done, add } = openQueue();
   const jobs = ["a", "b", "c"].map((name) => add({}, name, 1));
   jobs[0].cancel();
@@ -59,9 +59,9 @@ test("cancelling a large job stops it even if it has started", () => {
   }
 });
 
-test("jobs still complete when every client leaves just before the oldest job would finish", () => {
+test("some jobs still complete when clients keep leaving just before the oldest job would finish", () => {
   const { ports, done, add } = openQueue();
-  // One job takes one step. A client arrives at every half step, and waits for less than four steps.
+  // Each job takes one step. A client arrives every half step and waits fewer than four steps.
   const clients: QueuedJob[] = [];
   for (let step = 0; step < 40; step++) {
     clients.push(add({}, `${step}a`, 20), add({}, `${step}b`, 20));
@@ -71,7 +71,7 @@ test("jobs still complete when every client leaves just before the oldest job wo
   assert.ok(done.length >= 20, `only ${done.join(", ")} completed`);
 });
 
-test("cancelling running jobs again and again does not starve an older job", () => {
+test("repeatedly cancelling running jobs does not starve an older job", () => {
   const { ports, done, add } = openQueue();
   const first = add({}, "first", 20);
   add({}, "patient", 20);

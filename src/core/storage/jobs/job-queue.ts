@@ -11,8 +11,8 @@ import type {
 import type { JobKind } from "./job-kind.js";
 
 /**
- * A running job is ended only if it exceeds the load limit of the main thread by this factor. For a
- * smaller job, starting a new worker thread would take longer than finishing the job.
+ * A running job is terminated only if its load exceeds the main thread's limit by this factor. For
+ * a smaller job, starting a new worker thread would take longer than finishing the job.
  */
 const CANCEL_LOAD_FACTOR = 5;
 
@@ -24,7 +24,7 @@ export interface JobListener<R extends WorkerResult> {
   onJobDone(result: R | null, failure: string): void;
 }
 
-/** A job that is running in the worker thread or waiting for it. */
+/** A job that is running in the worker thread or waiting to run there. */
 export class QueuedJob {
   readonly job: WorkerJob;
   readonly load: number;
@@ -44,8 +44,8 @@ export class QueuedJob {
   }
 
   /**
-   * Cancels the job. Its listener is no longer called. A waiting job never starts, and a large
-   * running job is ended.
+   * Cancels the job, so that its listener is never called. A waiting job never starts, and a large
+   * running job is terminated.
    */
   cancel(): void {
     this.listener = null;
@@ -58,9 +58,9 @@ export class QueuedJob {
  * cleaning) gets a fair share of the thread's time: a small job does not wait behind another
  * owner's many large jobs, and every job runs eventually.
  *
- * Under overload, the job at the front has used up most of its client's timeout, so the client
- * leaves while the job runs, and so does the next one. To keep completing jobs, the newest job runs
- * after a running job was cancelled, but never twice in a row.
+ * Under overload, the oldest job has already used up most of its client's timeout, so the client
+ * disconnects while the job runs. The same then happens to the next job. So that some jobs still
+ * complete, the newest job runs next when a running job is cancelled, but never twice in a row.
  */
 export class JobQueue implements WorkerCompletion, TurnTask {
   readonly worker: Worker;

@@ -13,12 +13,12 @@ export interface SearchJob extends WorkerJob {
 }
 
 export interface FoundRecord {
-  /** Offset of the found record; −1 if there is none. */
+  /** Offset of the matching record; −1 if there is none. */
   readonly offset: number;
   readonly timestamp: number;
-  /** Reason why the batch cannot be read; null if it can be read. */
+  /** Why the batch is unreadable; null if it is readable. */
   readonly flaw: string | null;
-  /** Whether the batch could not be read because of a lack of memory. */
+  /** Whether reading the batch failed for lack of memory. */
   readonly isOutOfMemory: boolean;
 }
 

@@ -17,7 +17,7 @@ export function batchOf(texts: readonly string[], options: Partial<BatchOptions>
   );
 }
 
-/** Returns a batch with one record whose value has `bytes` bytes. */
+/** Returns a batch with one record whose value has length `bytes`. */
 export function batchOfBytes(bytes: number, options: Partial<BatchOptions> = {}): Uint8Array {
   return buildBatch(
     { timestamp: 1_700_000_000_000, ...options },
@@ -36,7 +36,7 @@ export function ascii(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }
 
-/** Returns the batches of a read as [first offset, last offset]. */
+/** Returns `[first offset, last offset]` for each batch of a read. */
 export function offsetsOf(read: LogRead): [number, number][] {
   const found: [number, number][] = [];
   for (const chunk of read.chunks) {

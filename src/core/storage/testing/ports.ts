@@ -63,10 +63,7 @@ export class TestPorts implements Ports {
     this.worker = new TestWorker(this);
   }
 
-  /**
-   * Ends turns, and completes disk operations and jobs, until there is nothing left to do. Timers
-   * do not fire.
-   */
+  /** Runs turns, disk operations and jobs until there is nothing left to do. Timers do not fire. */
   settle(): void {
     for (;;) {
       this.loop.endTurn();
@@ -239,11 +236,11 @@ class TestLogger implements Logger {
   }
 }
 
-/** A worker that records its jobs, and only runs them when the test allows it. */
+/** A worker that records its jobs and runs them only when the test allows it. */
 export class TestWorker implements Worker {
-  /** Maximum load that runs in the main thread. Larger jobs run in this worker. */
+  /** Maximum load of a job that runs on the main thread. Larger jobs run in this worker. */
   loopLoad: number;
-  /** Whether jobs wait until the test sets this to false. */
+  /** Whether jobs are held back until the test clears this flag. */
   isHeld: boolean;
   /** The kinds of all jobs so far. */
   readonly kinds: string[];
@@ -286,7 +283,7 @@ export class TestWorker implements Worker {
     return next !== undefined;
   }
 
-  /** Simulates the death of the worker thread, with the loss of its current job. */
+  /** Simulates the worker thread dying and losing its current job. */
   loseOne(): void {
     this.waiting.shift()?.completion.onWorkerDone(null, "its thread exited");
   }

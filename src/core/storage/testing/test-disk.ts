@@ -28,7 +28,7 @@ export class TestDisk implements Disk {
   fail: ((name: string, path: string) => DiskError | null) | null;
   nowMs: number;
   boot: string;
-  /** Number of operations by name, for tests that limit them. */
+  /** Number of operations by name, for tests that assert an upper bound. */
   readonly counts: Map<string, number>;
   openFiles: number;
 
@@ -60,7 +60,7 @@ export class TestDisk implements Disk {
     return true;
   }
 
-  /** Runs the waiting operations until none is left. */
+  /** Runs the waiting operations until none are left. */
   runAll(): void {
     while (this.runOne()) {}
   }

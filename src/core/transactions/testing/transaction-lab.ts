@@ -37,7 +37,7 @@ export class TransactionLab {
   readonly logs: TestCoordinatorLogs;
   readonly markers: string[];
   readonly events: EventFeed;
-  /** Error code with which partitions respond to markers; null if they do not respond. */
+  /** Error code that partitions return for markers; null if they do not respond. */
   markerError: number | null;
   /** Responses held back while `markerError` was null. */
   readonly heldResponses: (() => void)[];
@@ -96,7 +96,7 @@ export class TransactionLab {
   }
 
   /**
-   * Makes the broker lose its partition of `__transaction_state`, then lead it again in a new
+   * Makes the broker lose leadership of its `__transaction_state` partition and regain it in a new
    * epoch.
    */
   loseAndRegainPartition(): void {
@@ -104,7 +104,7 @@ export class TransactionLab {
     this.lead();
   }
 
-  /** Moves the partition of `__transaction_state` to another broker, with the same log. */
+  /** Moves the `__transaction_state` partition, with its log, to another broker. */
   moveCoordinator(): void {
     this.logs.resign(0);
     this.coordinator.stop();
@@ -120,7 +120,7 @@ export class TransactionLab {
     this.coordinator.onMetadata(new MetadataDelta(this.image), this.image);
   }
 
-  /** Finalizes a different level of `transaction.version`. */
+  /** Sets the finalized level of `transaction.version`. */
   setLevel(level: number): void {
     const finalized = new Map(level > 0 ? [["transaction.version", level]] : []);
     this.image = { ...this.image, features: { ...this.image.features, finalized } };
@@ -128,8 +128,8 @@ export class TransactionLab {
   }
 
   /**
-   * Sends InitProducerId. The reply is an id and epoch such as `1000/0`, or the name of the error.
-   * It is undefined until there is a response.
+   * Sends InitProducerId. The reply's value is an id and epoch such as `1000/0`, an error name, or
+   * undefined while the response is pending.
    */
   init(request: { producerId?: number; epoch?: number; timeoutMs?: number } = {}): Reply {
     const reply = new Reply();
