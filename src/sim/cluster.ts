@@ -96,7 +96,7 @@ export abstract class SimCluster {
     });
   }
 
-  /** Kills the node's process. If `powerLost`, the disk also loses unsynced data. */
+  /** Kills the node's process. If `powerLost` is true, the disk also loses unsynced data. */
   stopNode(node: SimNode, reason: string, powerLost: boolean): void {
     const process = node.process;
     node.stopReason = reason;
@@ -150,7 +150,7 @@ export abstract class SimCluster {
     this.ring.add("world", "note", text, null);
   }
 
-  /** Called after the node's process was created and before its program starts. */
+  /** Called after the node's process is created and before its program starts. */
   protected onStarting(_node: SimNode): void {}
 
   /** Called after the node's program has started, still in the first turn of its process. */

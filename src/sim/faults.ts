@@ -9,15 +9,13 @@ import type { World } from "./world.js";
 const SHUTDOWN_MS = 15_000;
 /** Time limit for a shutdown that is in progress when all faults are healed, in ms. */
 const HEALED_SHUTDOWN_MS = 3000;
-/**
- * Maximum time for which one follower is paused while the other follower is elected leader, in ms.
- */
+/** Maximum time that one follower stays paused while the other is elected leader, in ms. */
 const SUCCESSION_MS = 6000;
 const POLL_INTERVAL_MS = 20;
 /** Time limit for the work that becomes due when time is skipped, in ms. */
 const DUE_WORK_TIMEOUT_MS = 15_000;
 
-/** Injects a scenario's faults, except those that go beyond what Holdfast guarantees to survive. */
+/** Injects a scenario's faults, skipping those that Holdfast is not guaranteed to survive. */
 export class FaultInjector {
   private readonly world: World;
   applied: number;

@@ -65,7 +65,7 @@ function openWatchedLog() {
   return { simulation, log, calls };
 }
 
-test("each append is reported with its final offsets and whether the leader assigned them", () => {
+test("each append is reported with its final offsets and a flag for leader appends", () => {
   const { simulation, log, calls } = openWatchedLog();
   log.appendAsLeader(batchOf(["a", "b"]), 3);
   log.appendAsLeader(batchOf(["c"]), 4);

@@ -25,8 +25,9 @@ let currentChecker: ClusterChecker | null = null;
 /** Segment size of the current world, in bytes. It may be below Kafka's minimum for topics. */
 let segmentBytes = Number.MAX_SAFE_INTEGER;
 /**
- * Minimum segment size, in bytes, at which brokers keep only a small part of each log in memory.
- * They then reuse that memory often, which exposes code that reads it after it was released.
+ * If the segment size is at least this many bytes, brokers keep only a small part of each log in
+ * memory. They then reuse that memory often, which exposes code that reads memory after its
+ * release.
  */
 const SMALL_SLABS_MIN_SEGMENT_BYTES = 1 << 20;
 const SMALL_SLAB_BYTES = 2048;
@@ -136,8 +137,8 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
 }
 
 /**
- * Reports each granted vote, so that the checker can verify that it is on disk. Pre-votes are not
- * reported, because they are not binding.
+ * Reports each granted vote, so that the checker can verify that the vote is on disk. Pre-votes are
+ * not reported, because they are not binding.
  */
 function watchVote(request: RaftRequest<typeof Apis.Vote>): void {
   const requested = request.body.topics[0]?.partitions[0];

@@ -11,8 +11,8 @@ import type { SimNetwork } from "./network/sim-network.js";
 import { PLAIN_WORKER, SimWorker, type WorkerObserver, type WorkerPlan } from "./sim-worker.js";
 
 /**
- * Creates the simulated ports of a process. If `disk` is null, as for clients, using the disk port
- * throws an error.
+ * Creates the simulated ports of a process. If `disk` is null, as it is for clients, any use of the
+ * disk port throws.
  */
 export function createSimPorts(
   simulation: Simulation,
@@ -44,8 +44,8 @@ export function createSimPorts(
 }
 
 /**
- * Replaces each codec with a marker followed by the unchanged bytes, because the simulator does not
- * test compression itself.
+ * Codecs that only prepend a marker to the unchanged bytes, because the simulator does not test
+ * compression itself.
  */
 export const SIM_COMPRESSION: Compression = {
   supports: () => true,

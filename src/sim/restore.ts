@@ -24,7 +24,7 @@ interface WorldSnapshot {
 
 /**
  * Resets a world to an earlier moment, as `cluster.restore` does. Checkers and clients restart with
- * their state from that moment.
+ * the state that they had at that moment.
  */
 export class Restorer {
   private readonly world: World;
@@ -76,8 +76,8 @@ export class Restorer {
   }
 
   /**
-   * Checks the leader epochs of the first metadata after the restore. Clients that stayed connected
-   * ignore epochs lower than those in `before`.
+   * Checks the leader epochs in the first metadata image after the restore. Clients that stayed
+   * connected ignore epochs lower than those in `before`.
    */
   private checkEpochs(before: MetadataImage): void {
     const { world } = this;

@@ -39,8 +39,8 @@ export function runScenario(scenario: Scenario, parts: WorldParts, options: RunO
 }
 
 /**
- * Runs the seed twice. `deterministic` is false if the runs differ, in which case their results
- * cannot be trusted. `repeats` decides after the first run whether a second run is needed.
+ * Runs the seed, then repeats the run if `repeats` returns true for the first result.
+ * `deterministic` is false if the two runs differ, in which case their results cannot be trusted.
  */
 export function runSeed(
   seed: number,

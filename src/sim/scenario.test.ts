@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { scenarioFromSeed } from "./scenario.js";
 
-test("some seeds skip time, and others restore the cluster", () => {
+test("seeds cover both time skips and cluster restores", () => {
   const kinds = new Set<string>();
   for (let seed = 1; seed <= 100; seed++) {
     const { faults, restore } = scenarioFromSeed(seed);

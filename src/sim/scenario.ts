@@ -12,7 +12,7 @@ export interface Scenario {
   readonly topics: readonly TopicPlan[];
   readonly ackAfter: "write" | "fsync";
   readonly segmentBytes: number;
-  /** Size of the new metadata records after which a node writes a snapshot, in bytes. */
+  /** Number of bytes of new metadata records after which a node writes a snapshot. */
   readonly snapshotBytes: number;
   /**
    * Whether the brokers are configured with `heartbeatMs`, `sessionMs` and `replicaLagMs`. Setting
@@ -31,12 +31,12 @@ export interface Scenario {
   readonly disk: DiskPlan;
   readonly producers: number;
   readonly consumers: number;
-  /** Batches per second of all producers combined. */
+  /** Batches per second across all producers. */
   readonly batchesPerSecond: number;
   /** Maximum number of unacknowledged batches per producer and partition. */
   readonly inFlight: number;
   /**
-   * Start of the period in which faults are injected. All faults are healed at its end,
+   * Start of the period in which faults are injected. All faults are healed when the period ends at
    * `chaosToMs`.
    */
   readonly chaosFromMs: number;
@@ -44,7 +44,7 @@ export interface Scenario {
   readonly endMs: number;
   readonly faults: readonly Fault[];
   readonly groups: readonly GroupPlan[];
-  /** Plan of the transactional producers; null if there are none. */
+  /** Plan for the transactional producers; null if there are none. */
   readonly transactions: TransactionPlan | null;
   /**
    * Whether the brokers have an authorizer. If so, access control entries change during the run.
@@ -58,7 +58,7 @@ export interface Scenario {
   readonly worker: WorkerPlan;
 }
 
-/** Plan of the transactional producers, which write to their own topic. */
+/** The plan for the transactional producers, which write to their own topic. */
 export interface TransactionPlan {
   readonly partitions: number;
   readonly timeoutMs: number;
@@ -84,8 +84,8 @@ export interface GroupPlan {
    */
   readonly staticMembers: number;
   /**
-   * Whether members keep their partitions during a rebalance and give up only those that move, in a
-   * second rebalance (KIP-429). Always true for the consumer protocol.
+   * Whether members keep their partitions during a rebalance (KIP-429). Partitions that change
+   * owner are handed over in a second rebalance. Always true for the consumer protocol.
    */
   readonly cooperative: boolean;
   readonly sessionMs: number;
@@ -94,7 +94,7 @@ export interface GroupPlan {
   readonly faults: readonly MemberFault[];
 }
 
-/** A fault of a member: it crashes, stalls or leaves, and returns after `durationMs`. */
+/** A fault in which a member crashes, stalls or leaves, and then returns after `durationMs`. */
 export interface MemberFault {
   readonly atMs: number;
   readonly kind: "crash" | "stall" | "leave";
@@ -144,8 +144,8 @@ export type FaultKind =
   | "skip-time";
 
 /**
- * Target of a fault: a node given by its index, or the node that has this role when the fault is
- * due.
+ * The target of a fault: either a node given by its index, or the node that has the named role when
+ * the fault is due.
  */
 export type FaultTarget = "node" | "controller" | "leader" | "follower";
 
@@ -280,8 +280,8 @@ function baseScenario(seed: number): Scenario {
 }
 
 /**
- * Generates the classic groups. Uses a separate random source, so that the rest of the scenario is
- * the same with and without them.
+ * Generates the classic groups. Uses a separate random source, so that the groups do not affect the
+ * rest of the scenario.
  */
 function drawGroups(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 1_000_003).fork();
@@ -308,7 +308,10 @@ function drawGroups(seed: number, topics: readonly TopicPlan[], fromMs: number, 
   return groups;
 }
 
-/** Generates a group on the consumer protocol. Like `drawGroups`, uses a separate random source. */
+/**
+ * Generates a group that uses the consumer protocol. Like `drawGroups`, it uses a separate random
+ * source.
+ */
 function drawConsumerGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 7_000_003).fork();
   if (!random.chance(0.4)) return [];
@@ -329,8 +332,8 @@ function drawConsumerGroup(seed: number, topics: readonly TopicPlan[], fromMs: n
 }
 
 /**
- * Generates a group whose members use both protocols, so the group's type changes as members come
- * and go. Like `drawGroups`, uses a separate random source.
+ * Generates a group with members of both protocols, so the group's type changes as members come and
+ * go. Like `drawGroups`, it uses a separate random source.
  */
 function drawMixedGroup(seed: number, topics: readonly TopicPlan[], fromMs: number, toMs: number): GroupPlan[] {
   const random = new SeededRandom(seed + 9_000_003).fork();
@@ -370,7 +373,7 @@ function drawMemberFaults(random: SeededRandom, members: number, fromMs: number,
   return faults.sort((x, y) => x.atMs - y.atMs);
 }
 
-/** Generates the transactional producers. Like `drawGroups`, uses a separate random source. */
+/** Generates the transactional producers. Like `drawGroups`, it uses a separate random source. */
 function drawTransactions(seed: number, fromMs: number, toMs: number): TransactionPlan | null {
   const random = new SeededRandom(seed + 3_000_003).fork();
   if (!random.chance(0.4)) return null;
@@ -419,7 +422,7 @@ function drawFaults(random: SeededRandom, fromMs: number, toMs: number): Fault[]
 /**
  * Generates faults in which two leaders fail in a row, the second one before any follower has
  * fetched its records. The rules for leader epochs exist for this case, but random faults rarely
- * cause it. Like `drawGroups`, uses a separate random source.
+ * cause it. Like `drawGroups`, this function uses a separate random source.
  */
 function drawSuccessions(seed: number, fromMs: number, toMs: number): Fault[] {
   const random = new SeededRandom(seed + 2_000_003).fork();
@@ -441,9 +444,9 @@ function drawSuccessions(seed: number, fromMs: number, toMs: number): Fault[] {
 const DAMAGING: ReadonlySet<FaultKind> = new Set(["wipe", "rot", "disk-errors", "power-loss", "power-loss-all"]);
 
 /**
- * Returns the scenario with a restore. Removes faults that lose data, because the new checkers
- * would not know of earlier losses. Removes groups and transactions, because their checkers cannot
- * be reset to an earlier state.
+ * Returns the scenario with a restore added. Removes faults that lose data, because the new
+ * checkers would not know of earlier losses. Removes groups and transactions, because their
+ * checkers cannot be reset to an earlier state.
  */
 export function withRestore(scenario: Scenario, takenAtMs: number, atMs: number): Scenario {
   return {
@@ -462,8 +465,8 @@ const SHORT_RETENTION_MS = 3_600_000;
 
 /**
  * Generates faults that skip time on all brokers. `a` is the time to skip, in minutes. The total is
- * less than a day, because brokers expire idle producers after a day. Like `drawGroups`, uses a
- * separate random source.
+ * less than a day, because brokers expire idle producers after a day. Like `drawGroups`, this
+ * function uses a separate random source.
  */
 function drawSkips(seed: number, fromMs: number, toMs: number): Fault[] {
   const random = new SeededRandom(seed + 11_000_003).fork();
@@ -480,9 +483,9 @@ function drawSkips(seed: number, fromMs: number, toMs: number): Fault[] {
 }
 
 /**
- * Returns the scenario with these time skips, and with a retention time that makes records expire.
- * Removes clock jumps of individual machines, because skipped time assumes that the clocks of all
- * programs roughly agree.
+ * Returns the scenario with `skips` added and with a retention time short enough for records to
+ * expire. Removes clock jumps on individual machines, because skipping time assumes that the clocks
+ * of all programs roughly agree.
  */
 export function withSkippedTime(scenario: Scenario, skips: readonly Fault[]): Scenario {
   const others = scenario.faults.filter(({ kind }) => kind !== "clock-jump");

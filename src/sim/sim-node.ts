@@ -22,8 +22,8 @@ export interface RunningProgram {
    */
   shutdown(): void;
   /**
-   * Does all work that is due by the wall clock. Returns a description of the unfinished work, or
-   * null if there is none. See `HoldfastNode.runDueChecks`.
+   * Does all work that is due according to the wall clock. Returns a description of the unfinished
+   * work, or null if there is none. See `HoldfastNode.runDueChecks`.
    */
   runDueChecks?(): string | null;
 }
@@ -51,7 +51,7 @@ export class SimNode {
   hasLostPower: boolean;
   starts: number;
   /**
-   * Counter that each start and each scheduled restart increments, which cancels any restart
+   * Incremented whenever the node starts or a restart is scheduled, which cancels any restart
    * scheduled earlier.
    */
   restartTicket: number;

@@ -15,7 +15,7 @@ export interface WorkerPlan {
    * small, so only values far below 1 use the worker.
    */
   readonly loopLoad: number;
-  /** Maximum duration of a job in microseconds. */
+  /** Maximum duration of a job, in µs. */
   readonly jobUs: number;
   /** Loss rate: one in this many jobs is lost; 0 for no losses. */
   readonly loseOneOf: number;

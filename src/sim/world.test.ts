@@ -137,7 +137,7 @@ function run(scenario: Scenario) {
   return { world, counts };
 }
 
-test("two runs with the same seed have identical events, and the cluster recovers from its faults", () => {
+test("two runs with the same seed produce identical events despite faults", () => {
   const kinds = new Set<string>();
   for (let seed = 1; seed <= 60; seed++) {
     const scenario = scenarioFromSeed(seed);

@@ -32,7 +32,7 @@ export class World extends SimCluster implements SimulationObserver {
   readonly scenario: Scenario;
   readonly faults: FaultInjector;
   readonly program: Program;
-  /** Checker of the invariants. Like `workload`, it is replaced when the cluster is restored. */
+  /** The invariant checker. Like `workload`, it is replaced when the cluster is restored. */
   checker: ClusterChecker;
   workload: Workload;
   /**
@@ -92,7 +92,7 @@ export class World extends SimCluster implements SimulationObserver {
 
   /**
    * Starts all nodes on restored disks, with new checkers and clients. `partitions` and `history`
-   * are their state at the time of the snapshot.
+   * hold the checker and client state at the time of the snapshot.
    */
   startAgain(partitions: ReadonlyMap<string, PartitionChecker>, history: History): void {
     const { parts, workload } = this;
@@ -137,7 +137,10 @@ export class World extends SimCluster implements SimulationObserver {
     });
   }
 
-  /** Returns whether committed records and votes survive if this node's directory is lost now. */
+  /**
+   * Returns whether committed records and votes would survive if this node's directory were lost
+   * now.
+   */
   survivesWithout(node: SimNode): boolean {
     for (const other of this.nodes) {
       if (other === node) continue;

@@ -13,8 +13,8 @@ const OPERATIONS = Object.values(AclOperation).filter((operation) => operation !
 const TYPES = Object.values(AclResource).filter((type) => type !== AclResource.any);
 const NAMES = ["a", "ab", "abc", "b", "ba", "*", "*a", "kafka-cluster"];
 /**
- * Resource names used in requests. None begins with "*", because Apache Kafka then ignores entries
- * for "*", while Holdfast applies them.
+ * Resource names used in requests. None begins with "*", because Apache Kafka ignores entries for
+ * "*" for such names, whereas Holdfast applies them.
  */
 const REQUESTED_NAMES = NAMES.filter((name) => !name.startsWith("*"));
 const USERS = ["alice", "bob", "CN=a,O=b"];
@@ -38,7 +38,7 @@ function drawAcl(random: SeededRandom, types: readonly number[]): Acl {
   };
 }
 
-test("the authorizer makes the same decisions as Apache Kafka's for random entries and clients", { skip }, async () => {
+test("authorization decisions match Apache Kafka's for random ACLs and clients", { skip }, async () => {
   const random = new SeededRandom(30);
   const checks: Promise<void>[] = [];
   for (let round = 0; round < ROUNDS; round++) {

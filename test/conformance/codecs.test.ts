@@ -80,8 +80,7 @@ async function check(
 }
 
 /**
- * Keeps only the first of several list elements with the same key, because Kafka stores some lists
- * as maps.
+ * Removes list elements whose key has already occurred, because Kafka stores some lists as maps.
  */
 function withDistinctKeys(
   message: MessageJson,
@@ -139,12 +138,12 @@ test("invalid UTF-8 is decoded to the same string as in Java", { skip }, async (
   await Promise.all(checks);
 });
 
-test("error codes, their names and their retriability match Kafka's", { skip }, async () => {
+test("error codes, error names and retriability match Kafka's", { skip }, async () => {
   const ours = Object.entries(ErrorCode).map(([name, code]) => `${code} ${name} ${isRetriable(code)}`);
   assert.deepEqual(ours.sort(), (await kafka!.request("errors")).sort());
 });
 
-test("keys, names, versions and header versions of the APIs match Kafka's", { skip }, async () => {
+test("API keys, names, versions and header versions match Kafka's", { skip }, async () => {
   const ours = Object.values(Apis).map((api: Api) => {
     const headers: string[] = [];
     for (let v = api.minVersion; v <= api.maxVersion; v++) {

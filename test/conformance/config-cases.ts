@@ -1,4 +1,4 @@
-// Configurations that Holdfast and Apache Kafka must both accept or both reject.
+// Configurations that Holdfast and Apache Kafka must either both accept or both reject.
 
 /**
  * Returns the properties of a node that is both broker and controller. Applies the overrides in
@@ -118,8 +118,8 @@ export const NODES: readonly Record<string, string>[] = [
 ];
 
 /**
- * Configs at every level: in the node's file, in the metadata for all brokers and for one broker,
- * and for the resource itself.
+ * Configs at every level: the node's properties file, the cluster-wide and per-broker dynamic
+ * configs, and the resource's own configs.
  */
 export interface Described {
   readonly node: Record<string, string>;

@@ -63,12 +63,13 @@ const HOLDFAST_ONLY = [
   "super.users",
 ];
 /**
- * Configs whose default depends on the number of brokers in Holdfast (decision 7); see
+ * Configs whose Holdfast default depends on the number of brokers (decision 7); see
  * src/core/config/defaults.ts.
  */
 const OTHER_DEFAULT = ["default.replication.factor", "min.insync.replicas"];
 /**
- * Type of configs that name a class. Kafka loads the class, while Holdfast only stores the name.
+ * Matches the type of configs that name a class. Kafka loads the class, while Holdfast only stores
+ * the name.
  */
 const CLASSES = /^class$/;
 
@@ -103,7 +104,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
       }
     });
 
-    test(`${scope}: the same values are allowed as in Apache Kafka`, async () => {
+    test(`${scope}: the allowed values match Apache Kafka's`, async () => {
       const differing: string[] = [];
       for (const [name, definition] of ours) {
         if (HOLDFAST_ONLY.includes(name) || CLASSES.test(definition.type)) continue;
@@ -142,7 +143,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     }
   });
 
-  test("properties files are parsed the same way as by java.util.Properties", async () => {
+  test("properties files are parsed exactly as java.util.Properties parses them", async () => {
     const texts = [
       "a=1\nb:2\nc 3\n d = 4 \n#e=5\n!f=6\n\n",
       "a=1,\\\n   2,\\\r\n\t3\nb=x\\\\\nc\\ d=e\\=f\\:g\nh",
@@ -153,7 +154,7 @@ describe("configs behave as in Apache Kafka", { skip }, () => {
     for (const text of texts) await expectReadAlike(text);
   });
 
-  test("random properties files are parsed the same way as by java.util.Properties", async () => {
+  test("random properties files are parsed exactly as java.util.Properties parses them", async () => {
     const pieces = [..."abé\u00a0\v\ufeff\\\\\n\n\r", "\r\n", ..." \t\f=:#!", "\\u0041", "\\u00E9", "\\u12", "\\n"];
     for (let seed = 1; seed <= 3000; seed++) {
       const random = new SeededRandom(seed);
@@ -259,8 +260,7 @@ function configsOfType(type: number, own: Readonly<Record<string, string>>): Rec
 }
 
 /**
- * Returns the configs by name, without those that only Holdfast has, and without defaults that
- * Holdfast chooses differently.
+ * Returns the configs by name, omitting Holdfast-only configs and defaults that differ in Holdfast.
  */
 function comparable(configs: readonly Omit<DescribedConfig, "documentation">[]) {
   const found: Record<string, unknown> = {};

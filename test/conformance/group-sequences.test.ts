@@ -5,9 +5,9 @@ import { test } from "node:test";
 import { repositoryRoot } from "../support/repository.js";
 import { SequencePlayer, type Step } from "./sequence-player.js";
 
-// Sends recorded sequences of requests to consumer groups. The responses must be those that Apache
+// Replays recorded sequences of consumer group requests. The responses must match those that Apache
 // Kafka 4.3.1 returned. The sequences in generated-*.json are random and contain many invalid
-// requests. Sequences of share and streams groups are omitted, because Holdfast does not support
+// requests. Sequences for share and streams groups are omitted, because Holdfast does not support
 // these groups yet.
 
 const FOLDER = join(repositoryRoot(), "test", "conformance", "group-sequences");

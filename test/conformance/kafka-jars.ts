@@ -21,8 +21,8 @@ function kafkaJars(): { readonly folder: string } | { readonly missing: string }
 }
 
 /**
- * Returns the reason to skip a test against Apache Kafka's jars; false if the test can run. In CI,
- * the test must run, because Maven can fetch the jars there.
+ * Returns the reason to skip a test against Apache Kafka's jars, or false if the test can run. In
+ * CI, the test must run, because Maven can fetch the jars there.
  */
 export async function skipReason(needs: { readonly java: boolean }): Promise<string | false> {
   const isCi = process.env.CI === "true";

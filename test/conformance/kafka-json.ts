@@ -5,7 +5,7 @@ import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive } from "
 
 type Struct = Record<string, unknown>;
 
-/** Converts a value to Kafka's JSON, with the fields of this version. */
+/** Converts a value to Kafka's JSON, including only the fields of `version`. */
 export function toKafkaJson(fields: Fields, version: number, value: Struct): string {
   const properties: string[] = [];
   for (const [name, field] of Object.entries(fields)) {
@@ -44,8 +44,8 @@ function primitiveToJson(type: Primitive, value: unknown): string {
 }
 
 /**
- * Converts Kafka's JSON to a complete value. Missing fields get their defaults. Kafka's converter
- * writes records as empty.
+ * Converts Kafka's JSON to a complete value. Missing fields get their defaults. Record fields are
+ * always empty in the output of Kafka's converter.
  */
 export function fromKafkaJson(fields: Fields, json: Struct): Struct {
   const value: Struct = {};

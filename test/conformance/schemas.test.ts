@@ -11,7 +11,7 @@ import { withoutOwnFields } from "./own-fields.js";
 const skip = await skipReason({ java: false });
 
 for (const { artifact, folder, schemas } of SCHEMAS_BY_JAR) {
-  test(`the schemas of ${artifact} match Apache Kafka's jar completely`, { skip }, () => {
+  test(`the schemas of ${artifact} exactly match those in Apache Kafka's jar`, { skip }, () => {
     const messages = messagesInJar(artifact, folder);
     assert.deepEqual(schemas.map((schema) => schema.name).sort(), [...messages.keys()].sort());
     for (const schema of schemas) {
@@ -20,7 +20,7 @@ for (const { artifact, folder, schemas } of SCHEMAS_BY_JAR) {
   });
 }
 
-test("the registry of APIs matches the jar: keys, listeners and released versions", { skip }, () => {
+test("the API registry has the same keys, listeners and released versions as the jar", { skip }, () => {
   const messages = messagesInJar("kafka-clients", "common/message/");
   const requests = [...messages.values()].filter((message) => message.type === "request");
   assert.equal(Object.keys(Apis).length, requests.length);
@@ -122,8 +122,8 @@ function kafkaFields(message: MessageJson, fields: readonly FieldJson[]): Compar
 }
 
 /**
- * Interprets "default" as Kafka's generator does: the string "null" is null; a missing value or
- * JSON's null is the type's default.
+ * Interprets "default" as Kafka's generator does: the string "null" means null, whereas a missing
+ * value or a JSON null means the type's default.
  */
 function kafkaJsonDefault(type: string, given: unknown): unknown {
   const text = given === undefined || given === null ? "" : String(given);

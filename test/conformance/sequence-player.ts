@@ -21,20 +21,20 @@ export interface Step {
   /** Client id, which also identifies the connection. */
   readonly client: string;
   readonly request?: { readonly api: ApiName; readonly version: number; readonly body: Json };
-  /** Apache Kafka's response, in which arrays are sorted; absent if there was none. */
+  /** Apache Kafka's response, with its arrays sorted; absent if there was no response. */
   readonly response?: { readonly body: Json };
   /** Expected response if Apache Kafka's recorded response is the result of a bug. */
   readonly fixed?: { readonly body: Json };
   /** Time to wait before the request, in ms. */
   readonly delayMs?: number;
-  /** Whether the next request is sent before this response arrives. */
+  /** Whether the next request is sent before this step's response arrives. */
   readonly pending?: boolean;
   readonly disconnect?: boolean;
 }
 
 /** A difference between a response and the recorded one. */
 export interface Difference {
-  /** Number of the step, counted from 1. */
+  /** Step number, starting at 1. */
   readonly step: number;
   readonly request: unknown;
   readonly expected: unknown;
@@ -42,8 +42,8 @@ export interface Difference {
 }
 
 /**
- * Fields that contain an encoded message of the consumer protocol. In the recorded sequences, these
- * fields contain the decoded message.
+ * Fields that contain an encoded consumer protocol message. In the recorded sequences, these fields
+ * contain the decoded message.
  */
 const EMBEDDED: Readonly<Record<string, Schema>> = {
   metadata: ConsumerProtocolSubscription,
@@ -53,7 +53,8 @@ const EMBEDDED: Readonly<Record<string, Schema>> = {
 };
 
 /**
- * Fields to ignore: they depend on the broker's configs and address, or contain messages for users.
+ * Fields to ignore, because they depend on the broker's configs and address or contain
+ * human-readable messages.
  */
 const IGNORED = ["throttleTimeMs", "configs", "clientHost", "errorMessage"];
 
@@ -61,9 +62,9 @@ const IGNORED = ["throttleTimeMs", "configs", "clientHost", "errorMessage"];
 const RUN = "abc123";
 
 /**
- * Sends a recorded sequence to a broker with simulated time. Names in the sequence are
- * placeholders, such as `$group`. `$topic1Id` is the id of the topic `$topic1`, and `$member1Id` is
- * the member id that the broker assigned to the client `member1`.
+ * Replays a recorded sequence against a broker that runs in simulated time. Names in the sequence
+ * are placeholders, such as `$group`. `$topic1Id` is the id of the topic `$topic1`, and
+ * `$member1Id` is the member id that the broker assigned to the client `member1`.
  */
 export class SequencePlayer extends FrontBench {
   private readonly clients = new Map<string, TestClient>();
@@ -204,7 +205,7 @@ function encodeEmbedded(schema: Schema, value: unknown): unknown {
   return Buffer.from(bytes).toString("base64");
 }
 
-/** Decodes an embedded message. Returns bytes of other protocols unchanged. */
+/** Decodes an embedded message. Bytes that belong to another protocol are returned unchanged. */
 function decodeEmbedded(schema: Schema, value: unknown): unknown {
   if (typeof value !== "string" || value === "") return withEmbedded(value, decodeEmbedded);
   const bytes = Buffer.from(value, "base64");

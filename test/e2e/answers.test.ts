@@ -30,7 +30,7 @@ function request<A extends Api>(api: A, version: number, body: Input<A["request"
   return link.call(api, body, 30_000, version);
 }
 
-test("ApiVersions returns finalized features with their epoch, and features with a minimum level of 0 only from version 4 on", async () => {
+test("ApiVersions lists features with a minimum level of 0 only in version 4 and later", async () => {
   const software = { clientSoftwareName: "tester", clientSoftwareVersion: "1.0" };
   const three = await request(Apis.ApiVersions, 3, software);
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("ApiVersions returns finalized features with their epoch, and features with
   assert.equal(produce?.minVersion, 0, "otherwise librdkafka disables compression");
 });
 
-test("a client with an invalid software name gets an error and can continue", async () => {
+test("an invalid client software name is rejected with INVALID_REQUEST", async () => {
   const { errorCode } = await request(Apis.ApiVersions, 3, { clientSoftwareName: "-", clientSoftwareVersion: "1" });
   assert.equal(errorName(errorCode), "INVALID_REQUEST");
 });
@@ -68,7 +68,7 @@ for (let version = 0; version <= Apis.Metadata.maxVersion; version++) {
   });
 }
 
-test("Metadata finds topics by id, and rejects unknown ids and invalid names", async () => {
+test("Metadata looks up topics by id and rejects unknown ids and invalid names", async () => {
   const unknown = "AAAAAAAAAAAAAAAAAAAAZg";
   const { topics } = await request(Apis.Metadata, 12, {
     topics: [
@@ -96,7 +96,7 @@ test("Metadata creates an unknown topic only if the client allows it", async () 
   assert.equal(await metadata("unwanted", false), "UNKNOWN_TOPIC_OR_PARTITION");
 });
 
-test("DescribeTopicPartitions returns partitions in pages, with a cursor", async () => {
+test("DescribeTopicPartitions paginates partitions with a cursor", async () => {
   const first = await request(Apis.DescribeTopicPartitions, 0, {
     topics: [{ name: "known" }],
     responsePartitionLimit: 2,
@@ -109,7 +109,7 @@ test("DescribeTopicPartitions returns partitions in pages, with a cursor", async
   assert.deepEqual([rest.topics[0].partitions.length, rest.nextCursor], [1, null]);
 });
 
-test("DescribeCluster returns the brokers, and an error if controllers are requested", async () => {
+test("DescribeCluster returns the brokers but rejects a request for the controllers", async () => {
   const { clusterId, brokers, errorCode } = await request(Apis.DescribeCluster, 2, {});
   assert.equal(errorCode, 0);
   assert.ok(clusterId.length > 0);
@@ -132,7 +132,7 @@ test("brokers do not serve the metadata log, which contains credentials", async 
   }
 });
 
-test("every broker names the same coordinator for a group", async () => {
+test("every broker returns the same coordinator for a group", async () => {
   const coordinatorAccordingTo = async (id: number): Promise<number> => {
     const other = await BrokerLink.open({ host: "127.0.0.1", port: cluster.broker(id).plan.port });
     try {
@@ -170,7 +170,7 @@ test("producer ids are unique across brokers", async () => {
   assert.equal(ids.size, 9);
 });
 
-test("DescribeConfigs returns the source of a changed config, and invalid changes are rejected", async () => {
+test("config changes are validated, and DescribeConfigs reports their source", async () => {
   const alter = async (resourceType: number, resourceName: string, name: string, value: string): Promise<string> => {
     const configs = [{ name, value, configOperation: 0 }];
     const { responses } = await request(Apis.IncrementalAlterConfigs, 1, {
@@ -193,7 +193,7 @@ test("DescribeConfigs returns the source of a changed config, and invalid change
   });
 });
 
-test("requests about ACLs and SASL fail if the broker has neither an authorizer nor SASL", async () => {
+test("ACL and SASL requests fail if the broker has neither an authorizer nor SASL", async () => {
   const acls = await request(Apis.DescribeAcls, 3, {
     resourceTypeFilter: 1,
     resourceNameFilter: null,
@@ -209,7 +209,7 @@ test("requests about ACLs and SASL fail if the broker has neither an authorizer 
   );
 });
 
-test("pipelined requests on a connection get their responses in order", async () => {
+test("pipelined requests on a connection receive their responses in order", async () => {
   const order: number[] = [];
   const responses = [0, 1, 2, 3, 4, 5].map((i) =>
     (i % 2 === 0

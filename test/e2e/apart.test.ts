@@ -59,7 +59,7 @@ before(async () => {
 });
 after(() => group?.end());
 
-test("with two of three brokers down, reads continue, but writes fail with NOT_ENOUGH_REPLICAS until a broker returns", {
+test("with two of three brokers down, reads continue while writes fail with NOT_ENOUGH_REPLICAS", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, "apart:3:3");
@@ -86,7 +86,7 @@ test("with two of three brokers down, reads continue, but writes fail with NOT_E
   await untilInSync(group, topic);
 });
 
-test("leaders keep serving while the only controller is down, and failover works again after it restarts", {
+test("an outage of the only controller suspends failover but does not stop leaders from serving", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, "headless:3:3");

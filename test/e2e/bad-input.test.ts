@@ -9,7 +9,8 @@ import { engine, leaderOf, makeTopic, startCluster } from "../support/cluster.js
 import { type OneProduce, produceOnce } from "../support/produce-once.js";
 import { Workload } from "../support/workload.js";
 
-// While these tests send invalid input, another client keeps producing and must not lose a record.
+// While these tests send invalid input, another client keeps producing, and none of its records may
+// be lost.
 
 let cluster: LocalCluster;
 let bystander: Workload;
@@ -58,11 +59,11 @@ function requestHeader(apiKey: number, apiVersion: number): Buffer {
   return header;
 }
 
-test("an HTTP request closes the connection without a response", async () => {
+test("an HTTP request causes a disconnect without a response", async () => {
   assert.equal((await responseTo(Buffer.from("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"))).length, 0);
 });
 
-test("a frame of invalid bytes closes the connection without a response", async () => {
+test("a frame of invalid bytes causes a disconnect without a response", async () => {
   assert.equal((await responseTo(frame(Buffer.alloc(200, 0xa7)))).length, 0);
 });
 
@@ -70,18 +71,18 @@ for (const [what, length] of [
   ["negative", -1],
   ["two gigabytes", 0x7fff_ffff],
 ] as const) {
-  test(`an invalid frame length (${what}) closes the connection without a response`, async () => {
+  test(`an invalid frame length (${what}) causes a disconnect without a response`, async () => {
     const bytes = Buffer.alloc(4);
     bytes.writeInt32BE(length);
     assert.equal((await responseTo(bytes)).length, 0);
   });
 }
 
-test("an unknown API closes the connection without a response", async () => {
+test("an unknown API key causes a disconnect without a response", async () => {
   assert.equal((await responseTo(frame(requestHeader(999, 0)))).length, 0);
 });
 
-test("an unknown version closes the connection, except for ApiVersions, which returns the supported versions", async () => {
+test("an unsupported version causes a disconnect for every API except ApiVersions", async () => {
   assert.equal((await responseTo(frame(requestHeader(3, 999)))).length, 0);
   const socket = createConnection({ host: "127.0.0.1", port });
   const response = await new Promise<Buffer>((resolve) => {
@@ -93,7 +94,7 @@ test("an unknown version closes the connection, except for ApiVersions, which re
   assert.equal(response.readInt16BE(8), 35, "UNSUPPORTED_VERSION");
 });
 
-test("an array length that exceeds the remaining bytes closes the connection without a response", async () => {
+test("an array length that exceeds the remaining bytes causes a disconnect without a response", async () => {
   const count = Buffer.alloc(5);
   count.writeInt32BE(0x7fff_ffff);
   assert.equal((await responseTo(frame(requestHeader(3, 4), count))).length, 0);
@@ -181,7 +182,7 @@ for (const [what, spec, error] of [
   });
 }
 
-test("invalid requests neither interrupt another client nor lose its records", async () => {
+test("invalid requests do not cause another client to be interrupted or to lose records", async () => {
   await bystander.progress(3);
   await bystander.stop();
   await bystander.verify();

@@ -7,7 +7,7 @@ import { freePorts, NodeGroup } from "../support/node-group.js";
 import { produceOnce } from "../support/produce-once.js";
 import { readAll } from "../support/workload.js";
 
-// Tests clients that request a lot of data but read none of it, together with a client that reads
+// Tests clients that request a lot of data but read none of it, alongside a client that reads
 // normally.
 
 const MB = 1048576;
@@ -46,7 +46,7 @@ async function residentMb(): Promise<number> {
   return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) / 1024;
 }
 
-test("responses that clients do not read use bounded memory, and other clients keep reading", {
+test("unread responses use bounded memory and do not block other clients", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, "large:1:1");

@@ -15,7 +15,7 @@ import { engine, makeTopic, until, untilInSync, untilServing } from "../support/
 import { freePorts, holdfast, NodeGroup, type NodeSpec } from "../support/node-group.js";
 
 // Simulates brokers on different hosts: broker 1 gets a monotonic clock that is 11 days ahead of
-// the others. The times in a record's journey must still be plausible.
+// the other brokers' clocks. The times in a record's journey must still be plausible.
 
 const AHEAD_S = 1_000_000;
 /**
@@ -79,7 +79,7 @@ function shareClock(a: number, b: number): boolean {
 }
 
 describe("brokers with different clocks", { skip }, () => {
-  test("the times of a traced record are exact for brokers with the same clock, and ranges for other brokers", async () => {
+  test("a trace shows exact times for brokers that share a clock and time ranges for the others", async () => {
     const topic = await makeTopic(group, "bounded:1:3");
     await untilInSync(group, topic);
     // The order of the listeners does not matter, because each broker reports its own id.
@@ -119,7 +119,7 @@ describe("brokers with different clocks", { skip }, () => {
     assert.match(text.stdout, /do(es)? not read the leader's clock\. .* only known within bounds/);
   });
 
-  test("the console orders events from brokers with different clocks, and marks uncertain times even in a saved run", async () => {
+  test("the console orders events across different clocks and marks uncertain times, both live and in a saved run", async () => {
     const topic = await makeTopic(group, "heard:1:3");
     await untilInSync(group, topic);
     const target = new Target(group.bootstrapServers, null, false, http);

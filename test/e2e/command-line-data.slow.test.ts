@@ -9,7 +9,7 @@ import { CommandLine } from "../support/command-line.js";
 import type { Outcome, Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Tests the commands for groups, configs, records and traces on one cluster, with every kind of
+// Tests the group, config, record and trace commands on one cluster, including every kind of
 // invalid input.
 
 let cli: CommandLine;
@@ -49,7 +49,7 @@ interface Position {
   readonly after: number;
 }
 
-test("a consumer group continues from its committed offsets, which `group reset` changes", async () => {
+test("a consumer group resumes from its committed offsets, including those set by `group reset`", async () => {
   await cli.out("produce", "orders", "--partition", "0", "a", "b", "c");
   const read = ["consume", "orders", "--group", "turns", "--from-beginning"];
   assert.equal(await cli.out(...read, "--max-messages", "2"), "a\nb\n");
@@ -83,7 +83,7 @@ test("a consumer group continues from its committed offsets, which `group reset`
   assertRejected(await cli.run(["group", "describe", "turns"]), 1, /Group turns does not exist/);
 });
 
-test("`group create` does not overwrite offsets, and `group reset` reports that it created a group", async () => {
+test("`group create` never overwrites offsets, whereas `group reset` creates a missing group and says so", async () => {
   await cli.out("group", "create", "fresh", "--topic", "orders:0", "--to-earliest");
   const again = await cli.run(["group", "create", "fresh", "--topic", "orders"]);
   assertRejected(again, 1, /^holdfast: Group fresh already has committed offsets\.\nUse `holdfast group reset`/);
@@ -99,7 +99,7 @@ test("`group create` does not overwrite offsets, and `group reset` reports that 
   assert.equal((await cli.run(args)).stderr, "");
 });
 
-test("a group cannot be reset or deleted while members share its partitions, and SIGTERM makes them leave", {
+test("a group cannot be reset or deleted until its members have left", {
   skip: unlessOnWindows("Ctrl-C for one program"),
 }, async () => {
   // The first member may join alone and own all partitions, some of which it must then give up.
@@ -143,7 +143,7 @@ test("keys, headers, partitions and tombstones can be produced and consumed", as
   assert.equal((one as { value: string }).value, "value");
 });
 
-test("configs and the partition count of a topic can be changed, and invalid values are rejected with the broker's reason", async () => {
+test("a topic's configs and partition count can be changed, subject to the broker's validation", async () => {
   await cli.out("topic", "create", "altered:1:3");
   const changed = [{ name: "retention.ms", value: "60000" }];
   assert.deepEqual(await json("topic", "alter", "altered", "--partitions", "3", "--config", "retention.ms=60000"), [
@@ -166,7 +166,7 @@ test("configs and the partition count of a topic can be changed, and invalid val
   assertRejected(await cli.run(["acl", "create", ...entry]), 1, /SECURITY_DISABLED/);
 });
 
-test("quotas for one client and default quotas can be set, listed and deleted", async () => {
+test("per-client and default quotas can be set, listed and deleted", async () => {
   await cli.out(
     "quota",
     "set",
@@ -205,7 +205,7 @@ interface Trace {
   }[];
 }
 
-test("trace compares the replicas' copies, and explains an offset without a record", async () => {
+test("`trace` compares a record across replicas, or explains why an offset has no record", async () => {
   await cli.out("topic", "create", "traced:1:3");
   await cli.out("produce", "traced", "one", "two");
   const [found] = (await json("trace", "traced:0@1")) as Trace[];
@@ -285,7 +285,7 @@ test("`events` prints the events of all brokers that match the filters", {
   await events.ended;
 });
 
-test("consume exits with code 0 when its output pipe is closed", {
+test("`consume` exits with code 0 when its output pipe is closed", {
   skip: unlessOnWindows("programs as shell scripts"),
 }, async () => {
   const main = fileURLToPath(new URL("../../src/cli/main.js", import.meta.url));
@@ -313,7 +313,7 @@ for (const [args, message] of [
   });
 }
 
-test("up merges configs from --config, the environment and --set in that order, and reports ignored and invalid ones", {
+test("`up` merges and validates configs from --config, the environment and --set, in that order", {
   skip: engine === "kafka" && "Apache Kafka validates its own properties",
 }, async () => {
   const file = join(cli.scratch, "broker.properties");
@@ -339,7 +339,7 @@ test("rejected commands leave no cluster running", async () => {
   assert.equal(records.length, 1);
 });
 
-/** Runs `produce` with this input, and then `consume` from the beginning of the topic. */
+/** Runs `produce` with the given input, and then runs `consume` from the beginning of the topic. */
 async function produceAndConsume(
   topic: string,
   input: string | Uint8Array,
@@ -351,7 +351,7 @@ async function produceAndConsume(
   return { sent, read };
 }
 
-test("produce and consume preserve all bytes except a byte order mark and line endings, and convert UTF-16 to UTF-8", async () => {
+test("produced lines are consumed byte for byte, apart from byte order marks, line endings and UTF-16 conversion", async () => {
   const latin1 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "latin1"));
   const excel = await produceAndConsume(
     "excel",
@@ -368,7 +368,7 @@ test("produce and consume preserve all bytes except a byte order mark and line e
   assert.equal(Buffer.from(tab.read).toString(), "1=Anna\n");
 });
 
-test("if a line lacks the key separator, produce sends the lines before it, stops and reports its number", async () => {
+test("`produce` stops at the first line without the key separator and reports its line number", async () => {
   const { sent, read } = await produceAndConsume("separated", "a:1\nb:2\nno separator\nd:4\n", [
     "--key-separator",
     ":",
@@ -380,7 +380,7 @@ test("if a line lacks the key separator, produce sends the lines before it, stop
   assert.equal(Buffer.from(read).toString(), "1\n2\n");
 });
 
-test("many short lines can be sent to a topic with small batches, and a line that is too long is rejected immediately", async () => {
+test("`produce` fits lines into a topic's small batch limit and immediately rejects a line that cannot fit", async () => {
   await cli.out("topic", "create", "small:1", "--config", "max.message.bytes=2048");
   const numbers = Array.from({ length: 3000 }, (_, index) => `${index}\n`).join("");
   const { sent, read } = await produceAndConsume("small", numbers);
@@ -391,7 +391,7 @@ test("many short lines can be sent to a topic with small batches, and a line tha
   assert.match(long.stderr, /line 2 has 5000 bytes or more: max\.message\.bytes of small is 2048/);
 });
 
-test("produce --input json reads the output of consume --json, with keys, tombstones, headers and line breaks", async () => {
+test("`produce --input json` reads the output of `consume --json`, including keys, tombstones, headers and line breaks", async () => {
   for (const topic of ["source:1", "copy:1"]) await cli.out("topic", "create", topic);
   await cli.out("produce", "source", "--key", "gone", "--tombstone");
   await cli.out("produce", "source", "--header", "a=1", "two\nlines", "\u{FEFF}marked");
@@ -406,7 +406,7 @@ test("produce --input json reads the output of consume --json, with keys, tombst
   assert.equal((await cli.out("consume", "copy", "--last", "1")).trim(), "right");
 });
 
-test("numeric keys are serialized as in Java, and --last finds the newest records of all partitions", async () => {
+test("`produce` serializes numeric keys like Java, and `consume --last` finds the newest records across partitions", async () => {
   await cli.out("topic", "create", "numbered:3");
   const { read } = await produceAndConsume(
     "numbered",

@@ -11,8 +11,8 @@ import { CommandLine } from "../support/command-line.js";
 import { MAIN, type Outcome, type Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Runs the commands as a shell does, and checks exit codes, standard output and leftover files and
-// processes.
+// Runs the commands as a shell would. Checks exit codes and standard output, and looks for leftover
+// files and processes.
 
 let shell: CommandLine;
 let scratch = "";
@@ -73,7 +73,7 @@ function isGone(pid: number): boolean {
   }
 }
 
-test("up, produce, consume and fault work together, and a stopped cluster leaves nothing behind", async () => {
+test("a session of `up`, `produce`, `consume` and `fault` leaves nothing behind once the cluster stops", async () => {
   const portsFile = join(scratch, "ports.json");
   const running = await up("--topic", "orders:3:3", "--ports-file", portsFile);
   const { ready } = running;
@@ -121,7 +121,7 @@ test("up, produce, consume and fault work together, and a stopped cluster leaves
   assert.ok(!existsSync(record));
 });
 
-test("topics are created, listed, described and deleted from the command line", async () => {
+test("topics can be created, listed, described and deleted from the command line", async () => {
   const running = await up("--no-console");
   const created = await holdfast(["topic", "create", "made:2:3", "--config", "retention.ms=60000", "--json"]);
   assert.equal(created.code, 0, created.stderr);
@@ -148,7 +148,7 @@ test("topics are created, listed, described and deleted from the command line", 
   assert.equal((await shell.stop(running)).code, 0);
 });
 
-test("up restarts the cluster of a data directory, unless the directory is in use, a port is taken or another engine is requested", async () => {
+test("`up` restarts a cluster from its data directory, unless the directory is in use, a port is taken or the engine differs", async () => {
   const directory = join(scratch, "kept");
   const first = await up("--no-console", "--data-dir", directory, "--topic", "kept:1:3");
   assert.equal((await holdfast(["produce", "kept", "remember"])).code, 0);
@@ -174,7 +174,7 @@ test("up restarts the cluster of a data directory, unless the directory is in us
   assert.match(other.stderr, /--engine/);
 });
 
-test("commands find a cluster after another cluster with a copy of its data directory has stopped", async () => {
+test("commands still find a cluster after a copy of it has been started and stopped", async () => {
   const [directory, copy] = [join(scratch, "original"), join(scratch, "copy")];
   const first = await up("--no-console", "-n", "1", "--data-dir", directory);
   assert.equal((await shell.stop(first)).code, 0);
@@ -197,7 +197,7 @@ test("commands find a cluster after another cluster with a copy of its data dire
   assert.equal((await shell.stop(original)).code, 0);
 });
 
-test("when up is killed, its brokers and data are removed, and the next start removes older leftovers", {
+test("a killed `up` leaves no brokers or data behind, and the next `up` removes older leftovers", {
   skip: unlessOnWindows("leftovers of a killed `up`"),
 }, async () => {
   const first = await up("--no-console");
@@ -214,7 +214,7 @@ test("when up is killed, its brokers and data are removed, and the next start re
   await shell.stop(second);
 });
 
-test("when SIGTERM terminates npm, up exits too, even though npm's shell does not forward the signal", {
+test("`up` exits when SIGTERM terminates npm, even though npm's shell does not forward the signal", {
   skip: unlessOnWindows("SIGTERM to npm"),
 }, async () => {
   const script = '"$0" "$1" up -n 1 --any-port --no-console --json; true';
@@ -231,7 +231,7 @@ test("when SIGTERM terminates npm, up exits too, even though npm's shell does no
   assert.ok(!existsSync(ready.brokers[0].dataDir), "stopped cleanly");
 });
 
-test("exec runs a command with a dedicated cluster and returns the command's exit code", async () => {
+test("`exec` runs a command against a dedicated cluster and returns the command's exit code", async () => {
   const script = "process.stdout.write(process.env.KAFKA_BROKERS); process.exit(7)";
   const { code, stdout, stderr } = await holdfast(["exec", "--brokers", "1", "--", process.execPath, "-e", script]);
   assert.equal(code, 7, stderr);
@@ -254,7 +254,7 @@ for (const [what, args, code, message] of [
   });
 }
 
-test("if a port is taken, up moves all ports together, or exits with code 4 with --strict-ports", async () => {
+test("if a port is taken, `up` shifts all ports, but exits with code 4 if --strict-ports is set", async () => {
   const otherServer = createServer();
   await new Promise<void>((resolve) => otherServer.listen(0, "127.0.0.1", resolve));
   const { port } = otherServer.address() as { port: number };
@@ -271,7 +271,7 @@ test("if a port is taken, up moves all ports together, or exits with code 4 with
   assert.match(stderr, new RegExp(`^Port ${port} is taken: using ${moved} instead`));
 });
 
-test("a data directory that is a file or contains other files is rejected", async () => {
+test("a data directory is rejected if it is a file or contains unrelated files", async () => {
   const file = join(scratch, "a-file");
   await writeFile(file, "");
   const notADirectory = await holdfast(["up", "--any-port", "--data-dir", file]);
@@ -286,7 +286,7 @@ test("a data directory that is a file or contains other files is rejected", asyn
   assert.ok(existsSync(join(foreign, "thesis.txt")));
 });
 
-test("the help, the version and completion scripts are printed", async () => {
+test("the command line prints its help, version and completion scripts", async () => {
   const help = await holdfast(["--help"]);
   assert.equal(help.code, 0);
   for (const command of ["up", "serve", "topic", "produce", "consume", "status", "fault", "exec"]) {

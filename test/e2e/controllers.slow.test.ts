@@ -11,8 +11,8 @@ import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { produceOnce } from "../support/produce-once.js";
 import { readAll, Workload } from "../support/workload.js";
 
-// Tests three controllers and three brokers in separate processes, with a dynamic quorum that was
-// formatted with the same command that operators use.
+// Tests three controllers and three brokers in separate processes. The dynamic quorum is formatted
+// with the same command that operators use.
 
 const skip = engine === "holdfast" ? false : "needs Holdfast's own commands";
 const CONTROLLERS = [101, 102, 103];
@@ -59,7 +59,7 @@ after(() => group?.end());
 
 interface Quorum {
   readonly leader: number;
-  /** Each voter as `ID DIRECTORY`, in ascending order of ids. */
+  /** Each voter as `ID DIRECTORY`, sorted by id. */
   readonly voters: readonly string[];
 }
 
@@ -82,8 +82,8 @@ function votersOnDisk(): string[] {
 }
 
 /**
- * Tries to create a topic once, with a short timeout. Also succeeds if an earlier attempt already
- * created the topic.
+ * Makes one attempt to create a topic, with a short timeout. Also succeeds if an earlier attempt
+ * already created the topic.
  */
 function tryCreateTopic(name: string): Promise<boolean> {
   return withAdmin(group, async (admin) => {
@@ -110,7 +110,7 @@ test("when the active controller is killed, records keep flowing and another con
   await workload.verify();
 });
 
-test("with two of three brokers down, reads continue, but writes fail with NOT_ENOUGH_REPLICAS until a broker returns", {
+test("with two of three brokers down, reads continue while writes fail with NOT_ENOUGH_REPLICAS", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, "few:1:3");
@@ -137,7 +137,7 @@ test("with two of three brokers down, reads continue, but writes fail with NOT_E
   await untilInSync(group, topic);
 });
 
-test("with two of three controllers down, records keep flowing, but metadata cannot change until one of them returns", {
+test("with two of three controllers down, records keep flowing while metadata changes are blocked", {
   skip,
 }, async () => {
   const workload = await Workload.start(group, await makeTopic(group, "minority:3:3"), 3, 100);
@@ -155,7 +155,7 @@ test("with two of three controllers down, records keep flowing, but metadata can
   await workload.verify();
 });
 
-test("a second controller joins the quorum of a standalone controller automatically", { skip }, async () => {
+test("a second controller automatically joins a standalone controller's quorum", { skip }, async () => {
   const ports = await freePorts(2);
   const nodes = await NodeGroup.make(
     [1, 2].map((id, index) => ({
@@ -182,7 +182,7 @@ test("a second controller joins the quorum of a standalone controller automatica
   }
 });
 
-test("a controller that lost its directory returns with a new directory and automatically becomes a voter again", {
+test("a controller that lost its directory automatically becomes a voter again with a new directory id", {
   skip,
 }, async () => {
   const before = votersOnDisk();

@@ -13,7 +13,7 @@ before(async () => {
 });
 after(() => shell.close());
 
-/** Starts a cluster with this directory, calls `act`, and stops the cluster cleanly. */
+/** Starts a cluster in `directory`, calls `act`, and stops the cluster cleanly. */
 async function withCluster(directory: string, options: readonly string[], act: (servers: string) => Promise<void>) {
   const { ended, lines } = shell.start(["up", "--json", "--no-console", "--data-dir", directory, ...options]);
   const [line] = await lines(1);
@@ -25,7 +25,7 @@ async function withCluster(directory: string, options: readonly string[], act: (
   }
 }
 
-test("data, logs and configuration are where the guide says, and the ports in cluster.json can be changed", async () => {
+test("the data directory has the documented layout, including editable ports in cluster.json", async () => {
   const directory = join(shell.scratch, "kept");
   await withCluster(directory, ["--any-port", "--topic", "orders:1:3"], async (servers) => {
     await shell.out("produce", "orders", "hello", "--bootstrap-server", servers);

@@ -9,7 +9,7 @@ import { engine } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
 
-// Tests the claims of the documentation on a real cluster.
+// Checks the documentation's claims against a real cluster.
 
 interface ReadyLine {
   readonly brokers: readonly { readonly httpPort?: number }[];
@@ -54,7 +54,9 @@ function namesOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, namesOf(each)]));
 }
 
-/** Current name of each renamed field, by its former name. The output contains both names. */
+/**
+ * Maps the former name of each renamed field to its current name. The output contains both names.
+ */
 const CURRENT_NAMES = new Map(
   [...read("docs/guide/cli.md").matchAll(/^\| `(\w+)` \| `(\w+)` \|$/gm)].map(([, now, former]) => [former, now]),
 );
@@ -106,8 +108,8 @@ function examples(): string[] {
 }
 
 /**
- * Runs a module within the package, so that its imports resolve, until it has printed `wanted` or
- * has ended.
+ * Runs a module until it prints `wanted` or exits. The module is placed inside the package, so that
+ * its imports resolve.
  */
 async function runModule(name: string, code: string, wanted: string | null): Promise<string> {
   const file = fileURLToPath(new URL(`${name}.mjs`, import.meta.url));
@@ -124,7 +126,7 @@ async function runModule(name: string, code: string, wanted: string | null): Pro
   return text;
 }
 
-test("the guide's first client example works unchanged, except for the addresses", async () => {
+test("the guide's first client example works with only the addresses changed", async () => {
   const { bootstrapServers } = JSON.parse(ready) as { bootstrapServers: string };
   const ours = JSON.stringify(bootstrapServers.split(","));
   const code = examples()[0].replace(/brokers: \[[^\]]*\]/, `brokers: ${ours}`);

@@ -8,8 +8,8 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { filesBelow, read, root } from "../house/source.js";
 import { type Program, Project } from "../support/project.js";
 
-// Runs the commands and examples of the README and the guides as printed, in a project with the
-// installed package. The examples of a page share one session.
+// Runs the commands and examples from the README and the guides exactly as printed, in a project
+// that has the package installed. The examples on a page share one session.
 
 interface Example {
   readonly page: string;
@@ -18,8 +18,8 @@ interface Example {
 }
 
 /**
- * Examples that do not run here, by their first line, with the reason or the test that runs them.
- * `test/embedded/recipes.test.ts` runs the recipes in TypeScript.
+ * Examples that do not run here, keyed by first line. Each value is the reason, or the test that
+ * runs the example instead. `test/embedded/recipes.test.ts` runs the TypeScript recipes.
  */
 const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "git clone <this repository> holdfast && cd holdfast": "test/package/first-hour.test.ts",
@@ -57,7 +57,7 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
     "npx holdfast up --topic orders:3:3\nnpx holdfast up\nnpx holdfast produce orders hello --bootstrap-server localhost:9092",
 };
 
-/** Addresses in the examples, in the order of the clusters that a page starts. */
+/** Addresses used in the examples, in the order in which a page starts its clusters. */
 const ADDRESSES = ["localhost:9092", "kafka.example:9092"];
 /**
  * Matches commands that run until they are stopped. Readers of the guide continue in a second
@@ -78,7 +78,7 @@ const examples: Example[] = ["README.md", ...filesBelow("docs/guide", /\.md$/)].
     .filter(({ language }) => !DATA.includes(language)),
 );
 
-/** Beginnings of the examples that have their own tests at the end of this file. */
+/** Prefixes of the examples that have their own tests at the end of this file. */
 const SERVERS = {
   docker: "npx holdfast up --docker",
   advertise: "npx holdfast up --advertise",
@@ -160,7 +160,7 @@ for (const [index, page] of [...new Set(examples.map((example) => example.page))
   if (own.length === 0) continue;
   const needsPython = own.some(({ language }) => language === "python");
   const skip = needsPython && skipWithoutPython;
-  test(`the examples of ${page} work as printed`, { skip }, async () => {
+  test(`the examples in ${page} work as printed`, { skip }, async () => {
     const session = new Session(join(project.folder, `run-${index}`));
     if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);
     for (const example of own) await run(session, example);
@@ -182,8 +182,8 @@ function documentedCommand(beginning: string): string {
 }
 
 /**
- * Starts a cluster whose additional listener is on the loopback address. Returns the brokers' host
- * names as a client of that listener receives them.
+ * Starts a cluster whose additional listener is on the loopback address. Returns the host names
+ * that the brokers advertise on that listener.
  */
 async function advertisedHosts(command: string, environment: Record<string, string> = {}): Promise<string[]> {
   const program = project.start(`${command} --any-port --json`, environment);
@@ -208,7 +208,7 @@ os.networkInterfaces = () => interfaces;
 require("node:module").syncBuiltinESMExports();
 `;
 
-test("the example of --docker advertises host.docker.internal on Docker's bridge", async () => {
+test("the --docker example advertises host.docker.internal on Docker's bridge", async () => {
   const script = join(project.folder, "docker-bridge.cjs");
   writeFileSync(script, FAKE_DOCKER_BRIDGE);
   const environment = { NODE_OPTIONS: `--require ${JSON.stringify(script)}` };
@@ -216,14 +216,14 @@ test("the example of --docker advertises host.docker.internal on Docker's bridge
   assert.deepEqual(hosts, Array(3).fill("host.docker.internal"));
 });
 
-test("the example of --advertise advertises its host name", async () => {
+test("the --advertise example advertises the given host name", async () => {
   // Without --listen, the brokers would be open to the machine's networks.
   const hosts = await advertisedHosts(`${documentedCommand(SERVERS.advertise)} --listen 127.0.0.1`);
   assert.deepEqual(hosts, Array(3).fill("build-host.example"));
 });
 
-test("the example of a static host serves the site's folder", { skip: skipWithoutPython }, async () => {
-  // Two files replace the site, which test/browser/site.test.ts builds and tests.
+test("the static hosting example serves the site's folder", { skip: skipWithoutPython }, async () => {
+  // Two files substitute for the real site, which test/browser/site.test.ts builds and tests.
   const site = join(project.folder, "dist", "site");
   mkdirSync(site, { recursive: true });
   writeFileSync(join(site, "index.html"), "<h1>Holdfast</h1>");

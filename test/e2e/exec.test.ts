@@ -53,7 +53,7 @@ test("without --in-process, `time advance` fails with an error that names the op
   assert.match(output, /^code 2: .*can skip time\.\n.*`holdfast exec --in-process -- COMMAND`/s);
 });
 
-test("commands outside `exec` find its cluster only if it is specified explicitly", async () => {
+test("commands outside `exec` find its cluster only if that cluster is specified explicitly", async () => {
   const script = `process.stdout.write(process.env.KAFKA_BROKERS + "\\n"); setInterval(() => {}, 1000);`;
   const running = cli.start(["exec", "--in-process", "--brokers", "1", "--", process.execPath, "-e", script]);
   const [address] = await running.lines(1);

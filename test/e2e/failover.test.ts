@@ -12,8 +12,8 @@ import { produceOnce } from "../support/produce-once.js";
 import { readAll, Workload } from "../support/workload.js";
 
 // Kills and pauses real processes while 200 records per second are sent to 12 partitions with
-// acks=all. Afterwards, every acknowledged record must be read exactly once, in order and at its
-// acknowledged offset.
+// acks=all. Afterwards, every acknowledged record must be read exactly once, in order and at the
+// offset that was acknowledged.
 
 const PARTITIONS = 12;
 let cluster: LocalCluster;
@@ -94,7 +94,7 @@ test("acknowledged records survive when all brokers are killed at the same time 
   await finishAndVerify(workload);
 });
 
-test("a broker that returns with an empty directory copies the records again", async () => {
+test("a broker that returns with an empty directory re-replicates the records", async () => {
   const workload = await startWorkload();
   await workload.progress(5);
   const victim = cluster.broker(await leaderOf(cluster, topic, 0));
@@ -110,13 +110,13 @@ test("a broker that returns with an empty directory copies the records again", a
   await workload.verify();
 });
 
-test("with two of three brokers down, replicated records stay readable, but nothing is acknowledged until the brokers return", async () => {
+test("with two of three brokers down, replicated records stay readable but new records are not acknowledged", async () => {
   const workload = await startWorkload();
   await workload.progress(5);
   await workload.stop();
   const survivor = cluster.broker(1);
   // Without a controller, the surviving broker serves records up to the last high watermark that it
-  // received, which arrives shortly after the acknowledgement.
+  // received. The high watermark arrives shortly after the acknowledgement.
   await until("the survivor knows that all records are committed", 10_000, () =>
     hasCommitted(survivor.plan.port, workload.acknowledged),
   );
@@ -146,7 +146,8 @@ test("with two of three brokers down, replicated records stay readable, but noth
 });
 
 /**
- * Returns whether a broker reports high watermarks above all these offsets, as leader or follower.
+ * Returns whether a broker, as leader or follower, reports high watermarks above all the
+ * acknowledged offsets.
  */
 async function hasCommitted(port: number, acknowledged: readonly Acknowledged[]): Promise<boolean> {
   const link = await BrokerLink.open({ host: "127.0.0.1", port });

@@ -65,7 +65,7 @@ function numberedValues(name: string, from: number, to: number): string[] {
   return Array.from({ length: to - from }, (_, index) => `${name} ${from + index}`);
 }
 
-test("`consume --last` prints the newest records, even if many offsets are transaction markers or aborted records", async () => {
+test("`consume --last` prints the newest records, even if transaction markers and aborted records occupy many offsets", async () => {
   await cli.out("topic", "create", "sales:2:3");
   await cli.out("produce", "sales", "--partition", "0", ...numberedValues("old", 0, 12));
   await transact("sales", 1, numberedValues("new", 0, 8));
@@ -149,7 +149,7 @@ test("members of a group keep reading after their coordinator is killed, even if
   await cli.out("fault", "restart", String(id));
 });
 
-test("a topic that is deleted and created again is read from its first record", async () => {
+test("a deleted and recreated topic is read from its first record", async () => {
   await cli.out("topic", "create", "again:1:3");
   await cli.out("produce", "again", "old 1", "old 2");
   const reader = cli.start(["consume", "again", "--partition", "0", "--offset", "0", "-f"]);
@@ -162,7 +162,7 @@ test("a topic that is deleted and created again is read from its first record", 
   await reader.ended;
 });
 
-test("`group describe` names the client that reads a partition, even if its id contains commas", async () => {
+test("`group describe` names the client that reads a partition, even if the client id contains commas", async () => {
   await cli.out("topic", "create", "plans:1:3");
   const planner = await Admin.connect(servers, "planner,eu,1");
   const options = { fromBeginning: true, follow: true, assignors: ASSIGNORS };

@@ -22,7 +22,10 @@ function urlOf(id: number, path: string): string {
   return `http://127.0.0.1:${cluster.broker(id).plan.httpPort}${path}`;
 }
 
-/** Requests a broker's metrics. Returns the samples, keyed by name and labels as exposed. */
+/**
+ * Scrapes a broker's metrics. Returns the samples, keyed by name and labels exactly as the broker
+ * prints them.
+ */
 async function scrape(id: number): Promise<Map<string, number>> {
   const response = await fetch(urlOf(id, "/metrics"));
   assert.equal(response.status, 200);
@@ -46,7 +49,7 @@ function sum(all: readonly Map<string, number>[], name: string): number {
   return all.reduce((total, samples) => total + (samples.get(name) ?? Number.NaN), 0);
 }
 
-test("a running broker reports that it is alive and ready, and rejects unknown paths and methods", {
+test("a running broker responds to liveness and readiness probes but rejects unknown paths and methods", {
   skip,
 }, async () => {
   for (const id of [1, 2, 3]) {
@@ -59,7 +62,7 @@ test("a running broker reports that it is alive and ready, and rejects unknown p
   assert.equal((await fetch(urlOf(1, "/metrics"), { method: "POST" })).status, 405);
 });
 
-test("requests for a foreign host name that resolves to the broker are rejected", { skip }, async () => {
+test("a request is rejected if it uses an unrelated host name that resolves to the broker", { skip }, async () => {
   const status = await new Promise<number>((resolve, reject) => {
     get(urlOf(1, "/metrics"), { headers: { host: "evil.example" } }, (response) => {
       response.resume();
@@ -69,7 +72,7 @@ test("requests for a foreign host name that resolves to the broker are rejected"
   assert.equal(status, 403);
 });
 
-test("a broker that starts without a majority is alive, but not ready until the other nodes are running", {
+test("a broker that starts without a majority is alive but not ready until the other nodes are running", {
   skip,
 }, async () => {
   const [first, ...others] = cluster.brokers;
@@ -145,7 +148,7 @@ async function commit(group: string, topic: string, partitions: number, committe
   return coordinator;
 }
 
-test("a group's coordinator exposes its committed offsets and lag", { skip }, async () => {
+test("a group's coordinator exposes the group's committed offsets and lag", { skip }, async () => {
   const topic = await makeTopic(cluster, "read:1:3");
   const leader = cluster.broker(await leaderOf(cluster, topic, 0));
   for (let i = 0; i < 5; i++) {
@@ -159,7 +162,7 @@ test("a group's coordinator exposes its committed offsets and lag", { skip }, as
   assert.equal(samples.get('kafka_consumergroup_members{consumergroup="readers"}'), 0);
 });
 
-test("a group's lag includes partitions of other brokers, and the total is omitted while a lag is unknown", {
+test("a group's total lag includes partitions on other brokers and is omitted if any partition's lag is unknown", {
   skip,
 }, async () => {
   const topic = await makeTopic(cluster, "spread:3:1");
@@ -190,7 +193,7 @@ test("a group's lag includes partitions of other brokers, and the total is omitt
   }
 });
 
-test("the event stream reports a record's path, and resumes after the last event id", { skip }, async () => {
+test("the event stream reports a record's journey and can be resumed from the last event id", { skip }, async () => {
   const topic = await makeTopic(cluster, "watched:1:3");
   const leader = cluster.broker(await leaderOf(cluster, topic, 0));
   const watch = async (lastId: string | null, wanted: (text: string) => boolean, act: () => Promise<unknown>) => {

@@ -35,7 +35,7 @@ function run(args: readonly string[]): { status: number | null; stderr: string }
 }
 
 for (const [entry, args] of ENTRIES) {
-  test(`${entry}: an incomplete clone is reported with the missing part and \`npm start\` as the remedy`, () => {
+  test(`${entry}: the error for an incomplete clone names the missing part and suggests \`npm start\``, () => {
     for (const missing of ["cli.js", "package"]) {
       if (missing === "package") symlinkSync(join(repositoryRoot(), "dist"), join(clone, "dist"));
       const { status, stderr } = run(args());
@@ -49,7 +49,7 @@ for (const [entry, args] of ENTRIES) {
     }
   });
 
-  test(`${entry}: an old Node version is reported with the required version`, () => {
+  test(`${entry}: the error for an old Node version names the required version`, () => {
     // The version check runs before any other code, so a newer Node that pretends to be old behaves
     // like an old one.
     const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.8" })';

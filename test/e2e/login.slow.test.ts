@@ -12,7 +12,7 @@ import { MAIN, type Running } from "../support/main-process.js";
 // Tests how the commands log in to a secured cluster.
 
 /**
- * Command lines of two users: the one who started the cluster, and one who has only a properties
+ * Command-line runners for two users: one started the cluster, and the other has only a properties
  * file.
  */
 let cli: CommandLine;
@@ -61,7 +61,7 @@ test("the console logs in with --command-config", async () => {
   }
 });
 
-test("`user` creates, lists and deletes a user with all mechanisms", async () => {
+test("`user` creates, lists and deletes a user's credentials for all mechanisms", async () => {
   const sasl = { mechanism: "scram-sha-256", username: "alice", password: "secret" };
   const logIn = () => topicsOf(kafkaJsWith({ brokerList: [servers], kafkajs: settings.kafkajs }, { sasl }));
   // A broker learns of a change shortly after the controller has confirmed it.
@@ -83,10 +83,10 @@ test("`user` creates, lists and deletes a user with all mechanisms", async () =>
   assert.match(again.stderr, /The user alice does not exist/);
 });
 
-test("within `exec --secure`, commands and test files log in with the file in the environment", async () => {
+test("within `exec --secure`, commands and test files get their login settings through the environment", async () => {
   const fixtures = new URL("../../src/embedded/vitest.js", import.meta.url).href;
-  // With another runtime directory, the command cannot find the credentials among the running
-  // clusters.
+  // With a different runtime directory, the command cannot get the credentials from the list of
+  // running clusters.
   const script = `
     import { execFileSync } from "node:child_process";
     import { namespace, sharedClientSettings } from ${JSON.stringify(fixtures)};

@@ -33,7 +33,7 @@ async function partition(): Promise<Partition> {
   return topic.partitions[0];
 }
 
-test("an out-of-sync replica becomes leader only after a confirmed warning, and the preferred replica can lead again later", async () => {
+test("electing an out-of-sync replica requires confirmation and does not prevent a later preferred leader election", async () => {
   const elect = ["topic", "elect", "late"];
   await cli.out("topic", "create", "late:1:2", "--config", "min.insync.replicas=1");
   const [first, second] = (await partition()).replicas;

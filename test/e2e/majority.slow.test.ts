@@ -30,7 +30,7 @@ after(async () => {
   await cli.close();
 });
 
-test("without a majority, metadata changes fail with the reason and the remedy", async () => {
+test("without a majority, metadata changes fail with an error that gives the reason and the remedy", async () => {
   for (const args of [
     ["topic", "create", "late"],
     ["topic", "reassign", "orders", "--replicas", "0=1,2"],
@@ -44,7 +44,7 @@ test("without a majority, metadata changes fail with the reason and the remedy",
   }
 });
 
-test("without a majority, status and describe report that there is no controller", async () => {
+test("without a majority, `status` and `describe` report that there is no controller", async () => {
   assert.match(await cli.out("status"), /^No controller: [\s\S]*, controller none$/m);
   assert.equal(JSON.parse(await cli.out("status", "--json")).controller, null);
   assert.match(await cli.out("topic", "describe", "orders"), /^There is no controller, so the leaders above/m);
@@ -57,7 +57,7 @@ test("under npx, suggested commands begin with `npx holdfast`", async () => {
   assert.match((await cli.run(["fault", "--help"], "", viaNpx)).stdout, /^ {2}npx holdfast fault kill 1 /m);
 });
 
-test("produce immediately reports why it is waiting, and succeeds when the brokers return", async () => {
+test("`produce` immediately reports why it is waiting, and succeeds once the brokers return", async () => {
   const produce = cli.start(["produce", "orders", "hello"]);
   await once(produce.child.stderr as Readable, "data");
   await cli.out("fault", "heal", "all");

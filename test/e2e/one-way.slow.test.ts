@@ -18,7 +18,7 @@ for (const [what, canSend] of [
   ["cannot send to its peers", false],
   ["cannot receive from its peers", true],
 ] as const) {
-  test(`if a leader ${what}, another broker leads and acks=all works again`, { skip }, async () => {
+  test(`if a leader ${what}, another broker takes over and acks=all works again`, { skip }, async () => {
     const topic = await makeTopic(cluster, `${canSend ? "deaf" : "mute"}:3:3`);
     const workload = await Workload.start(cluster, topic, 3, 100);
     await workload.progress(5);

@@ -5,7 +5,7 @@ import { engine, makeTopic, untilInSync, untilServing } from "../support/cluster
 import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { Workload } from "../support/workload.js";
 
-// Tests three brokers whose open-file limit is lower than their number of partitions.
+// Tests three brokers that have more partitions than their open-file limit.
 
 const OPEN_FILES = 256;
 const PARTITIONS = 400;
@@ -43,7 +43,7 @@ before(async () => {
 });
 after(() => group?.end());
 
-test("when connections use up the open-file limit, existing clients continue, and new clients are served once other connections have closed", {
+test("when connections exhaust the open-file limit, existing clients keep working and new clients are served once connections close", {
   skip,
 }, async () => {
   const topic = await makeTopic(group, `crowded:${PARTITIONS}:3`);

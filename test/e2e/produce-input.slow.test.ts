@@ -39,7 +39,7 @@ async function produceAndConsume(topic: string, input: string | Uint8Array, ...a
   return { code, stderr, records: records.map(({ key, value, headers }) => ({ key, value, headers })) };
 }
 
-test("each row of a spreadsheet export becomes a record with its key", async () => {
+test("each row of a spreadsheet export becomes a keyed record", async () => {
   const csv = `Customers, export of 23/12/2026
 
 id;name;city;balance;since
@@ -71,7 +71,7 @@ id;name;city;balance;since
   }
 });
 
-test("JSON input can be one record per line or an array, with any value and with headers as an object", async () => {
+test("JSON input may be one record per line or an array, with values of any type and headers given as an object", async () => {
   const records = [
     '{"key":"alice","value":{"city":"Köln","amount":12.50},"headers":{"source":"shop"}}',
     '{"key":"bob","value":"plain text","headers":{}}',
@@ -92,7 +92,7 @@ test("JSON input can be one record per line or an array, with any value and with
   }
 });
 
-test("blank lines at the end are ignored; elsewhere they are empty values, or an error if a key is expected", async () => {
+test("trailing blank lines are ignored, while other blank lines are empty values, or errors if a key is expected", async () => {
   const values = async (topic: string, input: string, ...args: string[]) => {
     const { code, stderr, records } = await produceAndConsume(topic, input, ...args);
     return { code, stderr, values: records.map(({ value }) => value) };
@@ -105,21 +105,21 @@ test("blank lines at the end are ignored; elsewhere they are empty values, or an
   assert.match(wrong.stderr, /line 2: the key separator ":" is missing\.\n1 record acknowledged/);
 });
 
-test("an input without records creates no topic, and neither does a dry run", async () => {
+test("neither an input without records nor a dry run creates a topic", async () => {
   for (const input of ["", "\n\n"]) assert.equal((await cli.run(["produce", "none"], input)).code, 0);
   const dry = await cli.run(["produce", "none", "--input", "csv", "--key", "id", "--dry-run"], "id,name\n7,a\n");
   assert.deepEqual(JSON.parse(dry.stdout), { key: "7", value: '{"id":"7","name":"a"}', headers: [] });
   assert.doesNotMatch(await cli.out("topic", "list"), /none/);
 });
 
-test("produce reports when it creates a topic, because the name may be misspelled", async () => {
+test("`produce` reports that it created a topic, in case the name is misspelled", async () => {
   const first = await cli.run(["produce", "payment", "hello"]);
   assert.match(first.stderr, /^Created the topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
   assert.match((await cli.run(["produce", "payment", "hello"])).stderr, /^1 record acknowledged/);
   assert.equal((await cli.run(["produce", "payments", "hello", "--json"])).stderr, "");
 });
 
-test("with all brokers down, produce reports that it is waiting, and then how many records were acknowledged", {
+test("with all brokers down, `produce` first reports that it is waiting and then reports how many records were acknowledged", {
   skip: unlessOnWindows("Ctrl-C for one program"),
 }, async () => {
   const args = ["produce", "waiting", "--json", "--bootstrap-server", ready.bootstrapServers];

@@ -31,7 +31,7 @@ async function connectWith(password: string): Promise<Admin> {
   return Admin.connect(cluster.bootstrapServers, undefined, undefined, securedRuntime(settings, "test"));
 }
 
-test("a wrong password is reported to the client, with the user's name", { skip }, async () => {
+test("the error for a wrong password names the user", { skip }, async () => {
   await assert.rejects(connectWith(CANARY), /the login of admin with SCRAM-SHA-512 failed: Authentication failed/);
 });
 
@@ -52,7 +52,7 @@ async function watch(url: string): Promise<() => Promise<string>> {
   };
 }
 
-test("passwords and keys appear in no log, response, metric, event or page", { skip }, async () => {
+test("passwords and keys do not appear in any log, response, metric, event or page", { skip }, async () => {
   await makeTopic(cluster, "orders:3:3");
   const texts: [string, string][] = [];
   const scan = async (url: string, body?: object): Promise<void> => {

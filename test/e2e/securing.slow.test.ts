@@ -11,7 +11,7 @@ import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";
 import { repositoryRoot } from "../support/repository.js";
 import { readAll, Workload } from "../support/workload.js";
 
-// Follows the guide for securing a running cluster, using the settings that the guide prints.
+// Follows the guide for securing a running cluster, using the settings shown in the guide.
 
 const skip = engine === "holdfast" ? false : "needs Holdfast's own commands";
 const IDS = [1, 2, 3];
@@ -116,7 +116,7 @@ function securedCluster(): RunningCluster {
   };
 }
 
-test("a running cluster can be secured as the guide describes, while clients keep writing", { skip }, async () => {
+test("a running cluster can be secured by following the guide while clients keep writing", { skip }, async () => {
   const topic = await makeTopic(group, "orders:3:3");
   const [first, second, third] = guideSteps();
   const writer = await Workload.start(group, topic, 3, 60);

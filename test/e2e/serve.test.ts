@@ -12,7 +12,8 @@ import { type Outcome, startMain } from "../support/main-process.js";
 import { freePorts } from "../support/node-group.js";
 import { EXIT_CODE_AFTER_SIGNAL, unlessOnWindows } from "../support/windows.js";
 
-// Tests `format` and `serve` for a single node as operators run it, with messages and exit codes.
+// Tests `format` and `serve` on a single node as operators use them, including messages and exit
+// codes.
 
 const CLUSTER = "sij0PK74B-ZQMUpvg_bfvw";
 const skip = engine === "kafka" ? "Apache Kafka has start scripts of its own" : false;
@@ -52,7 +53,7 @@ function holdfast(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise
   return startMain(args, env).ended;
 }
 
-test("a wrong TLS setting stops the node before it listens, with the setting's name and value", { skip }, async () => {
+test("an invalid TLS setting is reported by name and value before the node starts listening", { skip }, async () => {
   const map = "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT";
   const settings = [`listener.security.protocol.map=${map}`, "ssl.keystore.location=/nowhere/broker.pem"];
   const { code, stderr } = await holdfast([
@@ -72,7 +73,7 @@ async function untilServing(): Promise<void> {
   });
 }
 
-test("format rejects a directory of another cluster, and a formatted directory unless --ignore-formatted is set", {
+test("`format` rejects a formatted directory, unless it belongs to the same cluster and --ignore-formatted is set", {
   skip,
 }, async () => {
   const format = (id: string, ...more: string[]) =>
@@ -98,7 +99,7 @@ test("format rejects a directory of another cluster, and a formatted directory u
   assert.match(wrong.stderr, /cluster id is empty.*the same id for all nodes/);
 });
 
-test("serve formats an empty directory, rejects a second process, and exits with code 0 on SIGTERM", {
+test("`serve` formats an empty directory and locks it until SIGTERM stops the node cleanly", {
   skip: skip || unlessOnWindows("SIGTERM to a node"),
 }, async () => {
   const serve = ["serve", "--config", config, "--cluster-id", CLUSTER];
@@ -129,7 +130,7 @@ test("serve formats an empty directory, rejects a second process, and exits with
   assert.equal(new Set(stderr.trim().split("\n")).size, lines.length, "no line is repeated");
 });
 
-test("serve reads its whole configuration from environment variables, with the prefix KAFKA_ (as in the apache/kafka image) or KAFKA_CFG_", {
+test("`serve` can be configured entirely through KAFKA_ (as in the apache/kafka image) or KAFKA_CFG_ environment variables", {
   skip,
 }, async () => {
   const text = await readFile(config, "utf8");
@@ -153,7 +154,7 @@ test("serve reads its whole configuration from environment variables, with the p
   assert.match(nothing.stderr, /The node has no configuration: use --config FILE/);
 });
 
-test("serve accepts an Apache Kafka data directory whose cluster id is not a UUID", {
+test("`serve` accepts an Apache Kafka data directory whose cluster id is not a UUID", {
   skip,
 }, async () => {
   await mkdir(directory);
@@ -167,7 +168,7 @@ test("serve accepts an Apache Kafka data directory whose cluster id is not a UUI
   assert.equal((await ended).code, EXIT_CODE_AFTER_SIGNAL);
 });
 
-test("a process that was killed leaves no stale lock behind", { skip }, async () => {
+test("a killed process leaves no stale lock behind", { skip }, async () => {
   const serve = ["serve", "--config", config, "--cluster-id", CLUSTER];
   const first = startMain(serve);
   await untilServing();
@@ -179,14 +180,14 @@ test("a process that was killed leaves no stale lock behind", { skip }, async ()
   assert.equal((await second.ended).code, EXIT_CODE_AFTER_SIGNAL);
 });
 
-test("serve on an empty directory without a cluster id exits with code 1 and names the remedy", { skip }, async () => {
+test("without a cluster id, `serve` on an empty directory exits with code 1 and suggests a remedy", { skip }, async () => {
   const { code, stderr } = await holdfast(["serve", "--config", config]);
   assert.equal(code, 1);
   assert.match(stderr, /is not formatted.*holdfast format/);
   assert.ok(!existsSync(directory), "no directory is created");
 });
 
-test("serve reports invalid properties with name, value and line; the environment and --set override the file", {
+test("`serve` reports invalid properties by name, value and line, after applying overrides from the environment and --set", {
   skip,
 }, async () => {
   const text = await readFile(config, "utf8");
@@ -207,7 +208,7 @@ test("serve reports invalid properties with name, value and line; the environmen
   assert.match(level.stderr, /HOLDFAST_LOG_LEVEL: unknown log level "loud".*debug, info, warn, error/);
 });
 
-test("serve exits with code 2 if the configuration file is missing, and with code 4 if a port is taken", {
+test("`serve` exits with code 2 if the configuration file is missing, and with code 4 if a port is taken", {
   skip,
 }, async () => {
   const missing = await holdfast(["serve", "--config", join(scratch, "nowhere.properties")]);

@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => cli?.close());
 
-test("a running or stopped cluster can be saved to a file, and a new cluster can start from that file", {
+test("a new cluster can start from a snapshot file of a running or stopped cluster", {
   skip: unlessOnWindows("snapshot of running processes"),
 }, async () => {
   const [data, running, stopped] = ["data", "running.snapshot", "stopped.snapshot"].map((name) =>

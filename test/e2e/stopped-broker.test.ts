@@ -16,7 +16,7 @@ before(async () => {
 });
 after(() => cluster.stopNow());
 
-test("while a broker is stopped, topics with three replicas can be created; the broker joins their ISR when it returns", async () => {
+test("a topic with three replicas can be created while a broker is stopped, and that broker later joins the ISR", async () => {
   // The stopped broker must lead a partition, because it would otherwise skip the controlled
   // shutdown.
   await makeTopic(cluster, "before:3:3");

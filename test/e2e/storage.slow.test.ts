@@ -18,7 +18,7 @@ import { produceOnce } from "../support/produce-once.js";
 import { tinyDisk } from "../support/tiny-disk.js";
 import { readAll, Workload } from "../support/workload.js";
 
-// Tests the files on disk, and the guarantees when a disk is lost or full, or when retention
+// Tests the files on disk, and what is guaranteed when a disk is lost or full or when retention
 // deletes segments.
 
 const skip = engine === "holdfast" ? false : "needs Holdfast's own configs";
@@ -52,7 +52,7 @@ test("acknowledged records survive when all brokers are killed at the same time 
   await workload.verify();
 });
 
-test("when the last leader dies with its disk, a broker that died earlier becomes leader with every acknowledged record", {
+test("when the last leader dies and loses its disk, a broker that died earlier takes over with every acknowledged record", {
   skip,
 }, async () => {
   const ports = await freePorts(4);
@@ -79,8 +79,8 @@ test("when the last leader dies with its disk, a broker that died earlier become
   const workload = await Workload.start(group, topic, 3, 100);
   await workload.progress(10);
   await workload.stop();
-  // Brokers 1 and 2 die first and are fenced. Then broker 3, the only one left in the ISR, dies
-  // with its disk.
+  // Brokers 1 and 2 die first and are fenced. Then broker 3, the only one left in the ISR, dies and
+  // loses its disk.
   await group.node(1).kill();
   await group.node(2).kill();
   await until("broker 3 is the only one in the ISR", 20_000, async () => {

@@ -8,8 +8,8 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { engine, until } from "../support/cluster.js";
 
-// Runs commands in a pseudo-terminal, which script(1) creates, to test what users see and which
-// keys they can press.
+// Runs commands in a pseudo-terminal created by script(1), to test what users see and how the
+// commands respond to key presses.
 
 const MAIN = fileURLToPath(new URL("../../src/cli/main.js", import.meta.url));
 const skip =
@@ -50,7 +50,7 @@ class Terminal {
   }
 }
 
-test("up prints a banner, keys kill and restart a broker, and q stops the cluster", { skip }, async () => {
+test("in a terminal, `up` shows a banner and accepts keys to kill a broker, restart it and quit", { skip }, async () => {
   const terminal = new Terminal(`${process.execPath} ${MAIN} up --any-port`);
   await terminal.untilShown(/Brokers .*127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+/);
   await terminal.untilShown(/temporary, deleted at exit/);

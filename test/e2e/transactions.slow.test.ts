@@ -10,14 +10,14 @@ import { CommandLine } from "../support/command-line.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { MAIN } from "../support/main-process.js";
 
-// Tests the commands for transactions.
+// Tests the transaction commands.
 
 let cli: CommandLine;
 let cluster: LocalCluster;
 
 before(async () => {
   cli = await CommandLine.open();
-  // The broker must accept a batch in a transaction that its coordinator does not know.
+  // The broker must accept a batch from a transaction that is unknown to the coordinator.
   cluster = await startCluster({ properties: { "transaction.partition.verification.enable": "false" } });
 });
 after(async () => {
@@ -70,7 +70,7 @@ async function openTransaction(id: string, topic: string) {
   return { producer, transaction };
 }
 
-test("a transaction can be listed and described while open and after it ends, but cannot be aborted as hanging", async () => {
+test("a regular transaction can be listed and described, whether open or ended, but cannot be aborted as a hanging one", async () => {
   await makeTopic(cluster, "orders:1:3");
   const { producer, transaction } = await openTransaction("billing", "orders");
   const listed = await json<Listed>("transaction", "list");
@@ -96,7 +96,7 @@ test("a transaction can be listed and described while open and after it ends, bu
   assert.match(unknown.stderr, /No coordinator knows the transactional id nobody/);
 });
 
-test("consume --isolation read_committed skips aborted records, and waits at an open transaction", async () => {
+test("`consume --isolation read_committed` skips aborted records and does not read past an open transaction", async () => {
   await makeTopic(cluster, "payments:1:3");
   const producers = ["a", "b"].map((id) =>
     kafkaJs(cluster.bootstrapServers).producer({ transactionalId: id, maxInFlightRequests: 1, idempotent: true }),
@@ -146,7 +146,7 @@ test("consume --isolation read_committed skips aborted records, and waits at an 
   for (const producer of producers) await producer.disconnect();
 });
 
-test("produce --transactional-id commits all records of a run, or none", async () => {
+test("`produce --transactional-id` commits either all records of a run or none", async () => {
   await makeTopic(cluster, "ledger:3:3");
   const bootstrap = ["--bootstrap-server", cluster.bootstrapServers];
   const produce = ["produce", "ledger", "--transactional-id", "ledger", ...bootstrap];
@@ -189,7 +189,7 @@ test("produce --transactional-id commits all records of a run, or none", async (
   assert.equal((await out("consume", "ledger", "--from-beginning")).match(/half/g)?.length, 2, "both were written");
 });
 
-test("a transaction unknown to its coordinator is listed as hanging, and abort ends it", async () => {
+test("a transaction unknown to its coordinator is listed as hanging and can be aborted", async () => {
   await makeTopic(cluster, "hanging:1:3");
   await withAdmin(cluster, async (admin) => {
     const { topics } = await admin.metadata(["hanging"]);
@@ -220,7 +220,7 @@ test("a transaction unknown to its coordinator is listed as hanging, and abort e
   }
 });
 
-test("a transaction still commits after fault kill --coordinator-of kills its coordinator", async () => {
+test("a transaction still commits after `fault kill --coordinator-of` kills its coordinator", async () => {
   const up = cli.start(["up", "--any-port", "--no-console", "--json", "--topic", "payments:1:3"]);
   try {
     const [ready] = await up.lines(1);

@@ -124,7 +124,7 @@ test("the troubleshooting guide quotes the error for a record that is too large"
   assertQuoted(stderr);
 });
 
-test("the troubleshooting guide quotes the error for data of a newer release", async () => {
+test("the troubleshooting guide quotes the error for data written by a newer release", async () => {
   await cli.stop(cluster);
   const stamp = join(directory, "broker-1", "holdfast.version");
   await writeFile(stamp, (await readFile(stamp, "utf8")).replace(/^format=.*$/m, "format=1000"));
@@ -132,7 +132,7 @@ test("the troubleshooting guide quotes the error for data of a newer release", a
   await rm(directory, { recursive: true });
 });
 
-test("the troubleshooting guide quotes no error that the tests above did not produce", () => {
+test("every error that the troubleshooting guide quotes is triggered by a test above", () => {
   assert.deepEqual(
     quoted.filter((text) => !produced.has(text)),
     [],

@@ -64,14 +64,14 @@ async function up(...args: string[]): Promise<Running> {
   return running;
 }
 
-test("up without a console keeps running while all brokers are dead, so that they can be restarted", async () => {
+test("`up` without a console keeps running while all brokers are dead, so that they can be restarted", async () => {
   const running = await up("-n", "2");
   await shell.out("fault", "kill", "all");
   assert.match(await shell.out("fault", "restart", "all"), /^Broker 1 .* is running\.\nBroker 2 .* is running\.\n$/);
   assert.equal((await shell.stop(running)).code, 0);
 });
 
-test("when a disk fills up, up exits with code 1 and names the disk, the path and the remedy", async (context) => {
+test("when a disk fills up, `up` exits with code 1 and names the disk, the path and the remedy", async (context) => {
   const disk = await tinyDiskFor(context, 8);
   if (disk === null) return;
   const { ended } = await up("--data-dir", join(disk.path, "data"), "--topic", "orders:1:3");
@@ -90,7 +90,7 @@ test("when a disk fills up, up exits with code 1 and names the disk, the path an
   assert.doesNotMatch(stderr, /bug in Holdfast/);
 });
 
-test("a start on a full disk fails with a clear error, and succeeds once there is space", async (context) => {
+test("starting on a full disk fails with a clear error until space is freed", async (context) => {
   const disk = await tinyDiskFor(context, 2);
   if (disk === null) return;
   const data = ["--data-dir", join(disk.path, "data")];
@@ -115,7 +115,7 @@ test("the error for a read-only disk names the disk", async (context) => {
   assert.match(stderr, /The disk that holds \S+ is read-only .*mounted at .*\nMount it writable/);
 });
 
-test("if a restarted broker's port is taken, up reports the port and exits with code 1, because no broker can run", async (context) => {
+test("if no broker can run because a restarted broker's port is taken, `up` reports the port and exits with code 1", async (context) => {
   const running = await up("-n", "1");
   const [line] = await running.lines(1);
   const [{ port, dataDir }] = (JSON.parse(line) as { brokers: { port: number; dataDir: string }[] }).brokers;
@@ -133,7 +133,7 @@ test("if a restarted broker's port is taken, up reports the port and exits with 
   assert.ok(!existsSync(dataDir));
 });
 
-test("damaged data is reported at startup, with the remedy", async (context) => {
+test("damaged data is reported at startup, along with the remedy", async (context) => {
   const directory = await mkdtemp(join(tmpdir(), "holdfast-damaged-"));
   context.after(() => rm(directory, { recursive: true, force: true }));
   const first = await up("-n", "1", "--data-dir", directory);
@@ -147,7 +147,7 @@ test("damaged data is reported at startup, with the remedy", async (context) => 
   assert.equal(stderr.trim().split("\n").length, 1, "no log lines");
 });
 
-test("an open-file limit that is too low is reported with its value and the remedy", {
+test("the error for a low open-file limit gives the limit and the remedy", {
   skip: unlessOnWindows("limit of open files"),
 }, async () => {
   const command = `ulimit -n 60 && exec "$0" "$@"`;
@@ -173,7 +173,7 @@ test("an open-file limit that is too low is reported with its value and the reme
   );
 });
 
-test("if the console's port is taken, only the console moves to another port, unless the port was requested explicitly", async (context) => {
+test("if its port is taken, the console moves to another one without affecting the brokers, unless the port was set explicitly", async (context) => {
   const portOptions = {
     brokers: 1,
     host: "127.0.0.1",

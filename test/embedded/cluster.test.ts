@@ -37,7 +37,7 @@ describe("a cluster's data", () => {
   });
 });
 
-test("the console of an in-process cluster receives its events, and injects and heals faults", async () => {
+test("the console of an in-process cluster receives events and can inject and heal faults", async () => {
   await using cluster = await Holdfast.start({ topics: ["watched:1:3"], console: { port: 0 } });
   const url = cluster.consoleUrl ?? "";
   const story = async () => {

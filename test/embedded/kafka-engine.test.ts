@@ -7,9 +7,9 @@ import { Holdfast, HoldfastError } from "../../src/index.js";
 import { CommandLine } from "../support/command-line.js";
 import { unlessOnWindows } from "../support/windows.js";
 
-// Tests the errors that `engine: "kafka"` and `up --engine kafka` report if a prerequisite of
-// Apache Kafka is missing. A script replaces Java, so Java need not be installed.
-// test/interop/embedded-kafka.test.ts starts real clusters.
+// Tests the errors that `engine: "kafka"` and `up --engine kafka` report if a prerequisite for
+// Apache Kafka is missing. A script acts as Java, so Java need not be installed. For tests that
+// start real clusters, see test/interop/embedded-kafka.test.ts.
 
 interface Missing {
   readonly what: string;

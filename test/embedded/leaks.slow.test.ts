@@ -12,8 +12,8 @@ import { until } from "../support/cluster.js";
 const INDEX = new URL("../../src/index.js", import.meta.url).href;
 
 /**
- * Maximum heap growth after 45 clusters. The log buffers of their 135 brokers alone are many times
- * larger.
+ * Maximum heap growth after 45 clusters. The log buffers of their 135 brokers alone take many times
+ * this amount.
  */
 const MAX_HEAP_GROWTH = 16 * 1024 * 1024;
 
@@ -40,7 +40,7 @@ function run(code: string, scratch: string): { child: ReturnType<typeof spawn>; 
   return { child, line };
 }
 
-test("fifty clusters in a row leak no handles, directories or memory, and print nothing", async () => {
+test("starting and stopping fifty clusters prints nothing and leaks no handles, directories or memory", async () => {
   const scratch = await mkdtemp(join(tmpdir(), "holdfast-leaks-"));
   try {
     const code = `
@@ -57,7 +57,7 @@ test("fifty clusters in a row leak no handles, directories or memory, and print 
       for (let i = 0; i < 5; i++) await once();
       const before = used();
       for (let i = 0; i < 45; i++) await once();
-      // Pending work of the last cluster ends within moments and then releases its memory.
+      // The last cluster's pending work finishes within moments, which releases its memory.
       for (let i = 0; i < 200 && used() - before >= ${MAX_HEAP_GROWTH}; i++) await new Promise((resolve) => setTimeout(resolve, 10));
       await new Promise((resolve) => setImmediate(resolve));
       const handles = process.getActiveResourcesInfo().filter((name) => !["PipeWrap", "TTYWrap", "CloseReq"].includes(name));
@@ -79,7 +79,7 @@ test("parallel clusters in one process are independent", async () => {
   await Promise.all(clusters.map((cluster) => cluster.stop()));
 });
 
-test("a killed process leaves no broker or directory behind, and the next start removes leftovers", async () => {
+test("a killed process leaves no broker or directory behind, and the next start removes older leftovers", async () => {
   const scratch = await mkdtemp(join(tmpdir(), "holdfast-leaks-"));
   try {
     const code = `

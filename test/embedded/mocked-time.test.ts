@@ -4,7 +4,7 @@ import { Holdfast } from "../../src/index.js";
 import { consume, produce } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
-test("with mocked timers, clusters start and stop, acknowledge records, elect leaders and re-replicate", async (context) => {
+test("a cluster works normally from startup through failover to shutdown while timers are mocked", async (context) => {
   const cluster = await Holdfast.start({ topics: ["orders:1:3"] });
   try {
     const kafka = kafkaJs(cluster.bootstrapServers);

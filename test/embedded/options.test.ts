@@ -125,7 +125,7 @@ test("the error for an invalid value of any option names the option and describe
   }
 });
 
-test("rejected options leave nothing running", () => {
+test("rejected options leave no resources open", () => {
   assert.deepEqual(resources(), []);
 });
 
@@ -244,13 +244,13 @@ describe("methods of a running cluster", () => {
     });
   });
 
-  test("with the option `console`, the cluster serves the console", async () => {
+  test("the cluster serves the console if the `console` option is set", async () => {
     const response = await fetch(new URL("/api/status", cluster.consoleUrl), { headers: { connection: "close" } });
     assert.equal(response.status, 200);
     await response.text();
   });
 
-  test("after `stop`, every method reports the stopped cluster, and `stop` can be called again", async () => {
+  test("after `stop`, every method except `stop` reports that the cluster is stopped", async () => {
     const other = await Holdfast.start({ brokers: 1 });
     await Promise.all([other.stop(), other.stop(), other[Symbol.asyncDispose]()]);
     const stopped = { code: "STOPPED" };

@@ -13,7 +13,7 @@ interface Order {
 }
 
 /**
- * A service that writes an invoice with the customer's address for each order. It reads all
+ * A service that writes an invoice for each order, including the customer's address. It reads all
  * customers first.
  */
 class OrderService {
@@ -88,7 +88,7 @@ test("each order results in exactly one invoice, even if the leader is killed", 
   assert.deepEqual(invoices, ["1 Main Street: 2.5 €", "2 Side Street: 1 €"]);
 });
 
-test("an order that retention has deleted gets no invoice, and `why` reports the reason", async () => {
+test("`why` explains that an order has no invoice because retention deleted it", async () => {
   const [{ offset }] = await cluster.produce("orders", [{ value: { customer: "alice", cents: 250 } }]);
   await cluster.advance({ days: 8 });
   await cluster.produce("customers", [{ key: "alice", value: "3 New Street" }]);

@@ -36,7 +36,7 @@ describe("tests in Python, with `holdfast exec --in-process`", { skip }, () => {
     assert.match(await run(command), /\b2 passed\b/);
   });
 
-  test("librdkafka clients stay connected when the cluster is restored, and lose no acknowledged record", async () => {
+  test("librdkafka clients keep working across a restore without losing acknowledged records", async () => {
     const program = join(root, "test", "embedded", "connected_librdkafka.py");
     await run(`holdfast exec --in-process --topic orders:1:3 -- python3 ${program} seeded.snapshot 5`);
   });

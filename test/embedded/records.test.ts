@@ -10,7 +10,7 @@ before(async () => {
 });
 after(() => cluster?.stop());
 
-test("records are produced and read without a client", async () => {
+test("records can be produced and read without a client", async () => {
   const places = await cluster.produce("orders", [
     "plain",
     { key: "alice", value: { total: 7 }, headers: { source: "shop" }, timestamp: 1_767_225_600_000 },
@@ -44,7 +44,7 @@ test("records of an aborted transaction are returned only with read_uncommitted"
   assert.deepEqual(await texts("read_uncommitted"), ["yes", "no"]);
 });
 
-test("waitFor resolves with the matching record, even in a topic that is created later", async () => {
+test("`waitFor` resolves with the matching record, even if the topic is created later", async () => {
   const waiting = cluster.waitFor("record", {
     topic: "invoices",
     where: (record) => record.json<{ id: number }>().id === 2,
@@ -58,7 +58,7 @@ test("waitFor resolves with the matching record, even in a topic that is created
   });
 });
 
-test("waitFor resolves when a group has read all records, even if a transaction marker follows", async () => {
+test("`waitFor` resolves once a group has read all records, even if a transaction marker follows the last one", async () => {
   await cluster.createTopic("jobs");
   await cluster.produce("jobs", ["a", "b"], { transaction: "commit" });
   await assert.rejects(cluster.waitFor("caught-up", { group: "workers", topic: "jobs" }, 50), { code: "TIMEOUT" });
@@ -73,7 +73,7 @@ test("waitFor resolves when a group has read all records, even if a transaction 
   await consumer.disconnect();
 });
 
-test("a group has not caught up while it has committed nothing in one of its topics", async () => {
+test("a group does not count as caught up if one of its topics has no committed offsets", async () => {
   for (const topic of ["fast", "slow"]) {
     await cluster.createTopic(topic);
     await cluster.produce(topic, ["a"]);

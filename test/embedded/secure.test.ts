@@ -55,7 +55,7 @@ test("logins and ACLs require a secured cluster", async () => {
   }
 });
 
-test("with a secured global setup, namespaces log in and test files get the settings", async () => {
+test("with a secured global setup, namespaces and test files receive the login settings", async () => {
   const stop = await vitest.globalSetup({ secure: true, brokers: 1 })();
   const commandConfig = process.env.HOLDFAST_COMMAND_CONFIG as string;
   try {

@@ -32,7 +32,7 @@ describe("snapshots", () => {
     return (await of.records("orders")).map((record) => record.text());
   }
 
-  test("each restore returns the same records, even if records were added or time was skipped", async () => {
+  test("each restore brings back the same records, even if records were added or time was skipped", async () => {
     for (let round = 0; round < 3; round++) {
       await produce(kafka, "orders", [`round ${round}`]);
       await cluster.createTopic("later");
@@ -48,7 +48,7 @@ describe("snapshots", () => {
     }
   });
 
-  test("connected clients continue after a restore, and no acknowledged record is missing", async () => {
+  test("connected clients keep working across a restore without losing acknowledged records", async () => {
     const received: string[] = [];
     const listeners = new Set<() => void>();
     const untilReceived = (value: string) =>
@@ -112,7 +112,7 @@ describe("snapshots", () => {
     assert.ok(Math.min(...after) > Math.max(...before), `ids ${before} were followed by ${after}`);
   });
 
-  test("a cluster from a month-old file keeps its records and accepts new ones for retention.ms", async () => {
+  test("a cluster started from a month-old snapshot keeps its records and retains new ones for retention.ms", async () => {
     const folder = await mkdtemp(join(tmpdir(), "holdfast-old-snapshot-"));
     try {
       await cluster.restore(seeded);
@@ -141,7 +141,7 @@ describe("snapshots", () => {
     }
   });
 
-  test("a snapshot under load contains all records that were acknowledged before it, even without a leader", async () => {
+  test("a snapshot taken under load contains all previously acknowledged records, even if a partition has no leader", async () => {
     await cluster.restore(seeded);
     const producer = kafka.producer({ idempotent: true });
     await producer.connect();
@@ -172,7 +172,7 @@ describe("snapshots", () => {
     }
   });
 
-  test("after a restore, a group has no members that left after the snapshot was taken", async () => {
+  test("a restore does not bring back group members that left after the snapshot was taken", async () => {
     await cluster.restore(seeded);
     const old = kafka.consumer({ groupId: "workers", maxWaitTimeInMs: 50 });
     await old.connect();
@@ -198,7 +198,7 @@ describe("snapshots", () => {
     assert.deepEqual(await valuesOf(), ["seed 1", "seed 2", "copy"]);
   });
 
-  test("a secured cluster can be restored and copied, with the same login", async () => {
+  test("a secured cluster keeps its credentials when it is restored or copied", async () => {
     await using secured = await Holdfast.start({ secure: true, topics: ["orders:1:3"] });
     await secured.produce("orders", ["secret"]);
     const snapshot = await secured.snapshot();

@@ -10,7 +10,7 @@ import { produce } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
 /**
- * Kinds of events that must not occur when time is skipped, because they show that brokers or group
+ * Event kinds that must not occur when time is skipped, because they indicate that brokers or group
  * members lost contact.
  */
 const DISTURBANCES = ["fenced", "unfenced", "leader", "isr", "elr", "group"];
@@ -45,7 +45,7 @@ describe("skipping time", () => {
     return partitions[0].offset;
   }
 
-  test("skipping 8 days deletes old records and offsets of empty groups, aborts open transactions, and lets clients continue", async () => {
+  test("skipping 8 days expires records, offsets of empty groups and open transactions without disrupting clients", async () => {
     const values: string[] = [];
     const listeners = new Set<() => void>();
     const untilRead = (count: number) =>
@@ -100,7 +100,7 @@ describe("skipping time", () => {
     }
   });
 
-  test("consumers that are silent during skipped time lose their committed offsets, and rejoin", async () => {
+  test("consumers that stay silent during a time skip lose their committed offsets and rejoin", async () => {
     await produce(kafka, "left", ["1"]);
     const consumer = kafka.consumer({ groupId: "asleep", heartbeatInterval: 200 });
     const joined: number[] = [];
@@ -131,7 +131,7 @@ describe("skipping time", () => {
     assert.equal(await offsetsOf("notes"), "3..3");
   });
 
-  test("records of a client whose clock moved with the brokers' clocks are also kept for retention.ms", async () => {
+  test("records are also kept for retention.ms if the client's clock skips time along with the brokers' clocks", async () => {
     await cluster.produce("moved", [{ value: "first", timestamp: cluster.now() }]);
     await cluster.advance({ days: 6 });
     assert.equal(await offsetsOf("moved"), "0..1");
@@ -139,7 +139,7 @@ describe("skipping time", () => {
     assert.equal(await offsetsOf("moved"), "1..1");
   });
 
-  test("compaction removes replaced records after segment.ms, and tombstones delete.retention.ms later", async () => {
+  test("compaction removes superseded records after segment.ms, and tombstones after a further delete.retention.ms", async () => {
     await cluster.createTopic({ name: "prices", replicationFactor: 3, configs: { "cleanup.policy": "compact" } });
     const write = (key: string, value: string | null) => cluster.produce("prices", [{ key, value }]);
     const remaining = async () => (await cluster.records("prices")).map((each) => `${each.offset}=${each.text()}`);
@@ -161,7 +161,7 @@ describe("skipping time", () => {
     assert.deepEqual(await remaining(), ["4=3"], "one skip is enough for both steps");
   });
 
-  test("partitions expire an idle producer after producer.id.expiration.ms, and the producer can continue", async () => {
+  test("an idle producer can continue after its state expires at producer.id.expiration.ms", async () => {
     await cluster.createTopic("idle:1:3");
     const countProducers = async () => {
       const link = await ownAdmin.broker((await cluster.leader("idle")).id);
@@ -183,7 +183,7 @@ describe("skipping time", () => {
     }
   });
 
-  test("a transactional producer fails after it was idle for transactional.id.expiration.ms", async () => {
+  test("a transactional producer fails after being idle for transactional.id.expiration.ms", async () => {
     const producer = kafka.producer({ transactionalId: "idler", maxInFlightRequests: 1 });
     const pay = async () => {
       const transaction = await producer.transaction();
@@ -223,7 +223,7 @@ describe("skipping time", () => {
     }
   });
 
-  test("timestamp limits accept both client time and broker time, and reject timestamps far from both", async () => {
+  test("timestamp validation rejects only timestamps that are far from both client time and broker time", async () => {
     const configs = { "message.timestamp.before.max.ms": "3600000", "message.timestamp.after.max.ms": "3600000" };
     await cluster.createTopic({ name: "punctual", configs });
     await cluster.advance({ days: 8 });

@@ -36,7 +36,7 @@ async function reason(topic: string, partition: number, offset: number, group: s
   return found.reason;
 }
 
-test("if a record does not exist, the explanation refers to the topic and its log", async () => {
+test("if a record does not exist, `why` gives a reason based on the topic and its log", async () => {
   assert.equal(await reason("nowhere", 0, 0, "g"), "no-topic");
   assert.equal(await reason("orders", 7, 0, "g"), "no-partition");
   assert.equal(await reason("orders", 0, 3, "g"), "not-written");
@@ -44,7 +44,7 @@ test("if a record does not exist, the explanation refers to the topic and its lo
   assert.equal(await reason("deleted", 0, 1, "g"), "deleted");
 });
 
-test("if a record is readable, the explanation refers to the group", async () => {
+test("if a record is readable, `why` gives a reason based on the group", async () => {
   assert.equal(await reason("orders", 0, 1, "unknown"), "no-group");
   await commitOffsets(admin, "empty", [{ topic: "orders", partition: 0, before: null, after: 2 }]);
   assert.equal(await reason("orders", 0, 1, "empty"), "already-read");
@@ -154,7 +154,7 @@ test("`why` recognizes open transactions, aborted records and transaction marker
   await producer.disconnect();
 });
 
-test("`why` recognizes a partition without a leader, and a record that is not replicated", async () => {
+test("`why` recognizes leaderless partitions and unreplicated records", async () => {
   const topics = [
     { name: "single", replicationFactor: 1 },
     { name: "strict", replicationFactor: 3, configs: { "min.insync.replicas": "3" } },
@@ -202,7 +202,7 @@ test("`why` fails with the broker's error if a request is rejected, instead of g
   }
 });
 
-test("`why` recognizes that kafkajs is stuck at a batch that compaction emptied", async () => {
+test("`why` recognizes that kafkajs is stuck on a batch emptied by compaction", async () => {
   const topics = [{ name: "prices", configs: { "cleanup.policy": "compact" } }];
   await using compacting = await Holdfast.start({ brokers: 1, topics });
   await compacting.produce("prices", [{ key: "tea", value: "1" }]);

@@ -7,7 +7,7 @@ import { filesBelow, read, root } from "./source.js";
 
 const documents = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", ...filesBelow("docs", /\.md$/)];
 
-test("links within the documentation lead to existing files and headings", () => {
+test("links within the documentation point to existing files and headings", () => {
   const broken: string[] = [];
   for (const path of documents) {
     for (const [, target] of read(path).matchAll(/\]\(([^)\s]+)\)/g)) {
@@ -43,7 +43,7 @@ test("npm scripts named in the documentation exist", () => {
   assert.deepEqual(missing, []);
 });
 
-test("inline commands in the documentation exist, with their options", async () => {
+test("commands and options quoted inline in the documentation exist", async () => {
   const unknown: string[] = [];
   for (const path of documents) {
     const text = read(path).replace(/^ *```[\s\S]*?^ *```$/gm, "");
@@ -79,7 +79,7 @@ test("metrics named in the guides are documented", () => {
   );
 });
 
-test("the example chapter in the guide for lessons is part of the course", () => {
+test("the example chapter in the lesson guide is part of the course", () => {
   const [, example] = /```ts\n([\s\S]*?)```/.exec(read("docs/guide/lessons.md")) ?? [];
   assert.ok(read("src/learn/chapters/people.ts").includes(example ?? "no example"));
 });

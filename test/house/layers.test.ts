@@ -86,7 +86,7 @@ test("only two files of the console import the course", () => {
  */
 const SERVER = ["front", "broker", "controller", "handlers", "node"];
 
-test("the server's folders import only from earlier folders, and never from the node that combines them", () => {
+test("each server folder imports only from earlier folders, and never from the node folder", () => {
   const wrong: string[] = [];
   const folderIndex = (path: string): number =>
     SERVER.indexOf(path.split("/").length > 5 ? path.split("/")[4] : "node");
@@ -108,21 +108,21 @@ test("the console, the commands and the embedded API access a cluster through sr
   const wrong = production.filter(
     (path) =>
       outerLayers.has(layerOf(path)) &&
-      // This file contains names of APIs for fault injection, but sends no requests.
+      // This file contains API names for fault injection, but sends no requests.
       path !== "src/embedded/faults.ts" &&
       importsOf(read(path)).some((target) => /protocol\/(apis|messages\/.*)\.js$/.test(target)),
   );
   assert.deepEqual(wrong, []);
 });
 
-// With circular imports, a module can run before a module that it needs has been initialized.
-// Checks the compiled files, because type imports cause no such problem.
+// With circular imports, a module can run before one of its dependencies has been initialized. The
+// test checks compiled files, because type imports do not cause this problem.
 test("there are no circular imports", () => {
   const files = filesBelow("dist/src", /\.js$/).filter((path) => !/\.test(\.support)?\.js$/.test(path));
   const remaining = new Map(
     files.map((path) => [path, staticImportsOf(read(path)).map((target) => posix.join(posix.dirname(path), target))]),
   );
-  // Removes files that import no remaining file, because they cannot be part of a cycle.
+  // Remove files that import no remaining file, because they cannot be part of a cycle.
   for (let before = -1; before !== remaining.size; ) {
     before = remaining.size;
     for (const [path, targets] of remaining)
@@ -138,7 +138,7 @@ test("there are no circular imports", () => {
   assert.deepEqual([...remaining.keys()], []);
 });
 
-test("the core imports only files of the core", () => {
+test("the core imports only core files", () => {
   const wrong: string[] = [];
   for (const path of production) {
     if (!CORE.has(layerOf(path))) continue;
@@ -179,14 +179,14 @@ test("the core takes time and randomness from its ports", () => {
   assert.deepEqual(wrong, []);
 });
 
-test("the names of the coordinators' topics are defined in one file only", () => {
+test("the coordinators' topic names are defined in only one file", () => {
   const named = production.filter(
     (path) => CORE.has(layerOf(path)) && /"__(consumer_offsets|transaction_state|share_group_state)"/.test(read(path)),
   );
   assert.deepEqual(named, ["src/core/metadata/coordinator-types.ts"]);
 });
 
-// If the build did not watch an imported file, the pages would stay outdated after a change to it.
+// If the build did not watch an imported file, the pages would be stale after that file changed.
 test("a change to any file that the console's pages import triggers a rebuild of the pages", () => {
   const isOfPages = (path: string) =>
     /^src\/(console|learn)\//.test(path) && !/^src\/(console\/server|learn\/(server|tab))\//.test(path);

@@ -13,13 +13,13 @@ import { filesBelow, read } from "./source.js";
 const BROKER_FOLDERS =
   /^src\/(core\/(config|storage|raft|metadata|replication|coordinator|groups|transactions|security|server)|runtime)\//;
 /**
- * Files that validate, describe or group configs. A config's name in these files does not mean that
- * the config is implemented.
+ * Files that validate, describe or group configs. A config that is mentioned in these files is not
+ * necessarily implemented.
  */
 const DESCRIBING_FILES =
   /^src\/core\/config\/(definitions\/.*|config-rules|describe|documentation|group-ranges|node-checks|synonyms|environment|thread-counts)\.ts$/;
 
-/** Configs that Holdfast rejects because it lacks their feature. */
+/** Configs that Holdfast rejects because it lacks the corresponding feature. */
 const REJECTED = ["remote.storage.enable"];
 
 /** Returns the names of all configs that appear in the brokers' code, ignoring comments. */
@@ -33,7 +33,7 @@ function namesInCode(): Set<string> {
   return names;
 }
 
-test("every config has an effect, or is marked as accepted only for compatibility", () => {
+test("every config either has an effect or is marked as accepted only for compatibility", () => {
   const read = namesInCode();
   // Some broker configs are used only as the default of a topic or group config.
   for (const definition of [...topicDefinitions.values(), ...groupDefinitions.values()]) {

@@ -15,8 +15,8 @@ function findRoot(folder: string): string {
 }
 
 /**
- * Returns the paths of the files below `folder` whose name matches, relative to the root and
- * separated by "/".
+ * Returns the files below `folder` whose names match `pattern`. Paths are relative to the root and
+ * use "/" as the separator.
  */
 export function filesBelow(folder: string, pattern: RegExp): string[] {
   const found: string[] = [];
@@ -39,8 +39,8 @@ export function read(path: string): string {
 }
 
 /**
- * Returns the text with comments and the contents of strings and templates blanked. Line breaks
- * stay, so that line numbers are unchanged.
+ * Returns the text with comments and the contents of strings and templates blanked out. Line breaks
+ * are kept, so that line numbers do not change.
  */
 export function codeOnly(text: string): string {
   return text.replace(

@@ -12,10 +12,10 @@ import { root } from "./source.js";
 
 const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
 
-test("each test file that hangs is reported by name, and the run ends", () => {
+test("a run with hanging test files ends and reports each of them by name", () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-hang-"));
   try {
-    // Both files hang. A second file that passes would not work, because it could exceed the time
+    // Both files hang. A passing second file would be unreliable, because it could exceed the time
     // limit on a slow machine.
     const files = ["first.test.mjs", "second.test.mjs"].map((name) => join(folder, name));
     for (const file of files) {
@@ -43,14 +43,14 @@ test("each test file that hangs is reported by name, and the run ends", () => {
 });
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
-  test(`tests that are interrupted by ${signal} leave no process and no temporary file`, { skip }, async () => {
+  test(`tests interrupted by ${signal} leave no processes or temporary files behind`, { skip }, async () => {
     const folder = mkdtempSync(join(tmpdir(), "holdfast-interrupted-"));
     try {
       const temporary = join(folder, "tmp");
       mkdirSync(temporary);
       const file = join(folder, "busy.test.mjs");
-      // The test starts a program in a new session, so that signals to the tests do not reach the
-      // program.
+      // The test starts a program in a new session, so that signals sent to the tests do not reach
+      // the program.
       writeFileSync(
         file,
         `import { spawn } from "node:child_process";

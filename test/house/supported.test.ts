@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { protocolDocument, withSupportedApis } from "../../src/core/server/handlers/documentation.js";
 import { read } from "./source.js";
 
-test("README and docs/protocol.md match the registry of APIs (if not, run `node scripts/supported.mjs`)", () => {
+test("README and docs/protocol.md match the API registry (if not, run `node scripts/supported.mjs`)", () => {
   assert.equal(read("README.md"), withSupportedApis(read("README.md")));
   assert.equal(read("docs/protocol.md"), protocolDocument());
 });

@@ -16,7 +16,7 @@ const prose = [
 const settings = filesBelow(".", /^(package|biome|tsconfig.*)\.json$/).filter((path) => !path.includes("/"));
 const everything = [...code, ...prose, ...settings];
 
-test("no file contains a path in a developer's personal folder", () => {
+test("no file contains a path to a developer's personal folder", () => {
   // The pattern is assembled from pieces, so that this file does not match it.
   const personal = new RegExp(`(^|[^\\w.])/(${["work", "home/[a-z]", "root", "Users/[a-z]"].join("|")})/`);
   assert.deepEqual(

@@ -8,8 +8,8 @@ import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js
 import { CommandLine } from "../support/command-line.js";
 import { KafkaTools } from "../support/java.js";
 
-// Tests that users of a secured cluster may only do what the access control lists allow. Apache
-// Kafka's tool and `holdfast acl` manage the lists.
+// Tests that users of a secured cluster can do only what the ACLs allow. The ACLs are managed with
+// Apache Kafka's tool and with `holdfast acl`.
 
 const USER = "alice";
 const PASSWORD = "alice-secret";
@@ -52,7 +52,7 @@ async function sendTo(topic: string): Promise<string> {
 }
 
 /**
- * Waits for this outcome, because brokers apply ACL changes slightly after the controller confirms
+ * Waits for `outcome`, because brokers apply ACL changes shortly after the controller confirms
  * them.
  */
 function untilOutcome(topic: string, outcome: string): Promise<void> {
@@ -62,7 +62,7 @@ function untilOutcome(topic: string, outcome: string): Promise<void> {
   });
 }
 
-test("AclCommand: a user can produce to a topic after a rule allows it, until the rule is removed", async () => {
+test("AclCommand: a user can produce to a topic only while an ACL allows it", async () => {
   const topic = await makeTopic(cluster, "orders:1:3");
   const acls = (...args: string[]): Promise<string> =>
     tools.run("org.apache.kafka.tools.AclCommand", [
@@ -78,7 +78,7 @@ test("AclCommand: a user can produce to a topic after a rule allows it, until th
   await untilOutcome(topic, "denied");
 });
 
-test("holdfast acl creates, lists and deletes entries that take effect", async () => {
+test("`holdfast acl` creates, lists and deletes ACLs, and the changes take effect", async () => {
   const topic = await makeTopic(cluster, "payments-2026:1:3");
   const acl = (...args: string[]): Promise<string> =>
     cli.out("acl", ...args, "--bootstrap-server", cluster.bootstrapServers, "--command-config", clientFileOf(security));

@@ -8,8 +8,8 @@ import { read } from "../house/source.js";
 import { leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
 
-// Runs Apache Kafka's command-line tools, whose output must be the same as with Apache Kafka's
-// brokers.
+// Runs Apache Kafka's command-line tools. Their output must be the same as when they run against
+// Apache Kafka's brokers.
 
 const TOOLS = "org.apache.kafka.tools";
 let cluster: LocalCluster;
@@ -37,14 +37,14 @@ function file(name: string, content: unknown): string {
   return path;
 }
 
-/** Parses the line of the output that contains JSON. */
+/** Finds the line of `output` that contains JSON and parses it. */
 function json<T>(output: string): T {
   const line = output.split("\n").find((each) => each.startsWith("{"));
   assert.ok(line !== undefined, output);
   return JSON.parse(line);
 }
 
-test("lines with keys and headers arrive unchanged through ConsoleProducer and ConsoleConsumer", async () => {
+test("lines with keys and headers pass unchanged from ConsoleProducer to ConsoleConsumer", async () => {
   const topic = await makeTopic(cluster, "typed:1:3");
   const typed = ["h:1\tone\tfirst line", "h:2\ttwo\tsecond line", "h:3\tthree\tÜmläut"];
   await run(
@@ -67,7 +67,7 @@ test("lines with keys and headers arrive unchanged through ConsoleProducer and C
   );
 });
 
-test("all records of VerifiableProducer are acknowledged, and VerifiableConsumer and ConsumerPerformance read them", async () => {
+test("VerifiableConsumer and ConsumerPerformance read all records that VerifiableProducer sends", async () => {
   const topic = await makeTopic(cluster, "verifiable:3:3");
   const produced = await kafkaTool(`${TOOLS}.VerifiableProducer`, [
     ...["--bootstrap-server", cluster.bootstrapServers, "--topic", topic],
@@ -91,7 +91,7 @@ test("all records of VerifiableProducer are acknowledged, and VerifiableConsumer
   assert.match(performance, /, 1000, /, performance);
 });
 
-test("ConfigCommand sets, shows and deletes configs of topics and brokers", async () => {
+test("ConfigCommand sets, shows and deletes topic and broker configs", async () => {
   const topic = await makeTopic(cluster, "configured:1:3");
   const configs = (...args: string[]) => run("kafka.admin.ConfigCommand", args);
   const ofTopic = ["--entity-type", "topics", "--entity-name", topic];
@@ -149,7 +149,7 @@ test("LeaderElectionCommand elects a partition's preferred leader", async () => 
   assert.match(await elect(), /Valid replica already elected for partitions elected-0/);
 });
 
-test("LogDirsCommand shows the replicas of each broker with their sizes", async () => {
+test("LogDirsCommand shows each broker's replicas and their sizes", async () => {
   const topic = await makeTopic(cluster, "sized:2:3");
   await run(`${TOOLS}.ConsoleProducer`, ["--topic", topic], `${"a line\n".repeat(10)}`);
   const output = await run(`${TOOLS}.LogDirsCommand`, ["--describe", "--topic-list", topic, "--broker-list", "1,2,3"]);
@@ -168,7 +168,7 @@ test("LogDirsCommand shows the replicas of each broker with their sizes", async 
   }
 });
 
-test("ReassignPartitionsCommand moves a replica and reports completion", async () => {
+test("ReassignPartitionsCommand reassigns a partition and reports completion", async () => {
   const topic = await makeTopic(cluster, "moved:1:2");
   await run(`${TOOLS}.ConsoleProducer`, ["--topic", topic], `${"a line\n".repeat(10)}`);
   const command = `${TOOLS}.reassign.ReassignPartitionsCommand`;
@@ -238,7 +238,7 @@ for (const guide of ["operations", "troubleshooting"]) {
         const features = await run(`${TOOLS}.FeatureCommand`, ["describe"]);
         return new RegExp(`Feature: ${feature}\\s.*FinalizedVersionLevel: ${wanted}\\s`).test(features);
       });
-    // A cluster that an earlier release created has level 0.
+    // A cluster created by an earlier release has level 0.
     await run(`${TOOLS}.FeatureCommand`, ["downgrade", "--feature", `${feature}=0`]);
     await untilLevel("0");
     await run(`${TOOLS}.FeatureCommand`, args.split(" "));

@@ -296,7 +296,7 @@ class Side {
     return [...this.names.keys()];
   }
 
-  /** Creates access control entries, and waits until the broker applies them. */
+  /** Creates access control entries, and waits until the broker has applied them. */
   async create(acls: readonly Acl[]): Promise<void> {
     const creations = acls.map(({ patternType: resourcePatternType, ...acl }) => ({ ...acl, resourcePatternType }));
     await this.admin.call(Apis.CreateAcls, 3, { creations });
@@ -319,7 +319,7 @@ class Side {
 
   private comparable(value: unknown, isTop = false): unknown {
     if (typeof value !== "object" || value === null) return value;
-    // If the whole response has an error, clients ignore its other fields.
+    // If the response has a top-level error, clients ignore its other fields.
     if ("errorCode" in value && isTop && value.errorCode !== 0) return { errorCode: value.errorCode };
     if (Array.isArray(value)) {
       const all = value.map((each) => JSON.stringify(this.comparable(each)));
@@ -350,7 +350,7 @@ after(async () => {
   for (const side of sides) await side.stop();
 });
 
-test("clients with random permissions get the same responses as from Apache Kafka", async () => {
+test("responses to clients with random permissions match Apache Kafka's", async () => {
   const random = new SeededRandom(30);
   const differences: string[] = [];
   for (let round = 0; round < ROUNDS; round++) {
@@ -382,7 +382,7 @@ test("clients with random permissions get the same responses as from Apache Kafk
   assert.deepEqual(differences, []);
 });
 
-test("unusual and invalid entries and filters get the same responses as from Apache Kafka", async () => {
+test("responses to unusual or invalid ACLs and filters match Apache Kafka's", async () => {
   const valid = {
     resourceType: topic,
     resourceName: "temporary",

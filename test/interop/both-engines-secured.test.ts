@@ -18,10 +18,9 @@ import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/
 import { repositoryRoot } from "../support/repository.js";
 import { goProgram, pythonClients, pythonPath } from "../support/tools.js";
 
-// Tests a secured cluster that consists of Holdfast nodes and Apache Kafka nodes, which start from
-// the same server.properties. Nodes authenticate each other with certificates. Each node leads some
-// of the topic's partitions, so a client that produces to all of them has logged in to both
-// engines.
+// Tests a secured cluster of Holdfast and Apache Kafka nodes that start from the same
+// server.properties. Nodes authenticate each other with certificates. Each node leads some of the
+// topic's partitions, so a client that produces to all partitions has logged in to both engines.
 
 const MECHANISMS = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
 const PASSWORD = "secret";
@@ -166,7 +165,7 @@ test("kafkajs reauthenticates on its open connections to both engines (KIP-368)"
   }
 });
 
-test("Apache Kafka's tools reach both engines with every mechanism", async () => {
+test("Apache Kafka's tools connect to both engines with every SASL mechanism", async () => {
   const tools = await KafkaTools.start();
   try {
     for (const mechanism of MECHANISMS) {
@@ -182,7 +181,7 @@ test("Apache Kafka's tools reach both engines with every mechanism", async () =>
 });
 
 /**
- * Runs a test program once with each SASL mechanism, to send one record to each partition. Then
+ * Runs a test program once per SASL mechanism; each run sends one record to each partition. Then
  * reads all records with the last mechanism.
  */
 async function exchangeWith(

@@ -12,9 +12,9 @@ import { javaClient, KafkaTools } from "../support/java.js";
 import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { Workload } from "../support/workload.js";
 
-// Tests a cluster that consists of Holdfast nodes and Apache Kafka nodes. Both start from the same
-// server.properties and open directories that the other engine has formatted. They vote, lead and
-// replicate together.
+// Tests a cluster of Holdfast and Apache Kafka nodes. Both engines start from the same
+// server.properties, and each opens directories that the other has formatted. The nodes vote, lead
+// and replicate together.
 
 const COMMON = {
   "controller.listener.names": "CONTROLLER",
@@ -79,7 +79,7 @@ function formatWithKafka(nodes: NodeGroup, id: number): Promise<string> {
   return tools.run("kafka.tools.StorageTool", ["format", "-t", nodes.clusterId, "-c", configFile]);
 }
 
-test("each node of a cluster with a separate controller can switch to the other engine, with the same files and directories", async () => {
+test("each node of a cluster with a separate controller can switch engines and keep its files and directories", async () => {
   const engines = new Map<number, EngineName>([
     [100, "kafka"],
     [1, "holdfast"],
@@ -111,7 +111,7 @@ test("each node of a cluster with a separate controller can switch to the other 
   await later.verify();
 });
 
-test("one of three nodes switches to Apache Kafka while records flow, and the cluster survives the loss of a node of either engine", async () => {
+test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", async () => {
   const ports = await freePorts(3);
   const nodes = await NodeGroup.make([1, 2, 3].map((id) => combinedNode(id, ports)));
   group = nodes;

@@ -10,7 +10,7 @@ import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { engine, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
 
-// Tests that compacted topics keep the last record of each key, and that groups keep their
+// Tests that compacted topics keep the last record for each key, and that groups keep their
 // committed offsets after a restart. Apache Kafka's own reader must accept the files.
 
 const KEYS = 40;
@@ -44,7 +44,7 @@ after(async () => {
   await cluster.stop();
 });
 
-/** Returns the cleaner's checkpoint of the topic's first partition on a broker. */
+/** Returns the cleaner checkpoint for the topic's first partition on `broker`. */
 function cleanedOffset(broker: number, topic: string): number {
   const path = join(cluster.broker(broker).plan.dataDir, "cleaner-offset-checkpoint");
   const found = new RegExp(`^${topic} 0 (\\d+)$`, "m").exec(readFileSync(path, "utf8"));
@@ -57,7 +57,7 @@ function untilCleaned(topic: string, offset: number): Promise<void> {
   );
 }
 
-test("every replica compacts its log, and consumers find the last record of each key", async () => {
+test("compaction runs on every replica and keeps the last record for each key", async () => {
   await makeTopic(cluster, "compacted:1:3", { "cleanup.policy": "compact", "compression.type": "lz4" });
   const expected = new Map<string, string>();
   await withAdmin(cluster, async (admin) => {
@@ -67,7 +67,7 @@ test("every replica compacts its log, and consumers find the last record of each
     for (let first = 0; first < RECORDS; first += 100) {
       const records = Array.from({ length: 100 }, (_, i) => {
         const key = `key-${(first + i) % KEYS}`;
-        // Random values, so that the data does not compress to almost nothing.
+        // Use random values, so that the data does not compress to almost nothing.
         const value = Array.from({ length: 20 }, () => Math.random().toString(36)).join("");
         expected.set(key, value);
         return { key: encoder.encode(key), value: encoder.encode(value) };

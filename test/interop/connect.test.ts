@@ -14,7 +14,7 @@ import { freePorts } from "../support/node-group.js";
 import { allRecords, untilCommitted, WAIT_MS } from "../support/records.js";
 import { killEachInTurn } from "../support/rolling-kills.js";
 
-// Runs a distributed worker of Kafka Connect with `exactly.once.source.support=enabled` and Apache
+// Runs a distributed Kafka Connect worker with `exactly.once.source.support=enabled` and Apache
 // Kafka's file source connector.
 
 const LINES_EACH_TIME = 5;
@@ -74,7 +74,7 @@ test("each line of a growing file arrives once and in order, even if the worker 
   assert.deepEqual(await read(), (await readFile(file, "utf8")).trimEnd().split("\n"));
 });
 
-/** Manages the connector with the functions that the console's page uses. */
+/** Manages the connector through the same functions that the console's page uses. */
 async function manageConnector(client: ConnectClient): Promise<void> {
   const stateOf = async () => (await client.describe("file")).state;
   assert.deepEqual(

@@ -10,10 +10,10 @@ import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js
 import { javaClient, KafkaTools } from "../support/java.js";
 import { repositoryRoot } from "../support/repository.js";
 
-// Tests that kafka-consumer-groups.sh prints the same output as with Apache Kafka's brokers.
-// consumer-groups-tool.txt contains the commands and their indented output, first for a group with
-// a member, then for one without. `--validate-regex` is omitted, because it does not contact the
-// brokers.
+// Tests that kafka-consumer-groups.sh prints the same output as it does against Apache Kafka's
+// brokers. consumer-groups-tool.txt contains the commands and their indented output, first for a
+// group with a member, then for one without. `--validate-regex` is omitted, because it does not
+// contact the brokers.
 
 const TOOL = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 const PARTITIONS = 3;
@@ -55,7 +55,7 @@ async function runTool(command: string): Promise<string[]> {
     .filter((line) => line !== "");
 }
 
-/** Runs the transcript's commands, and compares what they print. */
+/** Runs the transcript's commands, and compares their output with the transcript. */
 async function replay(transcript: string): Promise<void> {
   const lines: string[] = [];
   for (const command of transcript.split("\n").filter((line) => line.startsWith("--"))) {
@@ -92,7 +92,7 @@ const WORDS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 };
 
 for (const [protocol, words] of Object.entries(WORDS)) {
-  test(`${protocol} protocol: every command of kafka-consumer-groups.sh prints the same output as with Apache Kafka's brokers`, async () => {
+  test(`${protocol} protocol: every kafka-consumer-groups.sh command prints the same output as it does against Apache Kafka`, async () => {
     const file = readFileSync(join(repositoryRoot(), "test", "interop", "consumer-groups-tool.txt"), "utf8");
     const text = file.replaceAll(/\{(\w+)\}/g, (_, name) => words[name] ?? protocol);
     const [withMember, withoutMember] = text.trimEnd().split("\n\n");

@@ -61,7 +61,7 @@ function dump(paths: readonly string[], ...options: string[]): Promise<string> {
 }
 
 for (const broker of CLEANLY_STOPPED) {
-  test(`broker ${broker}: the data log contains every record, and all batches are valid`, async () => {
+  test(`broker ${broker}: the data log contains every record in valid batches`, async () => {
     const logs = files(broker, `${topic}-0`, ".log");
     assert.ok(logs.length >= 3, `several segments (${logs.length})`);
     const output = await dump(logs, "--deep-iteration", "--print-data-log");
@@ -73,7 +73,7 @@ for (const broker of CLEANLY_STOPPED) {
     );
   });
 
-  test(`broker ${broker}: indexes agree with the log`, async () => {
+  test(`broker ${broker}: the indexes are consistent with the log`, async () => {
     const indexes = [...files(broker, `${topic}-0`, ".index"), ...files(broker, `${topic}-0`, ".timeindex")];
     assert.doesNotMatch(await dump(indexes, "--index-sanity-check"), ERROR_PATTERN);
     assert.doesNotMatch(await dump(files(broker, `${topic}-0`, ".index"), "--verify-index-only"), ERROR_PATTERN);

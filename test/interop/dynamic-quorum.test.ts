@@ -8,8 +8,8 @@ import { KafkaTools } from "../support/java.js";
 import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
 import { Workload } from "../support/workload.js";
 
-// Tests a dynamic quorum (KIP-853) with real processes. It starts with one controller, grows,
-// shrinks and loses its leader. Apache Kafka's own tool manages the voters.
+// Tests a dynamic quorum (KIP-853) with real processes. The quorum starts with one controller, and
+// then grows, shrinks and loses its leader. Apache Kafka's own tool manages the voters.
 
 const FIRST_VOTERS = "00000000000000000000-0000000000.checkpoint";
 let tools: KafkaTools;
@@ -89,8 +89,8 @@ async function status(runTool: (...args: string[]) => Promise<string> = viaBroke
 const ids = (replicas: readonly Replica[]) => replicas.map(({ id }) => id).sort((a, b) => a - b);
 
 /**
- * Waits until all nodes have replicated the change to the `expected` voters. Until then, the next
- * change would be rejected.
+ * Waits until all nodes have replicated the change that makes `expected` the voter set. Until then,
+ * the next change would be rejected.
  */
 async function untilVoters(...expected: number[]): Promise<void> {
   await until(`the voters are ${expected}`, 60_000, async () => {
@@ -119,7 +119,7 @@ test("the initial voters are stored in the same records that Apache Kafka's stor
   assert.equal(dumps[0], dumps[1]);
 });
 
-test("voters can be added automatically or with Apache Kafka's tool, and the leader can be removed and added again", async () => {
+test("voters can join automatically or through Apache Kafka's tool, and even the leader can be removed and re-added", async () => {
   await untilVoters(1, 3);
   const { leader, voters, observers } = await status();
   assert.equal(leader, 1);

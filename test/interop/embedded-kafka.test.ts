@@ -25,7 +25,7 @@ before(async () => {
 });
 after(() => rm(scratch, { recursive: true, force: true, maxRetries: 5 }));
 
-test("with three Apache Kafka brokers, a killed leader returns, no acknowledged record is lost, and nothing is left behind", async () => {
+test("an embedded Apache Kafka cluster survives a leader kill without data loss and stops without leftovers", async () => {
   const temporary = process.env["TMPDIR"];
   process.env["TMPDIR"] = scratch;
   try {
@@ -101,7 +101,7 @@ test("when a test process is killed, its Apache Kafka brokers exit too", async (
   await until("the broker has ended", WAIT_MS, async () => !(await isListening(address)));
 });
 
-test("if Apache Kafka rejects a property, the error names it", async () => {
+test("the error names the property that Apache Kafka rejects", async () => {
   const start = Holdfast.start({ engine: "kafka", properties: { "num.partitions": "many" } });
   await assert.rejects(start, (error: unknown) => {
     assert.ok(error instanceof HoldfastError);

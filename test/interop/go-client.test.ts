@@ -2,8 +2,8 @@ import { testClients } from "../support/client-tests.js";
 import { ExchangeClient } from "../support/exchange-client.js";
 import { goProgram } from "../support/tools.js";
 
-// Tests sarama as an idempotent producer, with the newest protocol version that it supports, and
-// franz-go's group members with the consumer group protocol (KIP-848).
+// Tests sarama as an idempotent producer, using the newest protocol version that it supports. Also
+// tests franz-go as a group member, using the consumer group protocol (KIP-848).
 
 let program = "";
 

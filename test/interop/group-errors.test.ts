@@ -32,8 +32,8 @@ function randomRequest(random: SeededRandom): ApiRequest {
       1,
       {
         groupId,
-        // A new member would change the group, and each engine assigns partitions with different
-        // timing.
+        // A new member would change the group, and the engines differ in when they assign
+        // partitions.
         memberId: random.pick([MEMBER, ""]),
         memberEpoch: random.pick([-3, -2, 1, 2, 7]),
         instanceId: random.pick([null, null, "", "static"]),
@@ -154,7 +154,7 @@ after(async () => {
   for (const side of sides) await side.stop();
 });
 
-test("generated requests to groups get the same error codes as from Apache Kafka", async () => {
+test("error codes for generated group requests match Apache Kafka's", async () => {
   const random = new SeededRandom(1);
   const differences: string[] = [];
   const errors = new Set<string>();

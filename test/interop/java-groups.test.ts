@@ -8,8 +8,8 @@ import { KafkaTools, kafkaTool } from "../support/java.js";
 
 const COMMAND = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
 /**
- * Time without a record after which a consumer exits, in ms. Apache Kafka needs longer, because it
- * first creates `__consumer_offsets`.
+ * Time after which a consumer exits if it receives no record, in ms. Apache Kafka needs longer,
+ * because it first creates `__consumer_offsets`.
  */
 const QUIET_MS = engine === "kafka" ? 40_000 : 20_000;
 let cluster: LocalCluster;
@@ -42,8 +42,8 @@ function column(table: string, topic: string, at: number): Record<string, string
 }
 
 /**
- * Configs of the console consumers, by group protocol. Only with the classic protocol do clients
- * choose the assignment strategy.
+ * Console consumer configs, by group protocol. Clients choose the assignment strategy only in the
+ * classic protocol.
  */
 const PROTOCOLS = {
   classic: "partition.assignment.strategy=org.apache.kafka.clients.consumer.CooperativeStickyAssignor",
@@ -51,7 +51,7 @@ const PROTOCOLS = {
 };
 
 for (const [protocol, property] of Object.entries(PROTOCOLS)) {
-  test(`${protocol} protocol: console consumers share a topic, and the tool describes, resets and deletes their group`, async () => {
+  test(`${protocol} protocol: the group tool describes, resets and deletes a group of console consumers that share a topic`, async () => {
     const group = `tools-${protocol}`;
     const topic = await makeTopic(cluster, `${group}-topic:4:3`);
     await tools.run("org.apache.kafka.tools.ProducerPerformance", [

@@ -10,7 +10,7 @@ import { javaClients } from "../support/java.js";
 /** Timeout for starting a JVM on a busy machine, in ms. */
 const WAIT_MS = 90_000;
 
-test("Java clients stay connected when the cluster is restored, and lose no acknowledged record", async () => {
+test("Java clients keep working across a restore without losing acknowledged records", async () => {
   const start = await javaClients();
   await using cluster = await Holdfast.start({ topics: ["orders:1:3"] });
   const empty = await cluster.snapshot();
@@ -20,7 +20,7 @@ test("Java clients stay connected when the cluster is restored, and lose no ackn
 
   /**
    * Checks that both clients make progress, and that the log contains every acknowledged record
-   * from its first record on.
+   * from the start of the log onwards.
    */
   async function assertProgress(): Promise<void> {
     const first = Number.parseInt((await cluster.waitFor("record", { topic: "orders" }, WAIT_MS)).text() ?? "", 10);

@@ -44,7 +44,7 @@ test("a Java consumer reads only committed records, each once and in order, even
   await check(producer, topic, 600);
 });
 
-test("a Java program that transforms records in transactions writes each result once, even if the program and each broker are killed", async () => {
+test("a transactional Java processor writes each result exactly once, even if it and every broker are killed", async () => {
   const from = await makeTopic(cluster, `sent:${PARTITIONS}:3`);
   const to = await makeTopic(cluster, `transformed:${PARTITIONS}:3`);
   const transform = async (): Promise<ExchangeClient> => {

@@ -16,7 +16,7 @@ after(async () => {
   await cluster.stop();
 });
 
-test("ProducerPerformance sends with acks=all, and GetOffsetShell counts the sent records", async () => {
+test("GetOffsetShell counts the records that ProducerPerformance sends with acks=all", async () => {
   const topic = await makeTopic(cluster, "perf:3:3");
   const output = await tools.run("org.apache.kafka.tools.ProducerPerformance", [
     ...["--topic", topic, "--num-records", "20000", "--record-size", "1000", "--throughput", "-1"],

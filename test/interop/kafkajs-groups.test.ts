@@ -19,7 +19,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** A consumer that records its assigned partitions and the values that it has read. */
+/** A consumer that tracks its assigned partitions and the values that it has read. */
 class Reader {
   readonly consumer: Consumer;
   /**
@@ -98,7 +98,7 @@ async function committedOffsets(groupId: string, topic: string): Promise<number[
 const values = (read: readonly { value: string }[]) => new Set(read.map(({ value }) => Number(value)));
 const upTo = (count: number) => new Set(Array.from({ length: count }, (_, i) => i));
 
-test("members rebalance when one joins or leaves, and a later member continues from the committed offsets", async () => {
+test("a group rebalances as members join and leave, and resumes from its committed offsets", async () => {
   const topic = await makeTopic(cluster, `shared:${PARTITIONS}:3`);
   const read: { partition: number; value: string }[] = [];
   await produce(topic, 0, 60);
@@ -125,7 +125,7 @@ test("members rebalance when one joins or leaves, and a later member continues f
   assert.deepEqual(values(later), new Set([180, 181, 182, 183, 184, 185]));
 });
 
-test("when the coordinator is killed, the group continues with the next coordinator, and no committed offset is lost", async () => {
+test("a group fails over to a new coordinator without losing committed offsets", async () => {
   const topic = await makeTopic(cluster, `taken-over:${PARTITIONS}:3`);
   const read: { partition: number; value: string }[] = [];
   await produce(topic, 0, 60);
@@ -138,7 +138,7 @@ test("when the coordinator is killed, the group continues with the next coordina
   });
   const coordinator = await coordinatorOf("survivors");
   await cluster.broker(coordinator).kill();
-  // kafkajs first retries the request with the dead coordinator, which fails.
+  // kafkajs first retries the request against the dead coordinator, and that attempt fails.
   await until("the next coordinator returns the committed offsets", 60_000, async () => {
     assert.deepEqual(await committedOffsets("survivors", topic), new Array(PARTITIONS).fill(10));
     return true;

@@ -4,7 +4,7 @@ import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, restartStopped, startCluster } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
-// Tests a transactional producer of kafkajs 2.2. It adds partitions to a transaction before it
+// Tests the transactional producer of kafkajs 2.2. It adds partitions to a transaction before it
 // writes to them, as all clients did before KIP-890.
 
 const PARTITIONS = 3;
@@ -16,7 +16,7 @@ before(async () => {
 afterEach(() => restartStopped(cluster));
 after(() => cluster.stop());
 
-test("kafkajs reads only committed records, and commits offsets together with their transaction", async () => {
+test("a kafkajs transaction commits or aborts its records and offsets together", async () => {
   const topic = await makeTopic(cluster, `transfers:${PARTITIONS}:3`);
   const kafka = kafkaJs(cluster.bootstrapServers);
   const producer = kafka.producer({ transactionalId: "transfers", maxInFlightRequests: 1, idempotent: true });

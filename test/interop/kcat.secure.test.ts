@@ -9,11 +9,11 @@ import { printedSettings } from "../support/printed-settings.js";
 // Tests librdkafka with the settings that `holdfast up --secure` prints.
 
 // Use PLAIN, because the installed kcat may have an old librdkafka that cannot log in with SCRAM,
-// not even to Apache Kafka.
+// even to Apache Kafka.
 const PLAIN = "sasl.mechanism=PLAIN";
 const LINES = ["one", "two", "three"];
 let cluster: LocalCluster;
-/** The printed settings, each a line with a name and a value. */
+/** The printed settings, one name and value per line. */
 let settings: string[];
 
 before(async () => {
@@ -24,7 +24,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-/** Returns kcat's options for the printed settings. Later settings replace earlier ones. */
+/** Returns the kcat options for the printed settings, with `changes` applied as overrides. */
 function loginWith(...changes: string[]): string[] {
   return [...settings, PLAIN, ...changes].flatMap((setting) => ["-X", setting]);
 }
@@ -36,7 +36,7 @@ test("librdkafka: a client with the printed password produces and consumes with 
   assert.deepEqual(await kcat(["-C", "-o", "beginning", "-e", ...common]), LINES);
 });
 
-test("a wrong password, an unknown CA and a client without TLS are rejected", async () => {
+test("a client cannot connect with a wrong password, with an unknown CA or without TLS", async () => {
   const attempt = (change: string) => kcat(["-L", "-m", "3", "-b", cluster.bootstrapServers, ...loginWith(change)]);
   await assert.rejects(attempt("sasl.password=wrong"), /Authentication failed|authentication/i);
   await assert.rejects(attempt("ssl.ca.location=/etc/ssl/certs/ca-certificates.crt"), /certificate verify failed/);

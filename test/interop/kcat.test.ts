@@ -46,7 +46,7 @@ for (const codec of CODECS) {
   });
 }
 
-test("a group member reads each record, and the next member continues from the committed offsets", async () => {
+test("a new group member resumes from the offsets that the previous member committed", async () => {
   const topic = await makeTopic(cluster, "grouped:1:3");
   await kcat(producer(topic, "none"), lines(100));
   const member = ["-q", "-X", "auto.offset.reset=earliest", "-e", "-f", "%o\\n", "-G", "kcat-group", topic];
@@ -58,7 +58,7 @@ test("a group member reads each record, and the next member continues from the c
   assert.deepEqual(await kcat(member), ["100", "101", "102"]);
 });
 
-test("kcat lists the cluster as JSON", async () => {
+test("kcat lists the cluster metadata as JSON", async () => {
   const topic = await makeTopic(cluster, "listed:2:3");
   const { brokers, topics } = JSON.parse((await kcat(["-L", "-J", "-t", topic])).join(""));
   assert.deepEqual(brokers.map(({ id }: { id: number }) => id).sort(), [1, 2, 3]);

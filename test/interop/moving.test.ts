@@ -114,8 +114,8 @@ async function valuesIn(from: LocalCluster, topic = "moved"): Promise<string[]> 
 }
 
 /**
- * Waits until these records can be read. This may be later than the response to EndTxn, because
- * transaction markers are written afterwards.
+ * Waits until the `wanted` records can be read. This may happen after the EndTxn response, because
+ * transaction markers are written asynchronously.
  */
 function untilPaid(on: LocalCluster, wanted: readonly string[]): Promise<void> {
   return until(`${wanted.join()} is read`, 60_000, async () => {
@@ -134,7 +134,7 @@ async function startWithEngine(engine: EngineName): Promise<LocalCluster> {
   return cluster;
 }
 
-test("Apache Kafka takes over a cluster's records, topics, offsets and transactions, and Holdfast can take them back", async () => {
+test("records, topics, offsets and transactions survive a migration to Apache Kafka and back", async () => {
   const ours = await start("holdfast");
   await makeTopic(ours, "moved:1:3", { "retention.ms": "123456789" });
   await makeTopic(ours, "payments:1:3");

@@ -17,7 +17,7 @@ before(async () => {
 });
 after(() => cluster.stop());
 
-test("librdkafka: a client with the settings of `holdfast up --secure` produces and consumes", async () => {
+test("librdkafka: a client produces and consumes with the settings from `holdfast up --secure`", async () => {
   const topic = await makeTopic(cluster, "secured:1:3");
   const { librdkafka } = clientSettings(cluster.plan.security as ClusterSecurity);
   const environment = { ...pythonPath(await pythonClients()), CLIENT_SETTINGS: JSON.stringify(librdkafka) };

@@ -51,7 +51,10 @@ class Side {
     }
   }
 
-  /** Sets quotas, and removes those whose value is null. Returns the name of the error. */
+  /**
+   * Sets quotas, and removes those whose value is null. Returns the name of the response's error
+   * code.
+   */
   async alter(of: Entity, quotas: Quotas): Promise<string> {
     const entity = Object.entries(of).map(([entityType, entityName]) => ({ entityType, entityName }));
     const ops = Object.entries(quotas).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null }));
@@ -59,7 +62,7 @@ class Side {
     return errorName(entries[0].errorCode);
   }
 
-  /** Replaces the quotas of `CLIENT` with these, and waits until the broker has applied them. */
+  /** Replaces the quotas of `CLIENT` with `quotas`, and waits until the broker has applied them. */
   async limit(quotas: Quotas): Promise<void> {
     const none = { producer_byte_rate: null, consumer_byte_rate: null, controller_mutation_rate: null };
     assert.equal(await this.alter(CLIENT, { ...none, ...quotas }), "NONE");
@@ -147,7 +150,7 @@ test("a client that creates too many partitions gets the same errors from both e
     ["NONE", true],
   ] as const;
   await assertSame<readonly (readonly [string, boolean])[]>(expected, async (side) => {
-    // At this rate, the next partition is allowed only after an hour.
+    // At this rate, the next partition can be created only after an hour.
     await side.limit({ controller_mutation_rate: 0.001 });
     return [await side.createTopic(7, "a", 5), await side.createTopic(7, "b", 1), await side.createTopic(5, "c", 1)];
   });

@@ -26,7 +26,7 @@ after(async () => {
   await cluster.stop();
 });
 
-test("Java: a client with the printed settings produces and consumes", async () => {
+test("Java: a client produces and consumes with the printed settings", async () => {
   const topic = await makeTopic(cluster, "java:1:3");
   const common = ["--bootstrap-server", cluster.bootstrapServers, "--topic", topic];
   const file = join(cluster.plan.directory, "pasted.properties");
@@ -40,7 +40,7 @@ test("Java: a client with the printed settings produces and consumes", async () 
   assert.deepEqual(lines, LINES);
 });
 
-test("kafkajs: a client with the printed settings produces and consumes", async () => {
+test("kafkajs: a client produces and consumes with the printed settings", async () => {
   const topic = await makeTopic(cluster, "kafkajs:1:3");
   const kafka = new kafkajs.Kafka({
     brokers: cluster.bootstrapServers.split(","),

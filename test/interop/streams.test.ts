@@ -29,7 +29,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true, maxRetries: 5 });
 });
 
-test("a Kafka Streams program counts words exactly once, even if the program and each broker are killed", async () => {
+test("a Kafka Streams application counts words exactly once, even if it and every broker are killed", async () => {
   const lines = await makeTopic(cluster, `lines:${PARTITIONS}:3`);
   const counts = await makeTopic(cluster, `counts:${PARTITIONS}:3`);
   const count = async (): Promise<ExchangeClient> => {
@@ -66,7 +66,7 @@ async function publishedCounts(topic: string): Promise<Map<string, number[]>> {
   return counts;
 }
 
-/** Returns the expected counts for each word: every number from 1 up, exactly once. */
+/** Returns the expected counts for each word: 1, 2, 3 and so on, without repeats. */
 function expectedCounts(words: readonly string[]): Map<string, number[]> {
   const counts = new Map<string, number[]>();
   for (const word of words) {

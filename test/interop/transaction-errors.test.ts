@@ -10,8 +10,8 @@ import { ErrorCode, errorName } from "../../src/core/protocol/errors.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 
-// Sends random producer requests, many of them invalid. They must succeed or fail with the same
-// error codes as with Apache Kafka.
+// Sends random producer requests, many of them invalid. Each must return the same error code as it
+// does on Apache Kafka.
 
 const TOPIC = "orders";
 const SCRIPTS = 60;
@@ -238,7 +238,7 @@ after(async () => {
   for (const side of sides) await side.stop();
 });
 
-test(`${SCRIPTS * STEPS} transactional requests, many of them invalid, have the same results as with Apache Kafka`, async () => {
+test(`the results of ${SCRIPTS * STEPS} valid and invalid transactional requests match Apache Kafka's`, async () => {
   const random = new SeededRandom(14);
   const differences: string[] = [];
   for (let i = 0; i < SCRIPTS; i++) {

@@ -29,7 +29,7 @@ async function run(...args: string[]): Promise<string[][]> {
   return lines.map((line) => line.trim().split(/\s+/));
 }
 
-test("list, describe and describe-producers show an open transaction until forceTerminateTransaction ends it", async () => {
+test("`list`, `describe` and `describe-producers` show an open transaction until `forceTerminateTransaction` ends it", async () => {
   await makeTopic(cluster, "orders:2:3");
   const producer = kafkaJs(cluster.bootstrapServers).producer({
     transactionalId: "open",
@@ -69,7 +69,7 @@ test("list, describe and describe-producers show an open transaction until force
   await producer.disconnect();
 });
 
-test("find-hanging finds a transaction unknown to its coordinator, and abort ends it", async () => {
+test("`find-hanging` finds a transaction unknown to its coordinator, and `abort` ends it", async () => {
   await makeTopic(cluster, "hanging:1:3");
   await withAdmin(cluster, async (admin) => {
     const { topics } = await admin.metadata(["hanging"]);

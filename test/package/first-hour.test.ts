@@ -33,7 +33,7 @@ before(() => {
 });
 after(() => place.remove());
 
-/** Returns the code blocks of one language below a heading of a document. */
+/** Returns the code blocks in `language` that appear under `heading` in `document`. */
 function examples(document: string, heading: string, language = "js"): string[] {
   const [, section = ""] = readFileSync(join(root, document), "utf8").split(`\n## ${heading}\n`);
   const blocks = section.split("\n## ")[0].matchAll(new RegExp(`^\`\`\`${language}\\n([\\s\\S]*?)^\`\`\``, "gm"));
@@ -41,8 +41,8 @@ function examples(document: string, heading: string, language = "js"): string[] 
 }
 
 /**
- * Makes the clone's dependencies look as if the user had just installed them. Otherwise, the clone
- * would install them again for each Node version.
+ * Makes the clone's dependencies look as if the user had just installed them. Otherwise, they would
+ * be reinstalled for each Node version.
  */
 function keepDependencies(): void {
   const now = new Date();
@@ -50,8 +50,8 @@ function keepDependencies(): void {
 }
 
 /**
- * Starts a command in the clone and sends it Ctrl-C as soon as `isBusy` returns true. Returns
- * the output of `git status` after all its processes have ended.
+ * Starts a command in the clone and sends it Ctrl-C as soon as `isBusy` returns true. Returns the
+ * output of `git status` after all of the command's processes have exited.
  */
 async function gitStatusAfterInterrupting(command: string, isBusy: (program: Program) => boolean): Promise<string> {
   keepDependencies();
@@ -68,7 +68,7 @@ async function gitStatusAfterInterrupting(command: string, isBusy: (program: Pro
   return run(clone, "git", "-c", "safe.directory=*", "status", "--porcelain");
 }
 
-test("the tests run without root permissions, with a read-only home directory and without a network", {
+test("the tests run as a non-root user with a read-only home directory and no network", {
   skip: skipReason ?? false,
 }, () => {
   const program = `
@@ -81,7 +81,7 @@ test("the tests run without root permissions, with a read-only home directory an
   assert.equal(printed, "false read-only lo\n");
 });
 
-test("npm ci in a clone installs without building", () => {
+test("`npm ci` in a clone installs the dependencies without building", () => {
   run(clone, "npm", "ci");
   assert.ok(!existsSync(join(clone, "dist")));
 });
@@ -105,13 +105,13 @@ for (const version of NODES) {
   });
 
   if (version === OLDEST) {
-    test("an interrupted npm pack leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
+    test("an interrupted `npm pack` leaves the working tree clean", { skip: skipWithoutProc }, async () => {
       rmSync(join(clone, "dist", "tab"), { recursive: true });
       const isBuilding = (program: Program) => program.stderr.includes("Building");
       assert.equal(await gitStatusAfterInterrupting("npm pack", isBuilding), "");
     });
 
-    test("npm pack builds missing parts, and the archive installs as the guide describes", () => {
+    test("`npm pack` builds missing parts and produces an archive that installs as the guide describes", () => {
       rmSync(join(clone, "dist", "tab"), { recursive: true, force: true });
       keepDependencies();
       project = place.project("your-project");
@@ -126,7 +126,7 @@ for (const version of NODES) {
     assert.equal(place.asNewcomer(place.node(version), project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
   });
 
-  // The following tests only run on the oldest and the newest Node version, which is enough to find
+  // The following tests run only on the oldest and newest Node versions, which is enough to find
   // differences.
   if (version !== OLDEST && version !== NEWEST) continue;
 
@@ -137,7 +137,7 @@ for (const version of NODES) {
     assert.match(place.asNewcomer(place.node(version), project, ["sh", "-e", "-c", commands]), /^hello$/m);
   });
 
-  test(`${name}: the examples for tests work in ES modules, in CommonJS and with mocked time`, () => {
+  test(`${name}: the example tests pass in ES modules, in CommonJS and with mocked time`, () => {
     const node = place.node(version);
     const [embedded] = examples("docs/guide/getting-started.md", "In a test");
     place.asNewcomer(node, project, ["node", "--input-type=module", "-e", embedded]);
@@ -167,7 +167,7 @@ test("the guides' examples for skipped time, snapshots and records pass in Vites
   }
 });
 
-test("npm ci installs an archive that is committed to a project, as the CI guide describes", () => {
+test("`npm ci` installs an archive that is committed to a project, as the CI guide describes", () => {
   keepDependencies();
   const at = place.project("team-project");
   const [commands] = examples("docs/guide/ci.md", "Install", "sh");
@@ -176,7 +176,7 @@ test("npm ci installs an archive that is committed to a project, as the CI guide
   assert.equal(place.asNewcomer(process.execPath, at, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
 });
 
-test("an interrupted test run leaves nothing that git lists", { skip: skipWithoutProc }, async () => {
+test("an interrupted test run leaves the working tree clean", { skip: skipWithoutProc }, async () => {
   const runsCluster = (program: Program) => program.files().some((name) => name.includes("cluster-"));
   assert.equal(await gitStatusAfterInterrupting("npm test -- e2e", runsCluster), "");
 });
@@ -188,11 +188,11 @@ test(`Node ${NEWEST || process.version}: npm builds the package when it installs
   assert.equal(runWithNode(node, at, "npx", ...ROUND_TRIP_COMMAND), "hello\n");
 });
 
-/** Timeout of each test, which is enough for a busy machine. */
+/** Per-test timeout, long enough for a busy machine. */
 const TIMEOUT_OPTION = "--testTimeout=60000";
 
 /**
- * Creates a folder with the recipe for a test runner: its configuration, its tests and one
+ * Creates a folder for a test runner, containing the recipe's configuration and tests plus one
  * additional test.
  */
 function createTestProject(runner: "vitest" | "jest", version: string, type: string, more: string): string {

@@ -12,8 +12,8 @@ const EXAMPLE = /^## (.*)\n(?:(?!^## )[\s\S])*?```ts\n([\s\S]*?)```/gm;
 const IMPORT = /^import (.*) from (".*");\n/gm;
 
 /**
- * Returns one test file with the guides' examples for skipped time, snapshots and records. An
- * example without tests becomes a test. The file for Jest is CommonJS.
+ * Returns a test file containing the guides' examples for skipped time, snapshots and records. An
+ * example that defines no tests is wrapped in one. The file for Jest is CommonJS.
  */
 export function guideExamplesFor(runner: "vitest" | "jest"): string {
   const imports = new Set(

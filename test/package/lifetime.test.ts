@@ -5,12 +5,12 @@ import { after, afterEach, before, test } from "node:test";
 import { until } from "../support/cluster.js";
 import { type Program, Project, skipWithoutProc } from "../support/project.js";
 
-// Tests that a cluster ends when the program that started it ends. The packed package is installed
-// in an empty project.
+// Tests that a cluster stops when the program that started it exits. The package archive is
+// installed in an empty project.
 
 /**
- * A program that starts the command in its arguments and waits, like a test program in any
- * language.
+ * A program that starts the command given in its arguments and waits, as a test program in any
+ * language would.
  */
 const STARTER = `
 const { spawn } = require("node:child_process");
@@ -34,8 +34,8 @@ const UP = "npx holdfast up --any-port --json --no-console --ports-file ports.js
 const EXEC = "npx holdfast exec -- sh tests.sh";
 
 /**
- * Numbers of processes at which the test kills the command while it starts. Processes start in this
- * order: npx, its shell, `holdfast`, its guardian, then the brokers.
+ * Process counts at which the test kills the command during startup. Processes start in this order:
+ * npx, its shell, `holdfast`, its guardian, then the brokers.
  */
 const PROCESS_COUNTS = [3, 4, 7];
 
@@ -47,7 +47,7 @@ const TARGETS: Record<string, (program: Program) => number> = {
 
 for (const [receiver, target] of Object.entries(TARGETS)) {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    test(`${signal} to ${receiver} ends all processes, even while the cluster is starting`, {
+    test(`${signal} to ${receiver} stops all processes, even while the cluster is starting`, {
       skip: skipWithoutProc,
     }, async () => {
       for (const count of PROCESS_COUNTS) {
@@ -58,7 +58,7 @@ for (const [receiver, target] of Object.entries(TARGETS)) {
       }
     });
 
-    test(`${signal} to ${receiver} ends a running cluster and removes its ports file`, {
+    test(`${signal} to ${receiver} stops a running cluster and removes its ports file`, {
       skip: skipWithoutProc,
     }, async () => {
       const program = project.start(UP);
@@ -68,7 +68,7 @@ for (const [receiver, target] of Object.entries(TARGETS)) {
       assert.equal(existsSync(join(project.folder, "ports.json")), false);
     });
 
-    test(`${signal} to ${receiver} ends exec and everything that its command runs`, {
+    test(`${signal} to ${receiver} stops exec and all processes that its command started`, {
       skip: skipWithoutProc,
     }, async () => {
       for (const count of [5, 9]) {
@@ -82,7 +82,7 @@ for (const [receiver, target] of Object.entries(TARGETS)) {
   }
 }
 
-test("exec reports a failure if it is stopped before it has run its command", { skip: skipWithoutProc }, async () => {
+test("`exec` reports a failure if it is stopped before it has run its command", { skip: skipWithoutProc }, async () => {
   const program = project.start("holdfast exec -- true");
   await program.untilProcesses(3);
   process.kill(Number(program.child.pid), "SIGTERM");
@@ -94,7 +94,7 @@ for (const how of [
   "npx holdfast up",
   "sh -c 'npx holdfast up --any-port --json --exit-with-parent; true'",
 ]) {
-  test(`with --exit-with-parent or its former name, \`${how}\` ends when the program that started it is killed`, {
+  test(`with --exit-with-parent or its former name, \`${how}\` exits when the program that started it is killed`, {
     skip: skipWithoutProc,
   }, async () => {
     const options = how.startsWith("sh") ? "" : " --any-port --json --end-with-parent";
@@ -108,7 +108,7 @@ for (const how of [
   });
 }
 
-test("without --exit-with-parent, a cluster in the background outlives its shell, until holdfast stop", {
+test("without --exit-with-parent, a background cluster outlives its shell and runs until `holdfast stop`", {
   skip: skipWithoutProc,
 }, async () => {
   const shell = project.start("sh -c 'npx holdfast up --any-port --json > cluster.json & sleep 1'");
@@ -128,7 +128,7 @@ test("without --exit-with-parent, a cluster in the background outlives its shell
   assert.match(again.stderr, /^holdfast: You have no running cluster on this machine\./);
 });
 
-test("SIGTERM to npx also ends a console that it runs", { skip: skipWithoutProc }, async () => {
+test("SIGTERM to npx also stops a console that npx started", { skip: skipWithoutProc }, async () => {
   const up = project.start("holdfast up --any-port --json");
   const { bootstrapServers } = JSON.parse(await up.line());
   const program = project.start(`npx holdfast console --port 0 --bootstrap-server ${bootstrapServers}`);

@@ -30,11 +30,11 @@ export const ROUND_TRIP_COMMAND = [
 
 /**
  * Option for `npm install` that revalidates the cache. Packages outside the lock file need it,
- * because an old cache may lack the versions that they depend on.
+ * because a stale cache may lack the versions that they depend on.
  */
 export const REVALIDATE = "--no-prefer-offline";
 
-/** Settings that turn off the registry requests that an installation does not need. */
+/** Settings that turn off registry requests that are not needed for an installation. */
 const NO_EXTRA_REQUESTS = {
   npm_config_prefer_offline: "true",
   npm_config_audit: "false",
@@ -47,7 +47,7 @@ export function run(cwd: string, command: string, ...args: string[]): string {
   return runWithNode(process.execPath, cwd, command, ...args);
 }
 
-/** Like `run`, with the executable `node` first on the PATH. */
+/** Runs a command like `run`, but with the given `node` executable first on the PATH. */
 export function runWithNode(node: string, cwd: string, command: string, ...args: string[]): string {
   const env = { ...withRegistryAccess(), ...NO_EXTRA_REQUESTS, PATH: pathWith(node) };
   return printed({ cwd, env }, command, args);
@@ -64,7 +64,7 @@ function printed(options: { cwd: string; env?: NodeJS.ProcessEnv }, command: str
 }
 
 /**
- * Returns the npm settings with which this machine reaches its registry. All other settings are
+ * Returns the npm settings that this machine needs to reach its registry. All other settings are
  * those of a new user.
  */
 function registrySettings(): NodeJS.ProcessEnv {
@@ -79,8 +79,8 @@ function registrySettings(): NodeJS.ProcessEnv {
 }
 
 /**
- * Working folder of a new user, which contains clones and empty projects. Its path has spaces and
- * non-Latin characters.
+ * A new user's working folder, which contains clones and empty projects. Its path contains spaces
+ * and non-Latin characters.
  */
 export class Workplace {
   readonly folder: string;
@@ -105,7 +105,7 @@ export class Workplace {
     rmSync(this.top, { recursive: true, force: true });
   }
 
-  /** Clones the committed files, without any build. */
+  /** Clones the committed files, without any build output. */
   clone(name: string): string {
     const at = join(this.folder, name);
     // With hard links, a change of the clone's owner would also affect the repository's objects.
@@ -138,8 +138,9 @@ export class Workplace {
   }
 
   /**
-   * Returns the path of a Node version; "" means the version that runs this test. Other versions
-   * are installed once from npm's package `node`, which requires its install script.
+   * Returns the path to the executable of a Node version; "" means the version that runs this test.
+   * Other versions are installed once from the npm package `node`, whose install script must be
+   * allowed to run.
    */
   node(version: string): string {
     if (version === "") return process.execPath;
@@ -152,8 +153,8 @@ export class Workplace {
   }
 
   /**
-   * Runs a command like a new user, as far as this machine permits: not as root, with a read-only
-   * home directory, and without a network unless `isOnline`.
+   * Runs a command as a new user would, as far as this machine permits: not as root, with a
+   * read-only home directory, and without a network unless `isOnline` is true.
    */
   asNewcomer(node: string, cwd: string, command: readonly string[], isOnline = false): string {
     const env = {

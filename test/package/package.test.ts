@@ -42,8 +42,8 @@ test("publint and Are The Types Wrong report no problems", () => {
 });
 
 /**
- * Program that runs both tools. It ignores problems with `node10` resolution, because that does not
- * support `exports`, which all supported Node versions use.
+ * A program that runs both tools. It ignores problems with `node10` resolution, because that mode
+ * does not support `exports`, whereas all supported Node versions do.
  */
 const CHECK = `
 import { readFileSync } from "node:fs";
@@ -57,7 +57,7 @@ const { problems } = await checkPackage(createPackageFromTarballData(tarball));
 for (const problem of problems) if (problem.resolutionKind !== "node10") console.log(JSON.stringify(problem));
 `;
 
-test("the package's types are found and valid, for both import and require", () => {
+test("the package's types resolve and are valid for both `import` and `require`", () => {
   const use = `
     export const names = [Holdfast, vitest.namespace, jest.useHoldfast, Apis, runSeed];
     export async function start(options: ClusterOptions): Promise<string> {
@@ -90,7 +90,7 @@ for (const [manager, program] of [
   ["pnpm", "bin/pnpm.cjs"],
   ["yarn", "bin/yarn.js"],
 ] as const) {
-  test(`${manager} installs the archive, which then runs a cluster`, () => {
+  test(`the archive can be installed with ${manager} and runs a cluster`, () => {
     const script = join(tools, "node_modules", manager, program);
     const at = place.project(`by ${manager}`);
     run(at, process.execPath, script, "add", `file:${archive}`);
@@ -99,7 +99,7 @@ for (const [manager, program] of [
   });
 }
 
-test("a package without its build reports what is missing and how to get it", () => {
+test("a package without build output reports what is missing and how to get it", () => {
   const unbuiltArchive = place.pack(place.clone("holdfast"), "bare", "--ignore-scripts");
   const at = place.project("without build", unbuiltArchive);
   const { status, stderr } = spawnSync("npx", ["holdfast", "up"], { cwd: at, encoding: "utf8" });
@@ -121,8 +121,8 @@ test("clients can use snappy and lz4 even if the broker lacks its optional nativ
 });
 
 /**
- * A client with native codecs. The broker decompresses each batch to validate it, and `consume`
- * decompresses it to print it.
+ * A client with native codecs. Each batch is decompressed by the broker for validation and by
+ * `consume` for printing.
  */
 const CODECS = `
 import { createRequire } from "node:module";

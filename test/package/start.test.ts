@@ -8,7 +8,8 @@ import { after, afterEach, before, test } from "node:test";
 import { until } from "../support/cluster.js";
 import { type Program, Project } from "../support/project.js";
 
-// Tests repeated starts and unusual machines. The packed package is installed in an empty project.
+// Tests repeated starts and unusual environments. The package archive is installed in an empty
+// project.
 
 let project: Project;
 
@@ -44,7 +45,7 @@ function runAgainst(program: Program, command: string): Promise<Program> {
   return project.run(command, { XDG_RUNTIME_DIR: join(program.scratch, "r") });
 }
 
-test("up rejects or warns about options that conflict with an existing data directory", async () => {
+test("`up` rejects or warns about options that conflict with an existing data directory", async () => {
   const first = await up("-n 1 --any-port --no-console --data-dir data --topic orders:3");
   await stop(first.program);
   for (const count of [2, 3]) {
@@ -96,7 +97,7 @@ test("--ports-file never describes a cluster from an earlier run", async () => {
   assert.deepEqual(JSON.parse(readFileSync(path, "utf8")), JSON.parse(await again.line()));
 });
 
-test("an unusable XDG_RUNTIME_DIR is reported, and other commands still find the cluster", async () => {
+test("an unusable XDG_RUNTIME_DIR is reported but does not stop other commands from finding the cluster", async () => {
   const file = join(project.folder, "a file");
   writeFileSync(file, "");
   const unusable = ["/proc/nowhere", file, "relative"];
@@ -111,7 +112,7 @@ test("an unusable XDG_RUNTIME_DIR is reported, and other commands still find the
   }
 });
 
-test("commands control a cluster whose XDG_RUNTIME_DIR is too long for a socket", async () => {
+test("commands can control a cluster even if XDG_RUNTIME_DIR is too long for a socket path", async () => {
   const environment = { XDG_RUNTIME_DIR: join(project.folder, "long".repeat(30)) };
   const { program } = await up("-n 1 --any-port --no-console", environment);
   assert.equal(program.stderr, "");
@@ -123,7 +124,7 @@ test("commands control a cluster whose XDG_RUNTIME_DIR is too long for a socket"
 const hasIpv6 = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === "::1"));
 const noIpv6 = hasIpv6 ? false : "this machine has no address ::1";
 
-test("clients reach the cluster on 127.0.0.1 and ::1, and get the same advertised address", {
+test("clients get the same advertised address whether they connect to 127.0.0.1 or ::1", {
   skip: noIpv6,
 }, async () => {
   const { program, ready } = await up("--any-port --no-console --topic orders:3");
@@ -156,7 +157,7 @@ test("a port that another program uses only on ::1 counts as taken", { skip: noI
   }
 });
 
-test("a fault is accepted right after a restart, and status reports a killed broker immediately", async () => {
+test("commands see a broker's new state immediately after it is killed or restarted", async () => {
   const { program } = await up("--any-port --no-console");
   const kill = await runAgainst(program, "holdfast fault kill 1");
   assert.match(kill.stdout, /^Broker 1 \(process \d+\) is killed\.\n$/);

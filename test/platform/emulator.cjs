@@ -1,5 +1,5 @@
-// Makes Linux apply rules of Windows or macOS to Holdfast, so that tests on Linux find what would
-// fail there:
+// Emulates Windows or macOS restrictions on Linux, so that tests can find code that would fail on
+// those systems:
 //
 //   EMULATE=win32 NODE_OPTIONS="--require /path/to/test/platform/emulator.cjs" node --test dist/test/embedded/*.test.js
 //
@@ -66,8 +66,8 @@ function emulateProperty(name, value) {
 }
 
 /**
- * Returns whether the function `calls` frames up the stack is in a compiled file. Reads the call
- * sites directly, because source maps make formatting the stack expensive.
+ * Returns whether the function that is `calls` frames up the stack is in a compiled file. Reads the
+ * call sites directly, because source maps make formatting the stack expensive.
  */
 function isCompiledCaller(calls) {
   const { prepareStackTrace, stackTraceLimit } = Error;
@@ -79,8 +79,8 @@ function isCompiledCaller(calls) {
 }
 
 /**
- * Returns whether one of these processes has a file at or below `path` open, or has its working
- * directory there.
+ * Returns whether any process in `pids` has an open file or its working directory at or below
+ * `path`.
  */
 function isOpen(path, pids) {
   const isHere = (used) => used === path || used.startsWith(path + sep);
@@ -191,8 +191,8 @@ function emulateProcesses() {
     const given = (Array.isArray(args) ? options : args) ?? {};
     const { [job]: _, ...env } = given.env ?? process.env;
     if (!given.detached) env[job] = String(process.pid);
-    // Linux shares a busy CPU between sessions, so each broker needs its own session, as it has
-    // without the emulator.
+    // Linux divides a busy CPU among sessions, so each broker needs its own session, just as it
+    // does without the emulator.
     return spawn(file, Array.isArray(args) ? args : [], { ...given, env, detached: true });
   };
   const { ppid: parent } = process;
@@ -235,7 +235,9 @@ function emulateSocketPaths() {
   };
 }
 
-/** Lets a server listen on 127.0.0.1 even if another server listens on the same port of 0.0.0.0. */
+/**
+ * Lets a server listen on 127.0.0.1 even if another server listens on 0.0.0.0 with the same port.
+ */
 function emulatePorts() {
   const { emit } = net.Server.prototype;
   net.Server.prototype.emit = function (event, error, ...rest) {

@@ -14,7 +14,7 @@ import { CommandLine } from "../support/command-line.js";
 import { MAIN, type Running } from "../support/main-process.js";
 
 // Tests typical first steps with the command line on any system, without signals or a shell. On
-// Linux, the tests also run under the emulator of macOS and Windows.
+// Linux, the tests also run under the macOS and Windows emulator.
 
 let shell: CommandLine;
 const started = new Set<Running>();
@@ -54,7 +54,7 @@ async function recordsOf(topic: string): Promise<string[]> {
   return (await shell.out("consume", topic, "--from-beginning")).split("\n").slice(0, -1).sort();
 }
 
-test("records survive a killed and a paused broker, ten deleted topics, a restart and a killed `up`", async () => {
+test("records survive a broker kill, a broker pause, ten topic deletions, a restart and the killing of `up`", async () => {
   const directory = join(shell.scratch, "kept");
   const persistent = ["--data-dir", directory, "--any-port"];
   const first = await up([...persistent, "--topic", "kept:1:3"], { EMULATE_SCANNER: "1" });
@@ -156,6 +156,6 @@ test("`up --exit-with-parent` exits when the program that started it exits", asy
   assert.equal(existsSync(dataDir), false);
 });
 
-test("`exec` runs programs that npm installed", async () => {
+test("`exec` runs programs installed by npm", async () => {
   assert.match(await shell.out("exec", "-n", "1", "--", "npm", "--version"), /^\d+\.\d+\.\d+/);
 });

@@ -91,7 +91,7 @@ test("fully replicated records can be read from another broker after the leader 
   assert.deepEqual(consume(cluster, next, "orders"), ["first", "second", "third"]);
 });
 
-test("without a controller, a follower that is the last running broker serves reads as leader and rejects writes", () => {
+test("without a controller, the last running follower serves reads as if it were the leader but rejects writes", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();
@@ -125,7 +125,7 @@ test("without a controller, a follower that is the last running broker serves re
   assert.equal(produce(cluster, partitionMetadata(cluster, "orders", survivor).leaderId, "orders", "second"), 1);
 });
 
-test("the only surviving broker of three keeps serving reads of the partitions that it leads", () => {
+test("the only surviving broker of three keeps serving reads for the partitions that it leads", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();
@@ -158,7 +158,7 @@ test("controllers and brokers can be separate nodes", () => {
   assert.ok(cluster.until(isFenced, 5000, "the dead broker is fenced") <= 500);
 });
 
-test("a node that shuts down hands over its partitions, and rejoins with its data after a restart", () => {
+test("a node hands over leadership when it shuts down and keeps its data when it restarts", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();
@@ -182,7 +182,7 @@ test("a node that shuts down hands over its partitions, and rejoins with its dat
   assert.deepEqual(consume(cluster, next.leaderId, "orders"), ["first", "second"]);
 });
 
-test("after all nodes are killed at the same time, the acknowledged records still exist and any replica can lead", () => {
+test("after all nodes are killed at once, any replica can take over with all acknowledged records", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();
@@ -198,7 +198,7 @@ test("after all nodes are killed at the same time, the acknowledged records stil
   assert.deepEqual(consume(cluster, partitionMetadata(cluster, "orders", node).leaderId, "orders"), ["first"]);
 });
 
-test("the metadata is written to a snapshot and restored from it after a restart", () => {
+test("metadata is restored from a snapshot after a restart", () => {
   const cluster = new SimulatedCluster({ properties: { "metadata.log.max.record.bytes.between.snapshots": "3000" } });
   cluster.startAll();
   cluster.untilReady();
@@ -211,7 +211,7 @@ test("the metadata is written to a snapshot and restored from it after a restart
   assert.ok(cluster.files(1, "/data/__cluster_metadata-0").some((name) => name.endsWith(".checkpoint")));
 });
 
-test("a changed topic config reaches the logs of the running brokers", () => {
+test("a topic config change is applied to the logs of running brokers", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();
@@ -230,7 +230,7 @@ test("a changed topic config reaches the logs of the running brokers", () => {
   for (const id of cluster.ids) assert.equal(cluster.node(id).logs?.log("orders", 0)?.config.segmentBytes, 1048576);
 });
 
-test("the cluster-wide holdfast.ack.after applies to every node and can be changed at runtime", () => {
+test("a cluster-wide change to holdfast.ack.after applies to every node at runtime", () => {
   const cluster = new SimulatedCluster({ properties: { "holdfast.ack.after": "fsync" } });
   cluster.startAll();
   cluster.untilReady();
@@ -252,7 +252,7 @@ test("the cluster-wide holdfast.ack.after applies to every node and can be chang
   assert.deepEqual(flushes(), [false, false, false]);
 });
 
-test("two runs with the same seed have identical events", () => {
+test("two runs with the same seed produce identical events", () => {
   const hashOfRun = () => {
     const cluster = new SimulatedCluster({ seed: 7 });
     cluster.startAll();

@@ -36,8 +36,8 @@ class Read extends LogRead {
 }
 
 /**
- * A compacted log on a simulated disk. Its process appends to the log, cleans and truncates it, and
- * is killed at random moments.
+ * A compacted log on a simulated disk. Its process appends to, cleans and truncates the log, and is
+ * killed at random moments.
  */
 class CompactedWorld {
   readonly random: SeededRandom;
@@ -190,8 +190,8 @@ class CompactedWorld {
   }
 
   /**
-   * Truncates the log, but only above the highest replicated offset. Records below it may already
-   * have replaced earlier ones.
+   * Truncates the log, but only above the highest replicated offset, because records below that
+   * offset may already have superseded earlier ones.
    */
   truncate(): void {
     const { log, random } = this;
@@ -230,7 +230,10 @@ class CompactedWorld {
     this.replicated = Math.min(this.replicated, this.written.length);
   }
 
-  /** Crashes while the cleaner is replacing segment files, if it does so within 200 ms. */
+  /**
+   * Crashes the process while the cleaner is swapping segment files, provided that a swap starts
+   * within 200 ms.
+   */
   crashInSwap(powerLost: boolean): void {
     this.run(() => this.log.roll());
     for (let i = 0; i < 400; i++) {
@@ -262,8 +265,8 @@ class CompactedWorld {
   }
 
   /**
-   * Asserts that each record is the one written at its offset, and that the last record of each key
-   * remains, unless it is a tombstone.
+   * Asserts that each record is the one written at its offset, and that the last record for each
+   * key remains, unless it is a tombstone.
    */
   verify(): void {
     const { log, written } = this;
@@ -310,7 +313,7 @@ class CompactedWorld {
   }
 }
 
-test("a compacted log keeps each key's last record through crashes, power losses, truncations and stops at any moment", () => {
+test("a compacted log keeps each key's last record despite random crashes, power losses, truncations and stops", () => {
   let cleanings = 0;
   let swapsFinished = 0;
   for (let seed = 1; seed <= 60; seed++) {

@@ -1,7 +1,7 @@
 /**
- * Files of a data directory by path, in base64. A simulated broker wrote them at commit 18a448a, in
- * the release before transactions. The directory contains a topic `orders` with one record, and
- * `__transaction_state` with seven partitions, created as an ordinary topic.
+ * Base64-encoded files of a data directory, by path. A simulated broker wrote them at commit
+ * 18a448a, in the last release without transactions. The directory contains a topic `orders` with
+ * one record, and `__transaction_state` with seven partitions, created as an ordinary topic.
  */
 export const EARLIER_DIRECTORY: Readonly<Record<string, string>> = {
   "/data/.kafka_cleanshutdown": "eyJ2ZXJzaW9uIjowLCJicm9rZXJFcG9jaCI6OH0=",

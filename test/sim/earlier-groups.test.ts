@@ -7,8 +7,8 @@ import type { Input } from "../../src/core/protocol/schema.js";
 import { EARLIER_DIRECTORY } from "./earlier-directory.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 
-// Tests a data directory from a release that only had classic groups and did not finalize a level
-// of group.version.
+// Tests a data directory from a release that had only classic groups and did not finalize
+// group.version.
 
 const GROUP = "billing";
 const TOPIC = "orders";
@@ -59,7 +59,7 @@ class EarlierCluster extends SimulatedCluster {
   }
 }
 
-test("a cluster with data from the release before consumer groups supports them after group.version is raised", () => {
+test("a cluster with data from before consumer groups were supported can use them once group.version is raised", () => {
   const cluster = new EarlierCluster();
   const key = { keyType: 0, coordinatorKeys: [GROUP] };
   cluster.requestWithRetries(Apis.FindCoordinator, 4, key, ({ coordinators }) => coordinators[0].errorCode);

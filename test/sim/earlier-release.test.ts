@@ -9,7 +9,7 @@ import { writeBatch } from "../../src/sim/workload/records.js";
 import { EARLIER_DIRECTORY } from "./earlier-directory.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 
-// Tests data from the release before transactions. That release finalized no level of
+// Tests data from the last release without transactions. That release did not finalize
 // transaction.version, and let clients create __transaction_state as an ordinary topic.
 
 const TOPIC = "orders";
@@ -84,7 +84,7 @@ class OldCluster extends SimulatedCluster {
     this.untilReady();
   }
 
-  /** Number of partitions of the topic __transaction_state. */
+  /** Partition count of __transaction_state. */
   get partitions(): number | undefined {
     return this.node(1).image?.topics.byName.get(TRANSACTION_COORDINATOR.topic)?.partitions.length;
   }
@@ -190,7 +190,7 @@ const CLUSTERS = [
 ];
 
 for (const { what, directory, createdPartitions, partitions } of CLUSTERS) {
-  test(`a cluster of the release before transactions, ${what}, supports transactions before and after its transaction.version is raised`, () => {
+  test(`a cluster from the last release without transactions, ${what}, supports them before and after transaction.version is raised`, () => {
     const cluster = new OldCluster(directory);
     if (createdPartitions !== null) cluster.create(TRANSACTION_COORDINATOR.topic, createdPartitions);
     cluster.restart();

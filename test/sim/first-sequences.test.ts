@@ -50,12 +50,12 @@ function leaderAfter(cluster: SimulatedCluster, fault: (leader: number) => void)
   return leaderOf(cluster, other);
 }
 
-test("batches in flight while their topic is being created keep their order", () => {
+test("batches keep their order if they are in flight while their topic is being created", () => {
   const cluster = startCluster();
   const errors: number[] = [];
   const sent = 400;
-  // The batches are sent so quickly that some arrive before the broker knows the topic, and some
-  // after.
+  // The batches are sent so quickly that some arrive before the broker learns of the topic, and
+  // some after.
   for (let sequence = 0; sequence < sent; sequence++) {
     cluster.call(1, Apis.Produce, 9, produceRequest(sequence), ({ responses }) => {
       errors[sequence] = responses[0].partitionResponses[0].errorCode;
@@ -80,7 +80,7 @@ test("batches in flight while their topic is being created keep their order", ()
   for (let sequence = 0; sequence < 5; sequence++) assert.equal(send(cluster, sequence), ErrorCode.NONE);
 });
 
-test("a producer continues its sequence after its topic was deleted and created again", () => {
+test("a producer continues its sequence after its topic is deleted and recreated", () => {
   const cluster = startCluster();
   createTopic(cluster);
   for (let sequence = 0; sequence < 5; sequence++) assert.equal(send(cluster, sequence), ErrorCode.NONE);
@@ -92,7 +92,7 @@ test("a producer continues its sequence after its topic was deleted and created 
   assert.equal(send(cluster, 6), ErrorCode.NONE);
 });
 
-test("a new leader does not append a batch before an earlier one that was sent to a silent leader", () => {
+test("a new leader does not append a batch ahead of an earlier one that was sent to the silent old leader", () => {
   const cluster = startCluster(3);
   // The first batch is stuck at the silent broker, while the second batch reaches the new leader.
   const next = leaderAfter(cluster, (leader) => cluster.pause(leader));
@@ -101,7 +101,7 @@ test("a new leader does not append a batch before an earlier one that was sent t
   assert.equal(send(cluster, 1, next), ErrorCode.NONE);
 });
 
-test("a leader that does not know a producer rejects only the first attempt of its batch", () => {
+test("a leader rejects only the first attempt to write a batch from an unknown producer", () => {
   const cluster = startCluster(3);
   const next = leaderAfter(cluster, (leader) => cluster.kill(leader));
   assert.equal(send(cluster, 500, next), ErrorCode.NOT_LEADER_OR_FOLLOWER);

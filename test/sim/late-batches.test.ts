@@ -78,7 +78,7 @@ class Transfers {
   }
 }
 
-test("batches keep their order if their coordinator is unreachable, and none is appended after its transaction has ended", () => {
+test("batches that wait for an unreachable coordinator are appended in order and never after their transaction ends", () => {
   const cluster = startCluster({}, 1);
   const transfers = new Transfers(cluster);
   const { leader, coordinator } = transfers;

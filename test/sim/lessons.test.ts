@@ -89,7 +89,7 @@ test("each step of the proof lesson reports what is missing until the cluster's 
   await execute("/api/fault", { verb: "restart", broker: leader });
 });
 
-test("steps are completed by events from the learner's own code, but not by earlier events", async () => {
+test("steps are completed by events that the learner's own code causes, but not by earlier events", async () => {
   const [first, silent, many, all] = CODE_STEPS;
   let from = events.length;
   const says = (step: typeof first) => step.check(account(from));

@@ -5,8 +5,8 @@ import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSe
 import { replaceMethod } from "../../src/sim/planted/plant.js";
 
 /**
- * Number of seeds that should be enough to find each bug. Bugs that need more seeds are tested only
- * if a seed that finds them is known. `npm run sim -- --planted NAME` tests the remaining bugs.
+ * Number of seeds that should be enough to find each bug. A bug that needs more seeds is tested
+ * only if a seed is known to find it. `npm run sim -- --planted NAME` tests the remaining bugs.
  */
 const SEEDS = 20;
 
@@ -15,8 +15,8 @@ for (const bug of PLANTED_BUGS.filter(({ within, seed }) => within <= SEEDS || s
     const parts = productionParts();
     const remove = bug.plant();
     try {
-      // Trying more seeds than usually needed keeps the test from failing when the random draws
-      // change.
+      // Try more seeds than are usually needed, so that the test does not fail when the random
+      // draws change.
       const seeds = Array.from({ length: 3 * SEEDS }, (_, i) => i + 1);
       for (const seed of bug.seed === undefined ? seeds : [bug.seed, ...seeds]) {
         const { violation } = runScenario(scenarioFor(bug, seed), parts, { verbose: false });
@@ -31,7 +31,7 @@ for (const bug of PLANTED_BUGS.filter(({ within, seed }) => within <= SEEDS || s
   });
 }
 
-test("an exception in a request handler is reported as a violation, although the broker only closes the connection", () => {
+test("an exception in a request handler is reported as a violation, even though the broker itself would only close the connection", () => {
   const remove = replaceMethod(Partition, "onFollowerFetch", () => {
     return function onFollowerFetch(): never {
       throw new TypeError("a planted error");

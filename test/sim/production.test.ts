@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { meetsMinimum, productionParts, runSeed } from "../../src/sim/index.js";
 
-test("the production core keeps every invariant, and repeats each seed exactly", () => {
+test("the production core upholds every invariant and runs deterministically", () => {
   const parts = productionParts();
   let counted = 0;
   for (let seed = 1; seed <= 7; seed++) {

@@ -18,7 +18,7 @@ export class Chaos {
     this.isOver = false;
   }
 
-  /** Runs the faults, heals them, and checks that all nodes agree and make progress. */
+  /** Injects the faults, heals them, and checks that all nodes agree and make progress. */
   run(): void {
     const { world } = this;
     this.proposeRepeatedly();

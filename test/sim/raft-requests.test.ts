@@ -149,7 +149,7 @@ test("a snapshot is served in chunks until it is complete", () => {
   assert.equal(send(-1, 1000)?.errorCode, ErrorCode.POSITION_OUT_OF_RANGE);
 });
 
-test("a fetch of the metadata log returns an error, the diverging epoch, the snapshot id or records, and names the leader", () => {
+test("a metadata fetch response names the leader and contains an error, a diverging epoch, a snapshot id or records", () => {
   const { world, leader, follower, epoch } = startQuorum();
   world.propose(20);
   world.run(200);

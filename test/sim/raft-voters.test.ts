@@ -35,7 +35,7 @@ function removeVoter(world: RaftWorld, voter: RaftSimNode) {
   return world.send(leaderOf(world), Apis.RemoveRaftVoter, 0, body);
 }
 
-test("a dynamic quorum still commits records after a voter was added, another was removed, and the leader was removed", () => {
+test("a dynamic quorum keeps committing records after adding a voter, removing another and removing its leader", () => {
   const world = startWorld(1, 4, 3);
   const leader = leaderOf(world);
   assert.deepEqual(leader.raft?.voterIds(), [1, 2, 3]);
@@ -67,7 +67,7 @@ test("a dynamic quorum still commits records after a voter was added, another wa
   assert.equal(leaderOf(world).raft?.highWatermark, leaderOf(world).raft?.logEndOffset);
 });
 
-test("a leader that was the only voter for a long time keeps leading when another controller joins", () => {
+test("a leader that has long been the only voter keeps leading when another controller joins", () => {
   const world = startWorld(8, 2, 1);
   const leader = leaderOf(world);
   world.run(60_000);
@@ -79,7 +79,7 @@ test("a leader that was the only voter for a long time keeps leading when anothe
   assert.deepEqual(leader.events, []);
 });
 
-test("the set of voters survives a restart, whether it is read from the log or from a snapshot", () => {
+test("the voter set survives a restart, whether it is read from the log or from a snapshot", () => {
   const world = startWorld(2, 4, 3);
   const joiner = world.nodes[3];
   world.run(1000);
@@ -102,7 +102,7 @@ test("the set of voters survives a restart, whether it is read from the log or f
   for (const node of world.nodes) assert.deepEqual(node.raft?.voterIds(), [1, 2, 3, 4]);
 });
 
-test("with auto join, a controller becomes a voter automatically, even after it lost its directory", () => {
+test("with auto-join, a controller becomes a voter automatically, even after losing its directory", () => {
   const properties = { "controller.quorum.auto.join.enable": "true" };
   const world = new RaftWorld(6, { voters: 4, initialVoters: 3, properties });
   for (const node of world.nodes) world.start(node);
@@ -117,8 +117,8 @@ test("with auto join, a controller becomes a voter automatically, even after it 
 });
 
 /**
- * Raises kraft.version as the controller does. Returns the reason if the upgrade is rejected,
- * otherwise null.
+ * Raises kraft.version as the controller does. Returns why the upgrade was rejected, or null if it
+ * was accepted.
  */
 function upgrade(leader: RaftSimNode, validateOnly = false): string | null {
   const { raft, process, world } = leader;
@@ -130,7 +130,7 @@ function upgrade(leader: RaftSimNode, validateOnly = false): string | null {
   return reason;
 }
 
-test("a running static quorum becomes dynamic: its voters are recorded, can be changed, and survive a restart", () => {
+test("a running static quorum can be upgraded to a dynamic one whose voter changes survive a restart", () => {
   const world = new RaftWorld(7, { voters: 3 });
   for (const node of world.nodes) world.start(node);
   world.runUntil(() => world.leader() !== null, 5000);
@@ -199,7 +199,7 @@ test("no committed record is lost while a quorum becomes dynamic and changes its
   assert.ok(changes >= 10, `${changes} changes`);
 });
 
-test("voter changes that Kafka rejects are rejected with the same error codes", () => {
+test("invalid voter changes are rejected with Kafka's error codes", () => {
   const staticWorld = new RaftWorld(3, { voters: 3 });
   for (const node of staticWorld.nodes) staticWorld.start(node);
   staticWorld.runUntil(() => staticWorld.leader() !== null, 5000);

@@ -35,8 +35,8 @@ export interface RaftWorldOptions {
   readonly properties?: Readonly<Record<string, string>>;
   readonly verbose?: boolean;
   /**
-   * Number of controllers that are the initial voters of a dynamic quorum (kraft.version 1). If
-   * absent, the quorum is static.
+   * Number of initial voters in a dynamic quorum (kraft.version 1). If absent, the quorum is
+   * static.
    */
   readonly initialVoters?: number;
 }
@@ -59,7 +59,7 @@ export class RaftSimNode implements RaftListener {
   delivered: Delivered;
   /** Offset after the last delivered record. */
   next: number;
-  /** Epoch that the node leads; −1 if it is not the leader. */
+  /** Epoch in which the node is the leader; −1 if it is not the leader. */
   leading: number;
   failure: string | null;
   events: string[];
@@ -134,8 +134,8 @@ export class RaftSimNode implements RaftListener {
 }
 
 /**
- * Controllers and observers in a simulation without brokers. The metadata records are configs whose
- * names are numbers.
+ * A simulation of controllers and observers, without brokers. The metadata records are configs
+ * whose names are numbers.
  */
 export class RaftWorld implements SimulationObserver {
   readonly simulation: Simulation;
@@ -342,8 +342,8 @@ export class RaftWorld implements SimulationObserver {
   }
 
   /**
-   * Sends a request to a node, as another process would. The returned object receives the response
-   * later.
+   * Sends a request to a node, as another process would. Returns an object in which the response is
+   * stored when it arrives.
    */
   send<A extends Api>(
     node: RaftSimNode,
@@ -418,8 +418,8 @@ export class RaftWorld implements SimulationObserver {
   }
 
   /**
-   * Asserts that each end offset that a leader counts towards a majority is really on the replica's
-   * disk.
+   * Asserts that a replica really has the records on disk whenever a leader counts its end offset
+   * towards a majority.
    */
   private checkCountedOffsets(raft: RaftNode): void {
     const { state } = raft.quorum;
@@ -440,8 +440,8 @@ export class RaftWorld implements SimulationObserver {
   }
 
   /**
-   * Records a vote, and asserts that the voter grants only one per epoch. The server calls this for
-   * each vote that it grants.
+   * Records a vote, and asserts that the voter grants only one per epoch. The server calls this
+   * method for each vote that the node grants.
    */
   onVoteGranted(voterId: number, epoch: number, candidateId: number): void {
     const key = `${voterId}/${epoch}`;
@@ -495,7 +495,7 @@ class RaftServer implements ListenHandler {
   }
 }
 
-/** Sends responses in the order of the requests, as a broker does. */
+/** A server-side connection that sends responses in request order, as a broker does. */
 class ServedConnection implements ConnectionHandler {
   private readonly connection: Connection;
   private readonly node: RaftSimNode;

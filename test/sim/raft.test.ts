@@ -19,7 +19,7 @@ test("three controllers that start together elect a leader within 150 ms, or 600
   }
 });
 
-test("under crashes, power losses, network partitions and stalls, no committed record is lost and each epoch has one leader", () => {
+test("no committed record is lost and no epoch has two leaders despite crashes, power losses, network partitions and stalls", () => {
   const counts = new Map<string, number>();
   for (let seed = 1; seed <= 60; seed++) {
     const properties = { "metadata.max.retention.bytes": String(seed % 2 === 0 ? 60_000 : 100_000_000) };

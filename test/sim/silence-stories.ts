@@ -9,8 +9,8 @@ import { SteadyLoad } from "../support/steady-load.js";
 import { SimulatedCluster, type SimulatedClusterOptions } from "./simulated-cluster.js";
 
 /**
- * Maximum time from a fault to the next acknowledged record in each partition, in ms, for a client
- * that retries.
+ * Maximum time, in ms, from a fault until a retrying client gets a record acknowledged in each
+ * partition.
  */
 export const BOUND_MS = 2500;
 const PARTITIONS = 6;
@@ -34,7 +34,10 @@ function bothWays(one: End, others: readonly End[]): [from: End, to: End][] {
   ]);
 }
 
-/** Links that each fault of broker `f` interrupts. A paused broker keeps its links. */
+/**
+ * For each fault, the links that it interrupts when it affects broker `f`. A paused broker keeps
+ * its links.
+ */
 export const FAULTS: Readonly<Record<string, (f: number, peers: readonly number[]) => [from: End, to: End][]>> = {
   "is paused": () => [],
   "is isolated from its peers": (f, peers) => bothWays(f, peers),
@@ -56,8 +59,8 @@ export interface SilenceOptions extends SimulatedClusterOptions {
 }
 
 /**
- * Asserts that records are acknowledged in all partitions again within the time limit after a
- * broker becomes silent.
+ * Asserts that, after a broker goes silent, all partitions acknowledge records again within the
+ * time limit.
  */
 export function recordsResume(fault: string, options: SilenceOptions = {}): void {
   const cluster = startCluster(options);
@@ -155,7 +158,7 @@ export function completesWhenFollowerDies(): void {
 
 /**
  * Asserts that a pending produce completes when a follower that was about to join the ISR is
- * fenced. Before that, the controller has rejected the follower's entry into the ISR.
+ * fenced. By then, the controller has rejected the request to add the follower to the ISR.
  */
 export function completesWhenFollowerIsFenced(): void {
   const replicas = new TestReplicas();
@@ -172,8 +175,8 @@ export function completesWhenFollowerIsFenced(): void {
 }
 
 /**
- * Asserts that all replicas are in sync within 2 s after a network partition, even though the old
- * connections retransmit at growing intervals.
+ * Asserts that all replicas are in sync within 2 s after a network partition heals, even though the
+ * old connections retransmit at growing intervals.
  */
 export function rejoinsQuickly(): void {
   for (const [seed, cutMs] of [
@@ -226,9 +229,7 @@ function partitionStates(cluster: SimulatedCluster): string {
   return (topic?.partitions ?? []).map(({ leaderEpoch, isr }) => `${leaderEpoch}:${isr.length}`).join(" ");
 }
 
-/**
- * Asserts that no broker is fenced if all nodes stall together and then resume one after the other.
- */
+/** Asserts that no broker is fenced if all nodes stall together and then resume one at a time. */
 export function toleratesCommonStall(): void {
   const cluster = startCluster();
   cluster.run(1000);
@@ -284,7 +285,7 @@ export function keepsDeafBrokerFenced(): void {
   }
 }
 
-/** Asserts that a short stall of a broker or of the controller fences no broker. */
+/** Asserts that no broker is fenced when a broker or the controller stalls briefly. */
 export function toleratesSingleStalls(): void {
   const cluster = startCluster();
   cluster.run(1000);
@@ -328,8 +329,8 @@ export function redirectsProducers(): void {
 }
 
 /**
- * Asserts that a coordinator that was replaced while isolated does not fence a producer that
- * continues with its successor.
+ * Asserts that a coordinator that was replaced while isolated does not fence a producer that has
+ * moved on to the new coordinator.
  */
 export function doesNotFenceProducers(): void {
   const cluster = startCluster();
@@ -370,8 +371,8 @@ export function doesNotFenceProducers(): void {
 }
 
 /**
- * Asserts that a broker that is isolated together with a controller does not believe that it still
- * leads.
+ * Asserts that a broker that is isolated together with a controller stops considering itself the
+ * leader.
  */
 export function distrustsIsolatedController(): void {
   const cluster = startCluster({ nodes: 6, controllers: 3 });

@@ -33,7 +33,7 @@ for (const fault of Object.keys(FAULTS)) {
   });
 }
 
-test("records flow again within 2 s when a broker is paused or isolated from everything", () => {
+test("records flow again within 2 s when a broker is paused or completely isolated", () => {
   for (const fault of ["is paused", "is isolated from everything"]) {
     for (const isController of [false, true]) {
       for (let seed = 1; seed <= 8; seed++) recordsResume(fault, { isController, seed, boundMs: 2000 });
@@ -69,11 +69,11 @@ test("a leader that was replaced while isolated does not reject producers' seque
 
 test("a coordinator that was replaced while isolated does not fence producers", doesNotFenceProducers);
 
-test("a broker that can send but not receive data stays fenced", keepsDeafBrokerFenced);
+test("a broker that can send data but not receive it stays fenced", keepsDeafBrokerFenced);
 
-test("a broker does not trust a controller that is isolated together with it", distrustsIsolatedController);
+test("a broker does not trust a controller that is isolated along with it", distrustsIsolatedController);
 
-test("a paused broker or controller is replaced just as fast if controllers are separate nodes", () => {
+test("a paused broker or controller is replaced just as quickly when the controllers are separate nodes", () => {
   const apart = { nodes: 6, controllers: 3 };
   recordsResume("is paused", apart);
   const cluster = startCluster(apart);
@@ -87,9 +87,9 @@ test("a paused broker or controller is replaced just as fast if controllers are 
   cluster.until(isFenced, BOUND_MS, "the broker is fenced by the next controller");
 });
 
-test("no broker is fenced if all nodes stall together and resume one after the other", toleratesCommonStall);
+test("no broker is fenced if all nodes stall together and resume one at a time", toleratesCommonStall);
 
-test("a short stall of a broker or of the controller fences no broker", toleratesSingleStalls);
+test("no broker is fenced when a broker or the controller stalls briefly", toleratesSingleStalls);
 
 test("a silent broker is fenced at the configured broker.session.timeout.ms, and not earlier", () => {
   const cluster = startCluster({ properties: { "broker.session.timeout.ms": "9000" } });

@@ -25,8 +25,8 @@ export interface SimulatedClusterOptions {
   readonly seed?: number;
   readonly nodes?: number;
   /**
-   * Number of nodes that are only controllers. They have the lowest ids, and all other nodes are
-   * only brokers. If absent, every node is both.
+   * Number of controller-only nodes. They have the lowest ids, and all other nodes are broker-only.
+   * If absent, every node has both roles.
    */
   readonly controllers?: number;
   readonly properties?: Readonly<Record<string, string>>;
@@ -107,7 +107,7 @@ export class SimulatedCluster {
     return { ports: this.portsOfClient("another client"), brokers: new Map(brokers) };
   }
 
-  /** Returns the running node with this id (from 1). */
+  /** Returns the running node with this id. Ids start at 1. */
   node(id: number): HoldfastNode {
     const { node } = this.hosts[id - 1];
     if (node === null) throw new Error(`node ${id} is not running`);
@@ -130,7 +130,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Gives a node an existing data directory. `files` contains the files in base64, by path. */
+  /** Gives a node an existing data directory. `files` maps paths to base64-encoded contents. */
   restore(id: number, files: Readonly<Record<string, string>>): void {
     this.prepare(id, ({ disk }) => {
       for (const [path, content] of Object.entries(files)) {
@@ -188,7 +188,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Kills a node's process. With `powerLost`, the disk also loses all data that was not synced. */
+  /** Kills a node's process. If `powerLost` is true, the disk also loses all unsynced data. */
   kill(id: number, powerLost = false): void {
     const host = this.hosts[id - 1];
     if (host.process !== null) this.simulation.killProcess(host.process, powerLost);
@@ -211,7 +211,7 @@ export class SimulatedCluster {
 
   /**
    * Blocks all traffic from one node to another until the returned function is called. `"clients"`
-   * is the machine of the clients.
+   * refers to the clients' machine.
    */
   cut(from: number | "clients", to: number | "clients"): () => void {
     const [a, b] = [from, to].map((end) => (end === "clients" ? this.client : this.hosts[end - 1].machine));
@@ -219,7 +219,7 @@ export class SimulatedCluster {
     return () => this.network.restore(a, b);
   }
 
-  /** Breaks all connections between two nodes, which loses data in transit. */
+  /** Resets all connections between two nodes. Data in transit is lost. */
   reset(one: number, other: number): void {
     this.network.reset(this.hosts[one - 1].machine, this.hosts[other - 1].machine, 1);
   }
@@ -263,8 +263,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Runs the simulation until the condition is true. Returns the simulated time that this took, in
-   * ms. Throws at the time limit, with the last lines of all logs.
+   * Runs the simulation until the condition is true. Returns the elapsed simulated time, in ms. On
+   * timeout, throws an error that includes the last lines of all logs.
    */
   until(condition: () => boolean, limitMs: number, what: string): number {
     const start = this.nowMs;
@@ -284,7 +284,7 @@ export class SimulatedCluster {
     return this.until(() => this.running().every((id) => this.node(id).status.ready), limitMs, "all nodes are ready");
   }
 
-  /** Returns the names in a directory of the node's disk. */
+  /** Lists the entries of a directory on the node's disk. */
   files(id: number, directory: string): string[] {
     const found = this.hosts[id - 1].disk.find(directory);
     return found?.isDirectory === true ? [...found.live.keys()] : [];
@@ -318,8 +318,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Sends a request to a broker without waiting. Requests of the same `clientId` share a
-   * connection.
+   * Sends a request to a broker without waiting for the response. Requests with the same `clientId`
+   * share a connection.
    */
   call<A extends Api>(
     id: number,

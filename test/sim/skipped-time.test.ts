@@ -14,7 +14,7 @@ import { SimulatedCluster } from "./simulated-cluster.js";
 const DAY_MINUTES = 24 * 60;
 
 for (const seed of [2, 3]) {
-  test(`seed ${seed}: all invariants hold if the brokers skip two days and then eight, between other faults`, () => {
+  test(`seed ${seed}: all invariants hold when time skips of two and eight days are mixed with other faults`, () => {
     const scenario = scenarioFromSeed(seed);
     const stepMs = Math.floor((scenario.chaosToMs - scenario.chaosFromMs) / 3);
     const skips = [2, 8].map((days, index): Fault => {
@@ -29,7 +29,7 @@ for (const seed of [2, 3]) {
   });
 }
 
-test("skipping eight days removes tombstones from all replicas, and a power loss does not bring them back", () => {
+test("tombstones removed from all replicas by an eight-day time skip do not reappear after a power loss", () => {
   const cluster = new SimulatedCluster();
   cluster.startAll();
   cluster.untilReady();

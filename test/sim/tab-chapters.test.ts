@@ -11,7 +11,7 @@ const SEEDS = [2, 3, 4, 18];
 
 // All chapters use the same cluster, as on a page that stays open.
 for (const seed of SEEDS) {
-  test(`each chapter can be played to its end with every move (seed ${seed})`, async () => {
+  test(`each chapter can be played to the end, whichever moves are chosen (seed ${seed})`, async () => {
     const player = new ChapterPlayer(seed);
     for (const chapter of EVERY_CHAPTER) {
       for (const moves of moveSequencesOf(chapter)) {

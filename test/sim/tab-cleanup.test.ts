@@ -34,7 +34,7 @@ test("a lesson's topic is deleted even if the lesson has killed every broker", a
   assert.equal(await exists("lesson-all"), false);
 });
 
-test("ending a lesson deletes the topics that the learner created in it, but keeps older topics", async () => {
+test("ending a lesson deletes the topics that the learner created during it, but keeps older topics", async () => {
   await post("story/topic", { topic: "mine", replicas: 3 });
   await post("lesson/begin", { lesson: "code", topics: ["mine", "proof"] });
   await post("story/topic", { topic: "proof", replicas: 3 });
@@ -76,7 +76,7 @@ test("ending a lesson heals the lesson's faults, but not the user's faults", asy
   assert.deepEqual({ cuts, msPerWrite }, { cuts: [], msPerWrite: 250 });
 });
 
-test("a lesson that has ended cannot inject faults, and invalid requests are rejected with the reason", async () => {
+test("a request that is invalid or belongs to a finished lesson is rejected with a reason", async () => {
   for (const [path, body, reason] of [
     ["fault", { lesson: "faults", verb: "kill", broker: 1 }, /This lesson has ended/],
     ["lesson/begin", { lesson: "x", topics: ["orders"] }, /Only topics of lessons can be deleted here, not orders/],
@@ -87,7 +87,7 @@ test("a lesson that has ended cannot inject faults, and invalid requests are rej
   assert.equal(cluster.broker(1).state, "running");
 });
 
-test("a request that names topics instead of a lesson starts all brokers and deletes these topics", async () => {
+test("a cleanup request that names topics instead of a lesson starts all brokers and deletes those topics", async () => {
   await post("fault", { verb: "heal", broker: 1 });
   await post("lesson/end", { topics: ["mine"] });
   assert.deepEqual(states(), ["running", "running", "running"]);

@@ -19,7 +19,7 @@ const STEP_US = 500_000;
 const PHASE_MAX_US = 60_000_000;
 const SEED = 1;
 
-test("after a consumer dies, only the classic group takes partitions from the survivors", async () => {
+test("after a consumer dies, only the classic group revokes partitions from the survivors", async () => {
   const world = new TabWorld(SEED, [], () => new Promise((resolve) => setImmediate(resolve)));
   await world.runTo(SERVING_US);
   const events: ConsoleEvent[] = [];

@@ -71,7 +71,7 @@ test("queries do not change a run that is paused, resumed and rewound", async ()
   assert.deepEqual(await page.next("hash"), later);
 });
 
-test("a script that cannot be played is rejected with an error that names the reason", async () => {
+test("a script that cannot be played is rejected with an error that gives the reason", async () => {
   const page = new Page();
   const path = "/api/run";
   const rejected: readonly (readonly [Script, number, RegExp])[] = [

@@ -32,7 +32,10 @@ class DiskHistory {
     this.topic = topic;
   }
 
-  /** Reads the disks. Call this at each event, because a move may write and truncate a record. */
+  /**
+   * Reads the disks. Call this on every event, because a single move may write a record and then
+   * truncate it.
+   */
   look(): void {
     for (const [id, seen] of this.seen) for (const record of this.on(id)) seen.set(textOf(record), record);
   }
@@ -63,7 +66,7 @@ class DiskHistory {
   }
 }
 
-/** The data that the checks of one scene compare. */
+/** The data that is compared when a scene is checked. */
 interface Scene {
   readonly run: ChapterRun;
   readonly story: Story;
@@ -149,7 +152,7 @@ function checkAnswers(scene: Scene): void {
 
 /**
  * Returns the number of acknowledged messages that no consumer will ever get: no disk has them, or
- * the leader has reused their offset or was elected without them. A message that the learner has
+ * the leader has reused their offsets or was elected without them. A message that the learner has
  * copied to another topic is safe.
  */
 function countLostMessages({ run, disks, view, isDeleted, isCompacted }: Scene): number {
@@ -201,7 +204,7 @@ function checkHeading(scene: Scene): void {
 }
 
 for (const chapter of EVERY_CHAPTER) {
-  test(`each scene of “${chapter.title}” agrees with the brokers' logs`, async () => {
+  test(`each scene of “${chapter.title}” is consistent with the brokers' logs`, async () => {
     const topic = topicOf(chapter.id);
     for (const moves of moveSequencesOf(chapter)) {
       const disks = new DiskHistory(topic);

@@ -10,12 +10,12 @@ import type { FromWorker } from "../../src/learn/tab/protocol.js";
 import { root } from "../house/source.js";
 
 /**
- * Maximum compressed size of the worker, in bytes. The worker is the largest part of a first visit,
- * which test/browser/site.test.ts limits to 550 kB.
+ * Maximum compressed size of the worker, in bytes. The worker is the largest download of a first
+ * visit, and test/browser/site.test.ts limits the total to 550 kB.
  */
 const MAX_COMPRESSED_BYTES = 330_000;
 
-/** Script that provides the globals of a browser's worker, which Node does not have. */
+/** A script that defines the browser worker globals that Node lacks. */
 const BROWSER_GLOBALS_SCRIPT = `
   const { parentPort, workerData } = require("node:worker_threads");
   globalThis.postMessage = (message) => parentPort.postMessage(message);
@@ -23,7 +23,7 @@ const BROWSER_GLOBALS_SCRIPT = `
   void import(workerData);
 `;
 
-test("the page's worker is one small file that starts a cluster without Node's modules", async () => {
+test("the page's worker is a single small file that starts a cluster without Node modules", async () => {
   const folder = await mkdtemp(join(tmpdir(), "holdfast-tab-"));
   try {
     const build = (await import(pathToFileURL(join(root, "scripts", "tab-worker.mjs")).href)) as {

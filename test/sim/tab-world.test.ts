@@ -23,7 +23,7 @@ async function execute<Body>(world: TabWorld, command: Command): Promise<Body> {
   return body as Body;
 }
 
-test("a message survives the loss of its leader, and replaying the script without pauses repeats the run exactly", async () => {
+test("replaying a leader failure script without pauses reproduces the run exactly", async () => {
   const world = new TabWorld(3, [], turn);
   await world.runTo(1_000_000);
   await execute(world, { path: "/api/story/topic", body: { topic: PARTITION.topic, replicas: 3 } });

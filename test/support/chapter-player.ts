@@ -37,7 +37,9 @@ export function moveSequencesOf({ id, steps }: Chapter): (readonly Move[])[] {
   return ways;
 }
 
-/** Plays chapters as the page does: it reads the cluster's events and applies them to the story. */
+/**
+ * Plays chapters as the page does, by reading the cluster's events and applying them to the story.
+ */
 export class ChapterPlayer implements ChapterHost {
   private readonly world: TabWorld;
   private readonly commands: (Command & { onAnswer(answer: RouteResponse): void })[] = [];
@@ -108,8 +110,8 @@ export class ChapterPlayer implements ChapterHost {
   }
 
   /**
-   * Advances time by as long as a learner needs to read a scene. Returns the partition as the
-   * brokers then report it.
+   * Advances time by as long as a learner needs to read a scene. Returns the partition state that
+   * the brokers report afterwards.
    */
   async settle(chapter: Chapter): Promise<StoryBase> {
     await this.world.runTo(this.world.us + READING_US);
@@ -135,7 +137,7 @@ export class ChapterPlayer implements ChapterHost {
 
   /**
    * Returns a link that replays everything done so far. A new simulation computes the hash, because
-   * the queries of this player have changed its own run. The link opens `chapter`, or the first
+   * this player's queries have altered the current run. The link opens `chapter`, or the first
    * story if `chapter` is null.
    */
   async linkTo(chapter: Chapter | null): Promise<{ readonly text: string; readonly hash: string }> {
@@ -166,8 +168,8 @@ export class ChapterPlayer implements ChapterHost {
   }
 
   /**
-   * Advances simulated time until the condition is true, executing commands in between. Returns
-   * false at the time limit.
+   * Advances simulated time until the condition is true, executing commands along the way. Returns
+   * false on timeout.
    */
   private async advanceUntil(isSatisfied: () => boolean): Promise<boolean> {
     const { world, commands } = this;

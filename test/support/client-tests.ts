@@ -13,8 +13,8 @@ import { assertExactlyOnceInOrder } from "./history.js";
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
 /**
- * Session timeout of members that are killed, in ms. It is long enough to survive a stall of the
- * machine.
+ * Session timeout for members that get killed, in ms. It is long enough for live members to survive
+ * a machine stall.
  */
 const SESSION_TIMEOUT_MS = 10_000;
 const SHORT_SESSIONS_ALLOWED = {
@@ -36,9 +36,9 @@ export interface ClientUnderTest {
 }
 
 /**
- * Declares the tests that every client must pass. All clients of a test file use the same cluster.
+ * Declares the tests that every client must pass. All clients in a test file use the same cluster.
  * `prepare` downloads and builds what the clients need. `migrating` is a client whose members take
- * their group protocol and a classic session timeout as further arguments.
+ * two extra arguments: the group protocol and the classic session timeout.
  */
 export function testClients(
   prepare: () => Promise<void>,
@@ -107,7 +107,7 @@ export function testClients(
     }
 
     if (client.transacts) {
-      test(`${client.name}: only committed records are read, each once, while every broker is killed in turn`, async () => {
+      test(`${client.name}: only committed records are read, each exactly once, even if every broker is killed in turn`, async () => {
         const topic = await makeTopic(cluster, `${client.name}-transactions:${PARTITIONS}:3`);
         const transactions = 300;
         const producer = start(client, "transact", topic, PARTITIONS, transactions, topic);
@@ -121,7 +121,7 @@ export function testClients(
       });
     }
 
-    test(`${client.name}: a group reads all records and keeps its offsets while members change and the coordinator dies`, async () => {
+    test(`${client.name}: a group reads all records and keeps its offsets despite membership changes and a coordinator failure`, async () => {
       const group = `${client.name}-group`;
       const topic = await makeTopic(cluster, `${client.name}-shared:${GROUP_PARTITIONS}:3`);
       const first = start(client, "group", topic, group);
@@ -155,7 +155,7 @@ export function testClients(
 
   if (migrating !== undefined) {
     const client = migrating;
-    test(`${client.name}: a group changes its protocol in both directions, and loses no record when members are killed`, async () => {
+    test(`${client.name}: a group migrates between protocols in both directions without losing records, even if members are killed`, async () => {
       const group = `${client.name}-migrating`;
       const topic = await makeTopic(cluster, `${group}:${GROUP_PARTITIONS}:3`);
       const configs = [

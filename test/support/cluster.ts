@@ -13,8 +13,8 @@ import { chooseKafkaJvm } from "./kafka-jvm.js";
 export const engine = process.env.HOLDFAST_TEST_ENGINE === "kafka" ? "kafka" : "holdfast";
 
 /**
- * The part of a cluster that tests use, whether `holdfast up` or separate commands started its
- * processes.
+ * The part of a cluster that tests use, whether its processes were started by `holdfast up` or by
+ * separate commands.
  */
 export interface RunningCluster extends Pick<LocalCluster, "bootstrapServers" | "brokers"> {
   readonly runtime?: LocalCluster["runtime"];
@@ -66,7 +66,7 @@ export function untilServing(cluster: RunningCluster, limitMs = 30_000): Promise
   });
 }
 
-/** Waits until all partitions of a topic have a leader and all replicas in sync. */
+/** Waits until every partition of a topic has a leader and a full ISR. */
 export async function untilInSync(cluster: RunningCluster, topic: string, limitMs = 60_000): Promise<void> {
   await until(`${topic} in sync`, limitMs, async () => {
     const [found] = await withAdmin(cluster, (admin) => describeTopics(admin, [topic]));
@@ -85,8 +85,8 @@ export async function leaderOf(cluster: RunningCluster, topic: string, partition
 }
 
 /**
- * Repeats a check until it returns true. A check that throws is also repeated. Throws at the time
- * limit, with the last error.
+ * Repeats a check until it returns true, retrying if it throws. On timeout, throws an error that
+ * includes the check's last error.
  */
 export async function until(what: string, limitMs: number, condition: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + limitMs;

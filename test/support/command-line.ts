@@ -6,8 +6,8 @@ import { engine } from "./cluster.js";
 import { type Outcome, type Running, startMain } from "./main-process.js";
 
 /**
- * Runs commands as a shell does. They use their own runtime directory, so that they do not find the
- * clusters of other tests.
+ * Runs commands as a shell would. The commands use their own runtime directory, so that they do not
+ * find the clusters of other tests.
  */
 export class CommandLine {
   readonly scratch: string;

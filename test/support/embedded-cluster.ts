@@ -105,7 +105,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       assert.deepEqual(await consume(kafka, "parted", "parted-readers", 1), ["kept"]);
     });
 
-    test("with the first broker isolated, the other brokers execute administrative requests", async () => {
+    test("with the first broker isolated, the other brokers handle admin requests", async () => {
       const namespace = await cluster.namespace("cut");
       const topic = await namespace.createTopic("orders:3:3");
       const fault = await cluster.partition([1], [2, 3]);
@@ -120,7 +120,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       await cluster.createTopic("whole-again:1:3");
     });
 
-    test("a broker that lost its disk copies its data from the other brokers", async () => {
+    test("a broker that lost its disk re-replicates its data from the other brokers", async () => {
       await cluster.createTopic("wiped:1:3");
       await produce(kafka, "wiped", ["x", "y"]);
       const leader = await cluster.leader("wiped");
@@ -133,7 +133,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       assert.deepEqual(await consume(kafka, "wiped", "wiped-readers", 2), ["x", "y"]);
     });
 
-    test("an injected produce error occurs the requested number of times, and the retry succeeds", async () => {
+    test("an injected produce error occurs the requested number of times before a retry succeeds", async () => {
       await cluster.createTopic("errors:1:1");
       const fault = await cluster.fault({ type: "error", api: "Produce", error: "NOT_LEADER_OR_FOLLOWER", times: 2 });
       await produce(kafka, "errors", ["once"]);
@@ -141,7 +141,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       assert.equal((await cluster.waitFor("hw", { topic: "errors", hw: 1 })).hw, 1);
     });
 
-    test("an injected error that is not retriable reaches only the chosen client", async () => {
+    test("an injected non-retriable error affects only the chosen client", async () => {
       await cluster.createTopic("refused:1:1");
       const error = "TOPIC_AUTHORIZATION_FAILED";
       const fault = await cluster.fault({ type: "error", api: ["Produce"], error, clientId: "holdfast-test" });
@@ -161,7 +161,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       await cluster.waitFor("hw", { topic: "reset", hw: 1 });
     });
 
-    test("the events of a record arrive in order, and the abort signal ends the stream", async () => {
+    test("a record's events arrive in order until the abort signal ends the stream", async () => {
       await cluster.createTopic("told:1:3");
       const end = new AbortController();
       const events = cluster.events({ signal: end.signal });
@@ -213,8 +213,8 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       begin = performance.now();
       await produce(kafka, "slow", ["slow"]);
       await slow.heal();
-      // The broker only responds when the data is written, and synced if required, so the delay of
-      // the disk must be visible.
+      // The broker responds only after the data is written (and synced, if required), so the
+      // latency must include the disk's delay.
       assert.ok(performance.now() - begin >= 200);
     });
 

@@ -3,7 +3,7 @@ import { after, before, describe, test } from "node:test";
 import kafkajs from "kafkajs";
 import { type AclSpec, type ClientSettings, Holdfast, type Login } from "../../src/index.js";
 
-/** A password with characters that JAAS lines and properties files must escape. */
+/** A password with characters that must be escaped in JAAS lines and properties files. */
 const PASSWORD = 'a "b" \\c;\nü';
 
 /** Returns a client that gives up at the first error. */
@@ -24,7 +24,7 @@ export async function topicsOf(kafka: kafkajs.Kafka): Promise<string[]> {
   }
 }
 
-/** Defines the tests of a secured cluster that must pass in both modes. */
+/** Declares the tests of a secured cluster that must pass in both modes. */
 export function loginTests(mode: "in-process" | "processes"): void {
   describe(`a secured cluster in the mode ${mode}`, () => {
     let cluster: Holdfast;
@@ -39,7 +39,7 @@ export function loginTests(mode: "in-process" | "processes"): void {
     });
     after(() => cluster?.stop());
 
-    test("a client with the cluster's settings sends records", async () => {
+    test("a client can send records with the cluster's login settings", async () => {
       const { kafkajs } = cluster.clientSettings as ClientSettings;
       const producer = kafkaJsWith({ brokerList: cluster.brokerList, kafkajs }, { retry: { retries: 5 } }).producer();
       await producer.connect();
@@ -48,7 +48,7 @@ export function loginTests(mode: "in-process" | "processes"): void {
       assert.equal(baseOffset, "0");
     });
 
-    test("each user sees the topics that the ACLs allow, with both SCRAM mechanisms", async () => {
+    test("with either SCRAM mechanism, each user sees the topics that the ACLs allow", async () => {
       const shop = await cluster.login({ user: "shop" });
       assert.deepEqual(await topicsOf(kafkaJsWith(shop)), ["news", "orders"]);
       const sasl = { ...shop.kafkajs.sasl, mechanism: "scram-sha-256" };
@@ -71,7 +71,7 @@ export function loginTests(mode: "in-process" | "processes"): void {
       });
     }
 
-    test("a connected producer can be denied access to a topic and then allowed again", async () => {
+    test("a connected producer's access to a topic can be revoked and restored", async () => {
       const producer = kafkaJsWith(await cluster.login({ user: "shop" }), { retry: { retries: 5 } }).producer();
       const send = (value: string) => producer.send({ topic: "orders", messages: [{ value }] });
       const denial = { user: "shop", operation: "write", topic: "orders", deny: true } as const;
@@ -93,7 +93,7 @@ export function loginTests(mode: "in-process" | "processes"): void {
       await assert.rejects(cluster.deleteAcl(denial), { code: "INVALID_ARGUMENT", message: /does not exist/ });
     });
 
-    test("the errors for an unknown user or problem list the valid ones", async () => {
+    test("the error for an unknown user or login problem lists the valid choices", async () => {
       const code = "INVALID_ARGUMENT";
       await assert.rejects(cluster.login({ user: "bob" }), { code, message: /"bob".* one of admin, shop, guest/ });
       await assert.rejects(cluster.login({ problem: "old" as never }), { code, message: /"old".* wrong-password, / });

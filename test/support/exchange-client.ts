@@ -10,16 +10,18 @@ import type { Acknowledged, Read } from "./history.js";
  *     read BOOTSTRAP TOPIC PARTITIONS COUNT                              "record PARTITION OFFSET SEQUENCE" until COUNT records were read
  *     committed BOOTSTRAP TOPIC PARTITIONS COUNT                         like read, but only committed records
  *     transact BOOTSTRAP TOPIC PARTITIONS COUNT ID                       COUNT transactions with one record per partition, "ack …" once committed;
- *                                                                        before each third, another is sent and aborted
+ *                                                                        every third one is preceded by an aborted transaction
  *     group BOOTSTRAP TOPIC GROUP                                        "assigned PARTITION …", "record …"; until standard input ends
  *
  * and "done" at the end. Any other line reports an error. A record's value begins with its sequence
- * number in decimal and a space; its partition is the sequence number modulo the partitions.
+ * number in decimal and a space; its partition is the sequence number modulo PARTITIONS.
  */
 export class ExchangeClient {
   readonly acknowledged: Acknowledged[] = [];
   readonly read: Read[] = [];
-  /** Partitions assigned to a group member, ascending; null before the first assignment. */
+  /**
+   * Partitions assigned to a group member, in ascending order; null before the first assignment.
+   */
   assigned: readonly number[] | null = null;
   /** Lines of the program's output that report errors. */
   readonly complaints: string[] = [];
@@ -53,7 +55,7 @@ export class ExchangeClient {
     return new ExchangeClient(command, spawn(command, args, options));
   }
 
-  /** Resolves when `count` records were acknowledged; rejects if the program exits first. */
+  /** Resolves once `count` records have been acknowledged; rejects if the program exits first. */
   untilAcknowledged(count: number): Promise<void> {
     if (this.acknowledged.length >= count) return Promise.resolve();
     return Promise.race([

@@ -3,8 +3,8 @@ import { callCoordinator } from "../../src/admin/groups.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 
 /**
- * Sends one heartbeat of the consumer protocol for a member that owns no partitions, and returns
- * its member epoch. Epoch 0 joins the group, and −1 leaves it.
+ * Sends one ConsumerGroupHeartbeat for a member that owns no partitions, and returns the member
+ * epoch. Epoch 0 joins the group, and −1 leaves it.
  */
 export function sendHeartbeat(
   admin: Admin,

@@ -13,9 +13,9 @@ export interface Read {
 }
 
 /**
- * Asserts that a history is complete. The records with the sequence numbers 0, 1, 2 … were sent to
+ * Asserts that a history is complete. Records with sequence numbers 0, 1, 2 … were sent to
  * partition `sequence % partitions`. All must be acknowledged, and each must be read exactly once,
- * at its acknowledged offset and in the order of sending.
+ * at its acknowledged offset and in the order sent.
  */
 export function assertExactlyOnceInOrder(
   acknowledged: readonly Acknowledged[],
@@ -31,7 +31,10 @@ export function assertExactlyOnceInOrder(
     assert.equal(offset, offsets.get(sequence)?.offset, `record ${sequence} is at the offset that was acknowledged`);
 }
 
-/** Like `assertExactlyOnceInOrder`, for clients that do not report the acknowledged offsets. */
+/**
+ * Asserts the same as `assertExactlyOnceInOrder`, but for clients that do not report acknowledged
+ * offsets.
+ */
 export function assertOnceInOrder(read: readonly Read[], count: number, partitions: number): void {
   const seen = new Set<number>();
   const lastSequence: number[] = new Array(partitions).fill(-1);

@@ -10,8 +10,8 @@ import type { Input } from "../../src/core/protocol/schema.js";
 const TIMEOUT_MS = 30_000;
 
 /**
- * A client that connects from a given loopback address, so that the broker sees clients with
- * different hosts.
+ * A client that connects from a given loopback address, so that clients appear to the broker to be
+ * on different hosts.
  */
 export class HostClient {
   private readonly socket: Socket;

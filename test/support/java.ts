@@ -29,8 +29,8 @@ export async function javaClient(args: readonly string[]): Promise<ExchangeClien
 }
 
 /**
- * Returns a function that starts clients like `javaClient`, but without delay, because Java and
- * Apache Kafka are found in advance.
+ * Returns a function that starts clients as `javaClient` does, but without delay, because Java and
+ * Apache Kafka have already been located.
  */
 export async function javaClients(): Promise<(args: readonly string[]) => ExchangeClient> {
   const startArguments = await toolArguments("Exchange", []);
@@ -99,7 +99,7 @@ export class KafkaTools {
 const CLIENTS = ["Exchange.java", "Tools.java", "TransactionRate.java"];
 const FRAMEWORKS = ["Attached.java", "WordCount.java"];
 
-/** Returns the arguments with which `java` runs a class of Apache Kafka or of this project. */
+/** Returns the `java` arguments that run a class from Apache Kafka or from this project. */
 async function toolArguments(
   className: string,
   args: readonly string[],
@@ -176,8 +176,8 @@ async function compile(names: readonly string[], classPath: string): Promise<str
 }
 
 /**
- * Writes a logging configuration without warnings, because clients log a warning for each retry.
- * Returns the JVM flags that select it.
+ * Writes a logging configuration that suppresses warnings, because clients log a warning for each
+ * retry. Returns the JVM flags that select this configuration.
  */
 async function writeQuietLogConfig(): Promise<string[]> {
   const { writeFile } = await import("node:fs/promises");

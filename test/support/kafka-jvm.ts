@@ -12,8 +12,8 @@ const ARCHIVE_TIMEOUT_MS = 180_000;
 let flags: Promise<readonly string[]> | null = null;
 
 /**
- * Returns the JVM flags with which tests run Apache Kafka's brokers and programs. Brokers spend
- * most of their startup loading classes, so the flags include a class archive that makes the
+ * Returns the JVM flags that tests use to run Apache Kafka's brokers and programs. Brokers spend
+ * most of their startup time loading classes, so the flags include a class archive that makes
  * startup three times as fast. The archive is created once, by starting and stopping a broker.
  */
 export function kafkaJvm(): Promise<readonly string[]> {
@@ -22,8 +22,8 @@ export function kafkaJvm(): Promise<readonly string[]> {
 }
 
 /**
- * Sets these JVM flags for the brokers that this process starts, unless the environment already
- * sets flags.
+ * Sets the flags from `kafkaJvm` for the brokers that this process starts, unless the environment
+ * already sets JVM flags.
  */
 export async function chooseKafkaJvm(): Promise<void> {
   process.env.HOLDFAST_KAFKA_JVM ??= (await kafkaJvm()).join(" ");

@@ -22,8 +22,8 @@ CompressionCodecs[CompressionTypes.ZSTD] = () => ({
 });
 
 /**
- * Decompresses snappy. Like all consumers, it must accept both raw blocks and Java's format, which
- * has a header and the length of each block.
+ * Decompresses snappy data. Like any consumer, it must accept both raw blocks and Java's format,
+ * which adds a header and a length before each block.
  */
 async function decompressSnappy(buffer: Buffer): Promise<Buffer> {
   if (buffer.subarray(0, 8).toString("latin1") !== "\u0082SNAPPY\u0000")
@@ -74,8 +74,9 @@ interface LowLevelCluster {
 
 /**
  * Reads all partitions from offset 0, without a group. Stops when at least `count` records have
- * arrived and no partition returns more. kafkajs has no public consumer without groups, so this
- * uses its internal cluster and broker classes. That also tests its codecs and batch decoding.
+ * arrived and no partition returns more. kafkajs has no public API for consuming without a group,
+ * so this function uses its internal cluster and broker classes. That also tests its codecs and
+ * batch decoding.
  */
 export async function readWithKafkaJs(
   bootstrapServers: string,

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 
 /**
  * Runs kcat to completion, with the lines of `input` as its standard input. Returns the lines that
- * it prints. If it fails, throws an error with the text that it wrote to standard error.
+ * it prints. If kcat fails, throws an error that contains its standard error output.
  */
 export async function kcat(
   args: readonly string[],

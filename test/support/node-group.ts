@@ -21,8 +21,8 @@ export interface NodeSpec {
   /** Engine that runs the node. Default: Holdfast. */
   readonly engine?: EngineName;
   /**
-   * Arguments to put before the node's command, such as `unshare` and its options. Only supported
-   * for Holdfast's nodes.
+   * Arguments to put before the node's command, such as `unshare` and its options. Supported only
+   * for Holdfast nodes.
    */
   readonly launcher?: readonly string[];
 }
@@ -45,8 +45,8 @@ export function holdfast(args: readonly string[], env: Readonly<Record<string, s
 }
 
 /**
- * Nodes that are set up the way an operator would do it. Each node has its own properties file, is
- * formatted with `format` and runs with `serve`.
+ * Nodes that are set up as an operator would set them up. Each node has its own properties file, is
+ * formatted with `format` and is run with `serve`.
  */
 export class NodeGroup implements RunningCluster {
   readonly directory: string;
@@ -85,8 +85,8 @@ export class NodeGroup implements RunningCluster {
   }
 
   /**
-   * Writes the properties files of the nodes. In their values, `$DIR` is replaced with the group's
-   * directory.
+   * Creates a group and writes its nodes' properties files. `$DIR` in a value is replaced with the
+   * group's directory.
    */
   static async make(specs: readonly NodeSpec[]): Promise<NodeGroup> {
     const directory = await mkdtemp(join(tmpdir(), "holdfast-nodes-"));
@@ -111,8 +111,8 @@ export class NodeGroup implements RunningCluster {
   }
 
   /**
-   * Sets the engine that a node uses from its next start. The properties file and directory stay
-   * the same.
+   * Sets the engine that a node uses the next time it starts. The properties file and directory
+   * stay the same.
    */
   async setEngine(id: number, engine: EngineName): Promise<void> {
     const { plan, isUp } = this.node(id);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { ClientSettings } from "../../src/cluster/cluster-security.js";
 
-/** The settings in the banner of `up --secure`, as a user pastes them. */
+/** The settings in the banner of `up --secure`, as a user would paste them. */
 export interface PrintedSettings {
   /** Text of a properties file. */
   readonly java: string;

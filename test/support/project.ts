@@ -15,7 +15,7 @@ export const skipWithoutProc =
 
 const TIMEOUT_MS = 60_000;
 
-/** A new npm project, like a user's, in which the packed package is installed. */
+/** A fresh npm project with the package archive installed, as a user would have it. */
 export class Project {
   readonly folder: string;
   /** Standard error of `npm install`. */
@@ -36,9 +36,7 @@ export class Project {
     return new Project(folder, run(folder, "npm", "install", "--no-audit", "--no-fund", join(folder, archive)));
   }
 
-  /**
-   * Starts a command line in the project, as in a shell that has `node_modules/.bin` on its PATH.
-   */
+  /** Starts a command line in the project, in a shell that has `node_modules/.bin` on its PATH. */
   start(command: string, environment: Readonly<Record<string, string>> = {}): Program {
     const program = new Program(this.folder, command, environment);
     this.programs.add(program);
@@ -111,7 +109,7 @@ export class Program {
     this.ended = new Promise((resolve) => this.child.once("exit", (code) => resolve(code)));
   }
 
-  /** Returns all running processes of this program, without zombies. */
+  /** Returns all running processes of this program, excluding zombies. */
   processes(): FoundProcess[] {
     return readdirSync("/proc")
       .filter((name) => /^\d+$/.test(name))
@@ -129,7 +127,7 @@ export class Program {
       });
   }
 
-  /** Waits until the program has `count` processes. Returns them. */
+  /** Waits until the program has `count` processes, and returns them. */
   async untilProcesses(count: number): Promise<FoundProcess[]> {
     let found: FoundProcess[] = [];
     await until(`${count} processes of ${this.child.spawnargs.join(" ")}`, TIMEOUT_MS, async () => {
@@ -182,7 +180,7 @@ export class Program {
   }
 }
 
-/** Runs a command, and returns its standard error. */
+/** Runs a command, and returns its standard error output. */
 function run(cwd: string, command: string, ...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(command, args, { cwd, env: withRegistryAccess(), encoding: "utf8" });
   assert.equal(status, 0, `${command} ${args.join(" ")}: ${stdout}${stderr}`);

@@ -3,8 +3,8 @@ import { untilInSync } from "./cluster.js";
 import { untilCommitted } from "./records.js";
 
 /**
- * Kills and restarts all brokers, one after the other. Before each kill, waits until more
- * transactions have been committed to the topic.
+ * Kills and restarts each broker in turn. Before each kill, waits until more transactions have been
+ * committed to the topic.
  */
 export async function killEachInTurn(cluster: LocalCluster, topic: string, partitions: number): Promise<void> {
   for (const { plan } of cluster.brokers) {

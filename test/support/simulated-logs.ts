@@ -5,7 +5,7 @@ import { SIM_CODECS } from "../../src/sim/ports.js";
 
 /**
  * Returns the values in a topic's first partition by offset, as stored on a simulated disk. Omits
- * transaction markers. Returns null if the disk has no log of this partition.
+ * transaction markers. Returns null if the disk has no log for this partition.
  */
 export function logOn(disk: SimDisk, topic: string): ReadonlyMap<number, string> | null {
   const directory = `/data/${topic}-0`;

@@ -56,8 +56,8 @@ export class SteadyLoad {
   }
 
   /**
-   * Returns the longest time since `sinceMs` in which any partition had no acknowledgement, in ms.
-   * The time since the last acknowledgement counts too.
+   * Returns the longest gap between acknowledgements in any partition since `sinceMs`, in ms. The
+   * time since the last acknowledgement also counts as a gap.
    */
   longestGapMs(sinceMs: number): number {
     const now = this.ports.clock.monotonicMs();

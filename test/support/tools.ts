@@ -7,8 +7,8 @@ import { runProgram } from "../../src/cluster/engines/kafka.js";
 import { repositoryRoot } from "./repository.js";
 
 /**
- * Folder for dependencies of tests. They are downloaded once, with the usual package manager of
- * each language.
+ * Folder for test dependencies. They are downloaded once, with each language's usual package
+ * manager.
  */
 export const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast");
 
@@ -34,8 +34,8 @@ export async function pythonClients(): Promise<string> {
 }
 
 /**
- * Returns the reason to skip a test that needs Python; false if the test can run. In CI, the test
- * always runs, and fails without Python.
+ * Returns the reason to skip a test that needs Python, or false if the test can run. In CI, the
+ * test always runs, and fails without Python.
  */
 export function pythonSkipReason(): string | false {
   if (process.env.CI === "true" || spawnSync("python3", ["-m", "pip", "--version"]).status === 0) return false;
@@ -60,8 +60,8 @@ export function pythonPath(folder: string): Record<string, string> {
 }
 
 /**
- * Creates the folder `target` with `fill`, unless it exists. `fill` writes to a temporary folder
- * that is then renamed, so `target` is always complete.
+ * Creates the folder `target` by calling `fill`, unless the folder already exists. `fill` writes to
+ * a temporary folder that is then renamed, so `target` is always complete.
  */
 export async function createOnce(target: string, fill: (folder: string) => Promise<void>): Promise<string> {
   if (existsSync(target)) return target;

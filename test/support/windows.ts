@@ -18,7 +18,7 @@ const REASONS = {
  */
 export const EXIT_CODE_AFTER_SIGNAL = process.platform === "win32" ? null : 0;
 
-/** Returns the `skip` option of a test that cannot run on Windows. */
+/** Returns the `skip` option for a test that cannot run on Windows. */
 export function unlessOnWindows(what: keyof typeof REASONS): string | false {
   return process.platform === "win32" && REASONS[what];
 }

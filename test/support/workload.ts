@@ -8,8 +8,8 @@ import { type Acknowledged, assertExactlyOnceInOrder, type Read } from "./histor
 import { allRecords } from "./records.js";
 
 /**
- * Acknowledged records of one partition, with the time of each acknowledgement, in ms of
- * performance.now().
+ * Acknowledged records of one partition, each with its acknowledgement time from
+ * `performance.now()`, in ms.
  */
 interface Lane {
   readonly acknowledged: (Acknowledged & { atMs: number })[];
@@ -75,7 +75,7 @@ export class Workload {
     return this.lanes.flatMap((lane) => lane.acknowledged);
   }
 
-  /** Longest time between two acknowledgements of a partition, in ms. */
+  /** Longest gap between two acknowledgements in any partition, in ms. */
   get longestGapMs(): number {
     let longest = 0;
     for (const { acknowledged } of this.lanes) {

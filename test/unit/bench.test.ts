@@ -12,7 +12,7 @@ import { NodeLoop } from "../../src/runtime/time/loop.js";
 const FIGURE = { unit: "ms", better: "lower", bound: "" } as const;
 const ROWS = { first: { figures: { one: FIGURE } }, second: { figures: { two: FIGURE } } };
 
-test("a failed benchmark row is named, the other rows' results are kept, and the exit code is 1", async () => {
+test("a failed benchmark row is reported with exit code 1 without discarding the other rows' results", async () => {
   const tried: string[] = [];
   const contender: Contender = {
     name: "holdfast",
@@ -59,7 +59,7 @@ test("comparing a commit with itself shows no difference, even if the first run 
   assert.deepEqual(lines[0].medians, [32.5, 32.5]);
 });
 
-test("a benchmark row reports the longest event loop turn of all its brokers", () => {
+test("a benchmark row reports the longest event loop turn across its brokers", () => {
   const { watch } = new NodeLoop(new NodeClock());
   watch.longestMs = 250;
   watch.longestCpuMs = 125;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { assertExactlyOnceInOrder, type Read } from "../support/history.js";
 
-// Tests the function that checks the histories of tests with real processes.
+// Tests the history checker that the tests with real processes use.
 
 const PARTITIONS = 2;
 const complete: Read[] = Array.from({ length: 6 }, (_, sequence) => ({
@@ -15,7 +15,7 @@ function check(read: readonly Read[]): void {
   assertExactlyOnceInOrder(complete, read, complete.length, PARTITIONS);
 }
 
-test("a complete history is accepted, in any order across partitions", () => {
+test("a complete history is accepted regardless of the order across partitions", () => {
   check(complete);
   check([...complete].sort((a, b) => a.partition - b.partition || a.offset - b.offset));
 });
@@ -34,7 +34,7 @@ test("a reordered record is detected", () => {
   assert.throws(() => check(swapped), /came after/);
 });
 
-test("a record at a different offset than the acknowledged one is detected", () => {
+test("a record that is not at its acknowledged offset is detected", () => {
   assert.throws(
     () => check(complete.map((each) => (each.sequence === 5 ? { ...each, offset: 7 } : each))),
     /acknowledged/,

@@ -2,7 +2,7 @@ import { isSameBatch, type ShadowBatch, ShadowLog } from "./shadow-log.js";
 import { Violation } from "./violation.js";
 
 /**
- * The contents of a batch and the position of its predecessor, which must be the same on all
+ * The contents of a batch and the position of its predecessor. Both must be the same on all
  * replicas.
  */
 interface SeenBatch {
@@ -13,9 +13,9 @@ interface SeenBatch {
 }
 
 /**
- * The true state of one partition or of the metadata log: the committed batches, and a copy of each
- * replica's log. Every action of a replica is reported to a method, which throws a Violation if the
- * action breaks an invariant.
+ * The true state of a partition or the metadata log: the committed batches and a copy of each
+ * replica's log. Replicas report each action through a method of this class, which throws a
+ * Violation if the action breaks an invariant.
  */
 export class PartitionChecker {
   readonly name: string;
@@ -71,8 +71,8 @@ export class PartitionChecker {
   }
 
   /**
-   * Called when a replica appends a batch. `asLeader` means that the replica is the leader, which
-   * assigned the offsets.
+   * Called when a replica appends a batch. `asLeader` is true if the replica is the leader and
+   * assigned the offsets itself.
    */
   onAppend(node: number, batch: ShadowBatch, asLeader: boolean): void {
     const shadow = this.shadow(node);
@@ -145,8 +145,8 @@ export class PartitionChecker {
   }
 
   /**
-   * Checks that a truncation removes no committed record. It may remove records that differ from
-   * the committed ones.
+   * Checks that a truncation removes no committed record. Removing records that differ from the
+   * committed ones is allowed.
    */
   private checkTruncation(shadow: ShadowLog, offset: number): void {
     if (offset >= this.trueHighWatermark) return;
@@ -163,9 +163,9 @@ export class PartitionChecker {
   }
 
   /**
-   * Called when a leader moves its high watermark to `offset`. `counted` are the replicas that must
-   * have reached this offset: the maximal ISR and the leader. If `durable`, they must also have
-   * fsynced the records.
+   * Called when a leader moves its high watermark to `offset`. `counted` lists the replicas that
+   * must have reached this offset: the maximal ISR and the leader. If `durable` is true, they must
+   * also have fsynced the records.
    */
   onLeaderHighWatermark(
     node: number,

@@ -50,7 +50,8 @@ export interface RaftProbe {
 }
 
 /**
- * A group in the memory of its coordinator, such as the broker's `ClassicGroup` or `ConsumerGroup`.
+ * A coordinator's in-memory state of a group, such as the broker's `ClassicGroup` or
+ * `ConsumerGroup`.
  */
 export interface GroupProbe {
   readonly type: string;
@@ -132,7 +133,8 @@ export interface BrokerProbe {
   /** The latest image that this broker published; null before the first one. */
   readonly image: MetadataImage | null;
   /**
-   * Returns the broker's replicas. The array is a new one whenever the set of replicas has changed.
+   * Returns the broker's replicas. A new array is returned whenever the set of replicas has
+   * changed.
    */
   partitions(): readonly PartitionProbe[];
   readonly raft: RaftProbe | null;

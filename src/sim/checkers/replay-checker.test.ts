@@ -28,7 +28,7 @@ test("different images at the same offset break invariant 24", () => {
   assert.throws(() => checker.onImage(nodes[1], imageWith("2")), { invariant: 24, message: /different configs/ });
 });
 
-test("a controller whose state differs from the committed log breaks invariant 24, unless it has uncommitted records", () => {
+test("a mismatch between controller state and the log breaks invariant 24 only if all records are committed", () => {
   const checker = new ReplayChecker();
   const image = imageWith("1");
   const controller = (other: MetadataImage): ControllerProbe => ({ state: new ControllerState(other), stateOffset: 7 });
@@ -60,7 +60,7 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
   };
 }
 
-test("replicas whose logs end at the same offset have equal producer state, except below a log's start", () => {
+test("replicas with the same log end offset must have the same producer state for their retained records", () => {
   const checker = new ReplayChecker();
   const compare = (a: LogProbe, b: LogProbe): void =>
     checker.compareProducers("t-0", [

@@ -6,7 +6,7 @@ import { Violation } from "./violation.js";
 
 /** Images are compared at offsets that are multiples of this number. */
 const COMPARISON_INTERVAL = 16;
-/** Number of images after a node starts that are compared regardless of their offset. */
+/** Number of initial images that are compared regardless of their offset after a node starts. */
 const FIRST_IMAGES = 4;
 
 interface SeenImage {
@@ -22,7 +22,7 @@ interface SeenImage {
 export class ReplayChecker {
   private readonly images: Map<number, SeenImage>;
   private readonly imagesSinceStart: Map<number, number>;
-  /** Number of comparisons so far, which is reported in the run's counters. */
+  /** Number of comparisons so far. Reported in the run's counters. */
   compared: number;
 
   constructor() {
@@ -70,7 +70,9 @@ export class ReplayChecker {
     );
   }
 
-  /** Compares the producer states of a partition's replicas whose logs end at the same offset. */
+  /**
+   * Compares producer state across those replicas of a partition that have the same log end offset.
+   */
   compareProducers(name: string, logs: readonly { readonly nodeId: number; readonly log: LogProbe }[]): void {
     for (let i = 1; i < logs.length; i++) {
       const [a, b] = [logs[0], logs[i]];

@@ -1,5 +1,5 @@
 /**
- * The checker's record of a batch. `crc` is the CRC stored in the batch, which covers everything
+ * The checker's summary of a batch. `crc` is the CRC stored in the batch, which covers everything
  * that clients see.
  */
 export interface ShadowBatch {
@@ -51,7 +51,7 @@ export class ShadowLog {
   }
 
   /**
-   * Called when the broker reports fsynced records. The offset never decreases, because these
+   * Called when the broker reports fsynced records. `flushed` never decreases here, because these
    * records survive a crash, even if the restarted broker has not recovered them yet.
    */
   onFlushed(offset: number): void {

@@ -12,8 +12,8 @@ interface NameChange {
   readonly name: string;
   readonly node: DiskNode | null;
   /**
-   * Old name if this change is a rename within the directory, otherwise null. The old name is
-   * removed atomically with the change.
+   * Old name if this change is a rename within the directory; null otherwise. The old name is
+   * removed in the same atomic step.
    */
   readonly oldName: string | null;
 }

@@ -11,8 +11,8 @@ export interface SyncRange {
 }
 
 /**
- * The contents of a file, in the page cache and on the medium. The two versions differ only within
- * `[dirtyFrom, dirtyTo)`, in the ranges of pending syncs, and in size.
+ * The contents of a file, in the page cache and on the medium. The two versions can differ only in
+ * size, within `[dirtyFrom, dirtyTo)`, and within the ranges of pending syncs.
  */
 export class Inode {
   readonly isDirectory = false;
@@ -207,7 +207,10 @@ function sectorStart(position: number): number {
   return position - (position % SECTOR_BYTES);
 }
 
-/** Copies medium[from, to) to live, with zeros beyond the medium's end. */
+/**
+ * Copies the range `[from, to)` from `medium` to `live`. Bytes beyond the end of `medium` become
+ * zeros.
+ */
 function copyMedium(medium: Uint8Array, live: Uint8Array, from: number, to: number): void {
   const stored = Math.max(from, Math.min(to, medium.length));
   if (stored > from) live.set(medium.subarray(from, stored), from);

@@ -34,8 +34,9 @@ class Outcome implements DiskCompletion {
 const bytes = (length: number, value: number) => new Uint8Array(length).fill(value);
 
 /**
- * Returns a disk with a file of 4,000 bytes of value 1. The page cache also holds 6,000 unsynced
- * bytes of value 2, which overwrite the second half of the file and extend it to 8,000 bytes.
+ * Returns a disk with one file, which holds 4,000 bytes of value 1. The page cache also holds 6,000
+ * unsynced bytes of value 2, which overwrite the second half of the file and extend it to 8,000
+ * bytes.
  */
 function prepare(seed: number) {
   const { simulation, disk, start } = createWorld(seed);

@@ -23,7 +23,7 @@ import {
   WriteOperation,
 } from "./operations.js";
 
-/** Behaviour of a disk, which faults can change at any time. */
+/** The behaviour of a disk. Faults can change it at any time. */
 export interface DiskBehaviour {
   /** Typical durations of reads, writes and syncs, in µs. */
   readUs: number;
@@ -47,9 +47,7 @@ export class SimDisk extends FileTree<Inode, Directory, SimProcess> {
   readonly behaviour: DiskBehaviour;
   usedBytes: number;
   readonly inFlight: Set<FileOperation>;
-  /**
-   * Number of renames so far. The checkers read a small file again only if this number has changed.
-   */
+  /** Number of renames so far. The checkers reread small files only if this number has changed. */
   renames: number;
   /** Number of failures injected so far. */
   injectedFailures: number;

@@ -19,10 +19,10 @@ export abstract class SimEvent {
     this.process = process;
   }
 
-  /** Type of the event, which is part of the trace hash. */
+  /** Type of the event. Included in the trace hash. */
   abstract readonly kind: EventKind;
   abstract run(): void;
-  /** Returns a number for the trace hash that distinguishes events of the same kind and time. */
+  /** Returns a number that distinguishes events of the same kind and time in the trace hash. */
   detail(): number {
     return 0;
   }
@@ -37,7 +37,7 @@ export const EVENT_CONNECTION = 5;
 export const EVENT_WORLD = 6;
 export const EVENT_WORKER = 7;
 
-/** Minimum number of cancelled events before the queue removes them. */
+/** Minimum number of cancelled events needed to compact the queue. */
 const MIN_CANCELLED_TO_COMPACT = 128;
 
 /**

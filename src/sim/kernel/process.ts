@@ -15,16 +15,16 @@ export class SimProcess {
   /** Whether the event loop is stalled, as if the process were paused. */
   stalled: boolean;
   stalledSinceUs: number;
-  /** Total time for which the event loop was stalled, in µs. See `Loop.stalledMs`. */
+  /** Total time that the event loop has been stalled, in µs. See `Loop.stalledMs`. */
   stalledTotalUs: number;
-  /** Total time of all long stalls, in µs. See `Loop.longStallsMs`. */
+  /** Total duration of all long stalls, in µs. See `Loop.longStallsMs`. */
   longStallsTotalUs: number;
   /** Events that arrived while the process was stalled. */
   readonly backlog: SimEvent[];
   turnTasks: TurnTask[];
   /** Connections that have data to send after the turn's tasks have run. */
   flushes: TurnTask[];
-  /** Whether a turn of the process is running. */
+  /** Whether the process is currently running a turn. */
   inTurn: boolean;
   /** Whether the current turn is running its end-of-turn tasks. */
   endingTurn: boolean;

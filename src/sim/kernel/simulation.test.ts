@@ -18,7 +18,7 @@ function startProgram(seed: number) {
   };
 }
 
-test("timers fire in the order in which they are due, and cancelled timers do not fire", () => {
+test("timers fire in order of due time unless they are cancelled", () => {
   const { simulation, timers, clock } = startProgram(1);
   const fired: string[] = [];
   const recordTask = (name: string) => ({ onTimer: () => fired.push(`${name}@${clock.monotonicMs()}`) });
@@ -31,7 +31,7 @@ test("timers fire in the order in which they are due, and cancelled timers do no
   assert.deepEqual(fired, ["a@10", "b@20", "c@30"]);
 });
 
-test("a stalled process handles events late and reports how long it was stalled, and a dead process handles none", () => {
+test("a stall delays a process's events and is measured, whereas a kill discards them", () => {
   const { simulation, process, timers, clock, loop } = startProgram(2);
   const fired: number[] = [];
   const task = { onTimer: () => fired.push(clock.monotonicMs()) };
@@ -49,7 +49,7 @@ test("a stalled process handles events late and reports how long it was stalled,
   assert.deepEqual(fired, [500]);
 });
 
-test("a task that is added at the end of a turn runs at the end of the next turn", () => {
+test("a task added at the end of a turn runs at the end of the next turn", () => {
   const { simulation, process, loop } = startProgram(3);
   const order: number[] = [];
   simulation.runAs(process, () => {

@@ -8,7 +8,7 @@ import { TraceHash } from "./trace.js";
 /** Observes a simulation between the turns of its processes. */
 export interface SimulationObserver {
   afterEvent(event: SimEvent): void;
-  /** Called when a handler throws an error, which is a bug in the core. */
+  /** Called when a handler throws. This indicates a bug in the core. */
   onThrown(process: SimProcess, error: unknown): void;
 }
 
@@ -159,7 +159,7 @@ export class Simulation {
 
   /**
    * Runs the end-of-turn tasks of the process. Any tasks added in the meantime run at the end of
-   * the next turn, which follows immediately.
+   * the next turn, which starts immediately.
    */
   private endTurn(process: SimProcess): void {
     const tasks = process.turnTasks;
@@ -208,7 +208,7 @@ class BodyEvent extends SimEvent {
   }
 }
 
-/** An event outside of all processes, such as a fault. */
+/** An event that belongs to no process, such as a fault. */
 export class WorldEvent extends SimEvent {
   readonly kind = EVENT_WORLD;
   private readonly body: () => void;

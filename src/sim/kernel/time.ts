@@ -93,7 +93,7 @@ export class SimLoop implements Loop {
     const process = this.process;
     if (!process.alive) return;
     process.turnTasks.push(task);
-    // Outside of a turn, or while a turn ends, schedule another turn to run the task.
+    // Between turns, or while a turn is ending, schedule another turn to run the task.
     if ((!process.inTurn || process.endingTurn) && process.turnTasks.length === 1) {
       this.simulation.schedule(new TurnEvent(process), 1);
     }

@@ -10,16 +10,16 @@ import type { SimNetwork } from "./sim-network.js";
  */
 const SOCKET_BUFFER_BYTES = 256 * 1024;
 /**
- * Byte that fills released buffers. Code that still reads such a buffer finds a batch length that
- * is too large and stops there.
+ * Byte used to overwrite released buffers. Code that still reads such a buffer finds an oversized
+ * batch length and stops there.
  */
 export const POISON_BYTE = 1;
-/** Timeout of a connection attempt, in µs. */
+/** Timeout for a connection attempt, in µs. */
 const CONNECT_TIMEOUT_US = 12_000_000;
 /** Time after which a connection fails if sent data is not acknowledged, in µs. */
 const RETRANSMIT_TIMEOUT_US = 20_000_000;
 
-/** Calls a function as an event of a process. */
+/** An event that calls a function in a process. */
 export class CallbackEvent extends SimEvent {
   readonly kind = EVENT_CONNECTION;
   private readonly body: () => void;
@@ -142,7 +142,7 @@ export class Pair {
 
 type Packet = { readonly bytes: Uint8Array | null; readonly reset: boolean };
 
-/** One end of a connection, as its process sees it. */
+/** One end of a connection, as seen by the process that owns it. */
 class Endpoint implements Connection, ProcessResource {
   readonly process: SimProcess;
   handler: ConnectionHandler | null;
@@ -362,8 +362,8 @@ class Endpoint implements Connection, ProcessResource {
 
   /**
    * Resets the other end after `machine` has rebooted, if this end was on that machine and the
-   * other end has unacknowledged data for it. That data is retransmitted, and the machine responds
-   * with a reset.
+   * other end has sent data that is still unacknowledged. That data is retransmitted, and the
+   * machine responds with a reset.
    */
   notifyOfReboot(machine: Machine, other: Endpoint): void {
     if (this.process.machine !== machine || this.process.alive || other.closed || other.inTransitBytes === 0) return;
@@ -457,7 +457,7 @@ class TransitEvent extends SimEvent {
     const { from, to, packet } = this;
     if (packet.bytes !== null) from.onDelivered(packet.bytes.length);
     if (!to.process.alive) {
-      // The other machine no longer knows the connection, so its kernel resets it.
+      // The other machine no longer knows about the connection, so its kernel sends a reset.
       if (!from.closed && to.process.machine.powered) {
         from.fail(new NetworkError("ECONNRESET", "connection reset by the other side"), 1);
       }

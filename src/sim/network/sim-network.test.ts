@@ -63,7 +63,7 @@ function createWorld(seed: number) {
   return { simulation, network, a, b, server, client, serverProcess, clientProcess, connect, after };
 }
 
-test("bytes arrive in the order in which they were sent, but in different chunks", () => {
+test("bytes arrive in order, but with different chunk boundaries", () => {
   const { simulation, server, client, clientProcess, connect, after } = createWorld(3);
   const connection = connect();
   after(500);
@@ -78,7 +78,7 @@ test("bytes arrive in the order in which they were sent, but in different chunks
   assert.ok(server.pieces.length > 50);
 });
 
-test("connections to a closed port are refused, and connections to a powered-off machine time out", () => {
+test("a connection attempt is refused by a closed port but times out on a powered-off machine", () => {
   const { simulation, a, client, serverProcess, connect, after } = createWorld(4);
   simulation.killProcess(serverProcess, false);
   connect();
@@ -94,7 +94,7 @@ test("connections to a closed port are refused, and connections to a powered-off
   assert.equal((client.error as NetworkError | null)?.code, "ETIMEDOUT");
 });
 
-test("a one-way network partition delays data until it heals", () => {
+test("a one-way network partition delays data until the link is restored", () => {
   const { simulation, network, a, b, server, client, serverProcess, clientProcess, connect, after } = createWorld(5);
   const connection = connect();
   after(500);
@@ -109,7 +109,7 @@ test("a one-way network partition delays data until it heals", () => {
   assert.deepEqual(server.received, [1]);
 });
 
-test("the connections of a dead process are reset, and those of a machine that lost power stay half-open", () => {
+test("a process crash resets connections, whereas a power loss leaves them half-open", () => {
   for (const powerLost of [false, true]) {
     const { simulation, network, a, client, clientProcess, serverProcess, connect, after } = createWorld(6);
     const connection = connect();

@@ -17,7 +17,7 @@ import { CallbackEvent, ConnectionAttempt, type Pair } from "./connection.js";
 export interface NetworkBehaviour {
   /** Minimum one-way latency in µs. */
   latencyMinUs: number;
-  /** Maximum random addition to the latency, in µs. */
+  /** Maximum random delay added to the latency, in µs. */
   latencySpreadUs: number;
   /** Split rate: one in this many transmissions is split in two; 0 for no splits. */
   splitOneOf: number;
@@ -189,8 +189,8 @@ export class SimNetwork {
   }
 
   /**
-   * Allocates memory for received data as part of a larger buffer, as real sockets do. This is also
-   * ten times cheaper than allocating a buffer for each transmission.
+   * Allocates memory for received data from a larger buffer, as real sockets do. This is also ten
+   * times cheaper than allocating a buffer for each transmission.
    */
   allocate(bytes: number): Uint8Array {
     if (bytes > SLAB_BYTES / 4) return new Uint8Array(bytes);

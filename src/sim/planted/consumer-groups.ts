@@ -28,8 +28,8 @@ export const REVOCATION_NOT_AWAITED: PlantedBug = {
 };
 
 /**
- * A heartbeat omits its partitions if they have not changed. The bug treats a missing list like an
- * empty one.
+ * A heartbeat omits the member's partitions if they have not changed. The bug treats a missing list
+ * as an empty one.
  */
 export const UNLISTED_TAKEN_FOR_NONE: PlantedBug = {
   name: "unlisted-taken-for-none",
@@ -53,7 +53,7 @@ export const UNLISTED_TAKEN_FOR_NONE: PlantedBug = {
 type Write = (groupId: string, decide: never, onCommitted: () => void, onFailed: (error: number) => void) => void;
 
 /**
- * With this bug, the new coordinator may not know after a failover which partitions the members
+ * With this bug, the new coordinator after a failover may not know which partitions the members
  * own.
  */
 export const HEARTBEAT_ANSWERED_EARLY: PlantedBug = {

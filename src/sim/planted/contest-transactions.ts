@@ -4,9 +4,9 @@ const PRODUCERS = ["x0", "x1", "x2"];
 const TAKEOVERS = 60;
 
 /**
- * Lets new producers take over the transactional ids throughout the run. The network often delays
- * requests, so that requests of fenced producers arrive late. Other load is reduced to make the run
- * shorter.
+ * Makes new producers take over the transactional ids throughout the run. The network often delays
+ * requests, so requests from fenced producers arrive late. Other load is reduced to shorten the
+ * run.
  */
 export function contestTransactions(scenario: Scenario): Scenario {
   const { chaosFromMs, chaosToMs } = scenario;

@@ -1,8 +1,8 @@
 import { type Scenario, scenarioFromSeed } from "../scenario.js";
 
 /**
- * A known bug that can be planted into the production code at run time, without any hooks in that
- * code. If the simulator misses it, its checkers have a gap.
+ * A known bug that can be planted in the production code at run time, without any hooks in that
+ * code. If the simulator misses the bug, the checkers have a gap.
  */
 export interface PlantedBug {
   readonly name: string;
@@ -45,7 +45,7 @@ export function replaceMethod(
   };
 }
 
-/** Combines several functions that restore replaced methods into a single function. */
+/** Combines several undo functions, such as those from `replaceMethod`, into one. */
 export function combineRemovals(removals: readonly (() => void)[]): () => void {
   return () => {
     for (const remove of removals.toReversed()) remove();

@@ -40,7 +40,7 @@ export const TRUNCATE_TO_HIGH_WATERMARK: PlantedBug = {
 };
 
 /**
- * With this bug, the leader accepts fetches with any leader epoch, and does not check where the
+ * With this bug, the leader accepts fetches with any leader epoch, and does not check whether the
  * follower's log diverges.
  */
 export const EPOCH_IGNORED_IN_FETCH: PlantedBug = {
@@ -110,7 +110,7 @@ export const PENDING_ISR_IGNORED: PlantedBug = {
 
 /**
  * With this bug, the leader ignores a lagging follower as soon as it proposes an ISR without that
- * follower. Until the controller accepts the proposal, it may still elect the follower.
+ * follower. But the controller may still elect the follower until it accepts the proposal.
  */
 export const ISR_SHRUNK_WITHOUT_CONTROLLER: PlantedBug = {
   name: "isr-shrunk-before-the-controller-agrees",
@@ -174,7 +174,7 @@ export const REPORT_BEYOND_FLUSH: PlantedBug = {
 };
 
 /**
- * This bug is harmful because, until a follower truncates, its log may differ from the leader's
+ * This bug is harmful because a follower that has not truncated yet may have diverging records
  * below the leader's high watermark.
  */
 export const WATERMARK_BEFORE_TRUNCATION: PlantedBug = {

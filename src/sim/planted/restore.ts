@@ -10,8 +10,8 @@ function leaderCrash(atMs: number, choice: number): Fault {
 }
 
 /**
- * With this bug, a restored partition continues with the leader epoch after the one in the
- * snapshot. Clients that stayed connected know a higher epoch and ignore the new leader.
+ * With this bug, a restored partition's leader epoch is only one higher than in the snapshot.
+ * Clients that stayed connected have seen a higher epoch and ignore the new leader.
  */
 export const EPOCHS_FALL_IN_A_RESTORE: PlantedBug = {
   name: "leader-epochs-fall-in-a-restore",

@@ -2,7 +2,7 @@ import { SkippedTime } from "../../core/base/skipped-time.js";
 import { type Fault, withSkippedTime } from "../scenario.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
-/** Faults that skip five hours and, 20 s later, another five minutes. */
+/** Faults that skip five hours and then, 20 s later, five more minutes. */
 const TWO_SKIPS: readonly Fault[] = [
   { atMs: 10_000, kind: "skip-time", target: "node", node: 0, durationMs: 0, a: 300, b: 0 },
   { atMs: 30_000, kind: "skip-time", target: "node", node: 0, durationMs: 0, a: 5, b: 0 },

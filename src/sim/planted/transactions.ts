@@ -11,7 +11,9 @@ import { TransactionShard } from "../../core/transactions/transaction-shard.js";
 import { contestTransactions } from "./contest-transactions.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
-/** With this bug, which Apache Kafka 4.3.1 has, a partition keeps an open transaction forever. */
+/**
+ * With this bug, a transaction stays open on a partition forever. Apache Kafka 4.3.1 has this bug.
+ */
 export const NO_LEADER_TAKEN_FOR_DELETED: PlantedBug = {
   name: "no-leader-taken-for-deleted",
   what: "a partition without a leader counts as if it had the transaction's marker",
@@ -82,7 +84,7 @@ export const LATE_END_NOT_FENCED: PlantedBug = {
 
 /**
  * With this bug, a new coordinator acts on all records in its log, although the last ones may be
- * uncommitted and may be lost. The next coordinator can then make a different decision.
+ * uncommitted and can still be lost. The next coordinator can then make a different decision.
  */
 export const MARKERS_BEFORE_DECISION: PlantedBug = {
   name: "markers-before-decision",

@@ -17,9 +17,9 @@ const ALLOW = 3;
 
 /**
  * Creates and deletes access control entries, each for its own topic. At the end, the metadata must
- * contain all entries whose creation was acknowledged and that were not deleted. A deleted entry
- * may reappear, because, as in Apache Kafka, a broker resends a forwarded request if its controller
- * does not respond, and the first request may still take effect after the deletion.
+ * contain every entry whose creation was acknowledged, unless it was deleted. A deleted entry may
+ * reappear: as in Apache Kafka, a broker resends a forwarded request if the controller does not
+ * respond, and the first request may still take effect after the deletion.
  */
 export class AclWorkload extends AdminChanges {
   /** Topics whose access control entry must exist. */

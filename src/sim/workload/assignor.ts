@@ -2,7 +2,7 @@ import { assignPartitions, ownersOf, withoutOwnedPartitions } from "../../core/c
 import { decodeSubscription, encodeAssignment } from "../../core/client/consumer-protocol.js";
 
 /**
- * Assigns partitions to the members in round-robin order of their ids. If `cooperative`, partitions
+ * Assigns partitions round-robin to the members, sorted by id. If `cooperative` is true, partitions
  * that another member still owns are left out. `stamp` makes the assignment unique.
  */
 export function assign(

@@ -123,7 +123,7 @@ export interface PartitionInfo {
 const METADATA_VERSION = 12;
 export const FETCH_VERSION = 17;
 
-/** Returns a consumer's fetch request for one partition, without a session. */
+/** Builds a sessionless consumer fetch request for one partition. */
 export function buildFetchRequest(
   info: PartitionInfo,
   partition: number,
@@ -150,7 +150,7 @@ export function buildFetchRequest(
   };
 }
 
-/** A client of the cluster, with links to all brokers and the partition leaders that it knows. */
+/** A client of the cluster. It has links to all brokers and caches the partition leaders. */
 export class ClusterClient {
   readonly ports: Ports;
   readonly links: readonly BrokerLink[];

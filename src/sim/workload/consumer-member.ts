@@ -9,7 +9,7 @@ import { PartitionReader } from "./consumer.js";
 import type { Workload } from "./workload.js";
 
 const REQUEST_TIMEOUT_MS = 4000;
-/** Possible times, in ms, for which a consumer keeps working on revoked partitions. */
+/** Possible durations, in ms, for which a consumer keeps working on revoked partitions. */
 const REVOCATION_MS = [0, 0, 300, 1500];
 /** Number of heartbeats per offset commit. */
 const HEARTBEATS_PER_COMMIT = 2;
@@ -25,8 +25,8 @@ interface OwnedPartition {
 }
 
 /**
- * A group member on the consumer protocol (KIP-848), for the lifetime of one process. It sends
- * heartbeats, acquires and revokes partitions as the coordinator requests, consumes them and
+ * A group member that uses the consumer protocol (KIP-848) and lives as long as its process. It
+ * sends heartbeats, acquires and revokes partitions as the coordinator requests, consumes them and
  * commits its offsets.
  */
 export class ConsumerProtocolMember {
@@ -328,8 +328,7 @@ export class ConsumerProtocolMember {
   }
 
   /**
-   * Stops consuming because the coordinator fenced the member, and joins again under the same
-   * member id.
+   * Stops consuming because the coordinator fenced the member, and rejoins with the same member id.
    */
   private onFenced(): void {
     for (const { reader } of this.owned.values()) reader?.stop();

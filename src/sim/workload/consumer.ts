@@ -146,9 +146,9 @@ export class PartitionReader {
   }
 
   /**
-   * Handles an offset that is out of range, because its records were deleted or the replica lags
-   * behind. Requests the log start offset if the leader reported the error or the partition may
-   * have lost records.
+   * Handles an offset that is out of range, either because its records were deleted or because the
+   * replica is lagging. Requests the log start offset if the error came from the leader or if the
+   * partition may have lost records.
    */
   private onOutOfRange(broker: number, fromLeader: boolean): void {
     const truth = this.workload.world.checker.checkerNamed(this.topic, this.partition);

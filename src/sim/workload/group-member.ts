@@ -16,9 +16,7 @@ const RETRY_MS = 200;
 const REQUEST_TIMEOUT_MS = 4000;
 /** Number of heartbeats per offset commit. */
 const HEARTBEATS_PER_COMMIT = 2;
-/**
- * Number of offset commits between two checks in which the member fetches its committed offsets.
- */
+/** Number of offset commits after which the member fetches and verifies its committed offsets. */
 const COMMITS_PER_VERIFICATION = 4;
 
 /**
@@ -32,8 +30,8 @@ const COMMITS_PER_VERIFICATION = 4;
 type Phase = "join" | "sync" | "offsets" | "run";
 
 /**
- * A group member on the classic protocol, for the lifetime of one process. It joins, consumes its
- * partitions and commits its offsets.
+ * A group member that uses the classic protocol and lives as long as its process. It joins the
+ * group, consumes its partitions and commits its offsets.
  */
 export class GroupMember {
   private readonly workload: Workload;
@@ -41,7 +39,7 @@ export class GroupMember {
   private readonly plan: GroupPlan;
   readonly name: string;
   private readonly instanceId: string | null;
-  /** Number of partitions of each topic that the group consumes. */
+  /** Partition count of each topic that the group consumes. */
   private readonly partitionCounts: ReadonlyMap<string, number>;
   private readonly protocolName: string;
   /** Link to the group's coordinator; null until the member has found the coordinator. */
@@ -51,7 +49,7 @@ export class GroupMember {
   phase: Phase;
   private memberId: string;
   generation: number;
-  /** Whether a request of the current phase is pending. */
+  /** Whether a request for the current phase is pending. */
   private isBusy: boolean;
   private isHeartbeatPending: boolean;
   private isCommitPending: boolean;
@@ -207,7 +205,7 @@ export class GroupMember {
     this.memberId = response.memberId;
     this.generation = response.generationId;
     const isLeader = response.leader === response.memberId && !response.skipAssignment;
-    // Make the assignment unique, so that the checker can distinguish two assignments of one
+    // Make the assignment unique, so that the checker can distinguish two assignments in the same
     // generation.
     const unique = `${this.name}/${this.client.ports.random.below(1 << 30)}`;
     // The coordinator converts a classic group to the consumer protocol only if its assignments
@@ -368,7 +366,7 @@ export class GroupMember {
   }
 
   private rejoin(): void {
-    // If another request is still pending, the member joins after its response.
+    // If another request is still pending, the member joins once that request completes.
     this.phase = "join";
     if (!this.plan.cooperative) for (const name of [...this.owned.keys()]) this.revoke(name);
     this.reportConsumedPartitions();

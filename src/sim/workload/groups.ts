@@ -8,10 +8,10 @@ import { ConsumerProtocolMember } from "./consumer-member.js";
 import { GroupMember } from "./group-member.js";
 import type { Workload } from "./workload.js";
 
-/** A group member on either protocol, for the lifetime of one process. */
+/** A group member that uses either protocol and lives as long as its process. */
 interface Member {
   readonly phase: string;
-  /** Generation of a classic member, or member epoch on the consumer protocol. */
+  /** Generation of a classic member, or member epoch of a consumer protocol member. */
   readonly generation: number;
   start(): void;
   leave(onLeft: () => void): void;
@@ -32,7 +32,7 @@ interface MemberSlot {
 
 interface GroupSlots {
   readonly plan: GroupPlan;
-  /** Number of partitions of each topic that the group consumes. */
+  /** Partition count of each topic that the group consumes. */
   readonly counts: ReadonlyMap<string, number>;
   readonly slots: MemberSlot[];
   /** Virtual time at which the group was last seen to be stable, in µs; −1 if never. */
@@ -40,8 +40,8 @@ interface GroupSlots {
 }
 
 /**
- * Runs the consumer groups of a world and injects the faults of their members. Checks that the
- * groups make progress after healing (invariant 31).
+ * Runs the consumer groups of a world and injects member faults. Checks that the groups make
+ * progress after healing (invariant 31).
  */
 export class GroupWorkload {
   private readonly world: World;
@@ -150,8 +150,8 @@ export class GroupWorkload {
   }
 
   /**
-   * Describes why a group is not stable, or returns null if it is. All members must consume in the
-   * same generation. A group on the consumer protocol must also have settled in its log.
+   * Returns why a group is not stable, or null if it is. All members must consume in the same
+   * generation. For a consumer protocol group, the state in the log must also have settled.
    */
   private describeUnstable({ plan, counts, slots }: GroupSlots): string | null {
     const generation = slots[0].member?.generation;

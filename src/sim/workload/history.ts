@@ -11,7 +11,7 @@ export class PartitionHistory {
   readonly topic: string;
   readonly partition: number;
   readonly name: string;
-  /** Checker of the partition; null until the topic exists. */
+  /** Checker for the partition; null until the topic exists. */
   truth: PartitionChecker | null;
   /** Values that consumers have read, by offset. */
   readonly valueByOffset: Map<number, string>;
@@ -51,8 +51,8 @@ export class PartitionHistory {
 }
 
 /**
- * Records which values clients send and read, and which are acknowledged. Checks the invariants
- * that clients can observe (1, 10, 16 and 30).
+ * Tracks which values are sent, acknowledged and read. Checks the invariants that clients can
+ * observe (1, 10, 16 and 30).
  */
 export class History {
   private readonly world: World;

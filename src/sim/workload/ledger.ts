@@ -38,7 +38,7 @@ export class Ledger {
     return entry;
   }
 
-  /** Returns the transaction of a value, which has the form `<transaction>/<number>`. */
+  /** Returns the transaction that wrote `value`. Values have the form `<transaction>/<number>`. */
   private findEntry(value: string): LedgerEntry {
     const entry = this.entries.get(value.slice(0, value.indexOf("/")));
     if (entry === undefined) throw new Violation(30, `ledger: ${value} is served but was never sent`);

@@ -166,8 +166,8 @@ export class ProducerLane {
     const at = this.queue.indexOf(batch);
     if (at !== 0) {
       const before = this.queue[0];
-      // The oldest queued batch may have been appended without its response arriving, but it must
-      // have been sent at least once.
+      // The oldest queued batch may have been appended even though no response arrived, but only if
+      // it was sent at least once.
       if (before.attempts === 0) {
         throw new Violation(
           16,

@@ -10,9 +10,9 @@ const TIMEOUT_MS = 4000;
 const THROTTLED = ["producer-0", "consumer-0"];
 
 /**
- * Sets client quotas. Some quotas throttle producers and consumers until the faults end. The
- * remaining quotas are for users that do not exist. At the end, the metadata must contain every
- * such quota that was acknowledged.
+ * Sets client quotas. Some throttle producers and consumers until the faults end. The others are
+ * for nonexistent users, and at the end the metadata must contain each of those that was
+ * acknowledged.
  */
 export class QuotaWorkload extends AdminChanges {
   /** Users whose quota must exist. */

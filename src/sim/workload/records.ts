@@ -3,7 +3,7 @@ import { crc32c } from "../../core/base/crc32c.js";
 
 /**
  * Size of a batch header. The simulator's clients write and read batches (format 2, uncompressed,
- * values only) without the broker's code, so that a bug in that code cannot hide itself.
+ * values only) without the broker's code, so that a bug in that code cannot mask itself.
  */
 const HEADER_BYTES = 61;
 
@@ -67,8 +67,8 @@ export interface ReadRecord {
 }
 
 /**
- * Adds the records in `bytes` at or above offset `from` to `into`, without control records. Throws
- * if a CRC is wrong, because brokers must not send such a batch.
+ * Reads the records at or above offset `from` out of `bytes` and adds them to `into`, skipping
+ * control records. Throws if a CRC is wrong, because brokers must not send such a batch.
  */
 export function readRecords(bytes: Uint8Array, into: ReadRecord[], from = 0): ReadRecord[] {
   let at = 0;

@@ -26,9 +26,9 @@ type Step = () => void;
 
 /**
  * A producer that writes one transaction after another to the `ledger` topic. Each transaction
- * writes to some partitions and sometimes commits an offset, before it is committed or aborted.
- * When another producer takes over the transactional id, the previous producer continues until it
- * learns that it is fenced.
+ * writes to some partitions, sometimes commits an offset, and is then committed or aborted. When
+ * another producer takes over the transactional id, the previous producer continues until it learns
+ * that it is fenced.
  */
 export class TransactionalProducer {
   readonly plan: ProducerPlan;
@@ -104,7 +104,7 @@ export class TransactionalProducer {
     );
   }
 
-  /** Sends a request to the transaction coordinator, and repeats it until the response is final. */
+  /** Sends a request to the transaction coordinator, and retries until it gets a final response. */
   private request<A extends Api>(
     api: A,
     version: number,
@@ -331,8 +331,8 @@ export class TransactionalProducer {
   }
 
   /**
-   * Whether the transaction may fail, because another producer took over or there were too many
-   * faults.
+   * Whether the transaction is allowed to fail, because another producer took over or there were
+   * too many faults.
    */
   private get mayFail(): boolean {
     return this.world.workload.transactions.mayFail(this, this.startedAtUs);

@@ -9,17 +9,17 @@ import { Ledger } from "./ledger.js";
 import { LEDGER, TransactionalProducer } from "./transactional-producer.js";
 import type { Workload } from "./workload.js";
 
-/** Time before the end of a run at which producers stop starting transactions. */
+/** How long before the end of a run producers stop starting transactions, in ms. */
 const STOP_BEFORE_MS = 13_000;
 /**
- * Time before the end of a run at which all transactions have ended and the committed records are
- * read.
+ * How long before the end of a run the committed records are read, in ms. All transactions have
+ * ended by then.
  */
 const READ_BEFORE_MS = 5_000;
 
 /**
- * Runs transactional producers on their own topic, successors that fence them, and read_committed
- * consumers.
+ * Runs transactional producers on their own topic, along with read_committed consumers and
+ * successors that fence the producers.
  */
 export class TransactionWorkload {
   readonly ledger: Ledger;

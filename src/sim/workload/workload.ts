@@ -191,7 +191,7 @@ export class Workload {
     if (this.adminProcess.alive) this.world.simulation.runAs(this.adminProcess, body);
   }
 
-  /** Runs `body` at a virtual time of the run, in µs, unless the clients have stopped by then. */
+  /** Runs `body` at virtual time `timeUs`, unless the clients have stopped by then. */
   private runAt(timeUs: number, body: () => void): void {
     this.world.later(timeUs - this.world.simulation.nowUs, () => {
       if (this.clientProcess.alive) body();
