@@ -1,4 +1,7 @@
-/** Returns why this version of Node cannot run Holdfast, with the remedy, or null if it can. */
+/**
+ * Returns a message that explains why this Node version cannot run Holdfast and how to fix that, or
+ * null if the version is supported.
+ */
 export function nodeProblem(version = process.versions.node): string | null {
   const [major, minor] = version.split(".").map(Number);
   if (major > 20 || (major === 20 && minor >= 19)) return null;

@@ -1,2 +1,2 @@
-/** Version of this software. It must equal the one in package.json. */
+/** Holdfast's version. It must match the version in package.json. */
 export const RELEASE = "0.1.0";

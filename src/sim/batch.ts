@@ -47,8 +47,8 @@ export class BatchSummary {
   }
 
   /**
-   * Returns the required events that never occurred. A batch of fewer than 200 seeds need not
-   * contain all of them.
+   * Returns the required events that never occurred. A batch of fewer than 200 seeds is not
+   * required to cover all of them.
    */
   neverMet(): string[] {
     if (this.seeds < 200) return [];
@@ -110,10 +110,10 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "cluster restored",
 ];
 
-/** Seeds that are multiples of this number run twice, to detect nondeterminism. */
+/** Seeds that are multiples of this number run twice to detect nondeterminism. */
 const REPEAT_INTERVAL = 5;
 
-/** Runs `count` seeds, starting with `from`, until `onSeed` returns false. */
+/** Runs `count` seeds, starting at `from`. Stops early if `onSeed` returns false. */
 export function runBatch(
   from: number,
   count: number,

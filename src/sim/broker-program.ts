@@ -15,7 +15,7 @@ const CONTROLLER_PORT = 9093;
 const DATA_DIRECTORY = "/data";
 
 export interface BrokerOptions {
-  /** Broker properties, in addition to the node's id and the addresses. */
+  /** Broker properties other than the node id and the addresses. */
   readonly properties: Readonly<Record<string, string>>;
   /** Returns the event feed for a broker that is about to start. */
   feedOf(node: SimNode): EventFeed;
@@ -89,7 +89,7 @@ export class BrokerProgram implements Program {
   }
 }
 
-/** Returns the properties that contain the node's id and the addresses of all nodes. */
+/** Returns the properties that set the node's id and the addresses of all nodes. */
 function identityProperties(node: SimNode, nodes: readonly SimNode[]): Record<string, string> {
   const { address } = node.machine;
   return {

@@ -6,12 +6,12 @@ import type { RunningBroker, RunningCluster } from "../../cluster/running-cluste
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import type { Target } from "../../console/server/target.js";
 
-/** Maximum number of lessons that are remembered, including those that have ended. */
+/** Maximum number of lessons to remember, including those that have ended. */
 const MAX_LESSONS = 1000;
 /** Time to wait for a restarted broker before a lesson's topics are deleted, in ms. */
 const RESTART_TIMEOUT_MS = 15_000;
 
-/** The changes that one lesson has made to the cluster, from opening its page to leaving it. */
+/** The changes that one lesson makes to the cluster while its page is open. */
 interface Lesson {
   readonly topics: Set<string>;
   /** Brokers that the lesson has killed or paused, and whose state has not changed since. */
@@ -22,7 +22,7 @@ interface Lesson {
 }
 
 /**
- * Records the topics and faults of each lesson, so that the end of a lesson undoes only its own
+ * Records the topics and faults of each lesson, so that ending a lesson undoes only that lesson's
  * changes. Each page chooses a random id for its lesson. Calls must not overlap.
  */
 export class Lessons {
@@ -36,8 +36,8 @@ export class Lessons {
   }
 
   /**
-   * Reserves the topics that the learner will create in a lesson. A topic that already exists
-   * belongs to the user and is not reserved, unless another open lesson has reserved it.
+   * Reserves the topics that the learner will create in a lesson. Skips an existing topic, which
+   * belongs to the user, unless another open lesson has reserved it.
    */
   async begin(id: string, topics: readonly string[]): Promise<void> {
     const lesson = this.open(id);
@@ -107,8 +107,8 @@ export class Lessons {
   }
 
   /**
-   * Returns an open lesson. Throws a `Failure` if the lesson has ended, because later changes would
-   * never be cleaned up.
+   * Returns an open lesson. Throws a `Failure` if the lesson has ended, because any further changes
+   * would never be cleaned up.
    */
   private open(id: string): Lesson {
     const lesson = this.get(id);

@@ -17,15 +17,15 @@ export interface PaymentRequest {
   /** Id of the producer run for each message. */
   readonly runs: readonly string[];
   /**
-   * Whether the program commits the transaction. Otherwise it crashes after sending the messages,
-   * and the transaction stays open.
+   * Whether the program commits the transaction. If false, the program crashes after sending the
+   * messages and leaves the transaction open.
    */
   readonly commits: boolean;
 }
 
 /**
- * Runs the program of a chapter that sends several messages in one transaction. Returns the offset
- * of the last message.
+ * Runs a chapter's program, which sends several messages in one transaction. Returns the offset of
+ * the last message.
  */
 export async function runPayment(target: Target, feed: ConsoleFeed, request: PaymentRequest): Promise<object> {
   const { topic, values, runs, commits } = request;

@@ -28,8 +28,8 @@ const SESSION_TIMEOUT_MS = 45_000;
 const LIFETIME_MS = 600_000;
 
 /**
- * Adds the routes of the lesson about the group protocols. They must be added before the routes
- * that begin a chapter or end a lesson.
+ * Adds the routes for the lesson on group protocols. Call this before adding the routes that begin
+ * a chapter or end a lesson.
  */
 export function addProtocolRoutes(app: Hono, { target, feed }: ServedCluster): void {
   const groups = new ProtocolGroups(target, feed);
@@ -49,7 +49,7 @@ export function addProtocolRoutes(app: Hono, { target, feed }: ServedCluster): v
 }
 
 interface Consumer extends Pick<ConsumerReport, "protocol" | "group" | "name"> {
-  /** Stops the consumer without leaving its group; null until it has connected. */
+  /** Stops the consumer without leaving its group; null until the consumer has connected. */
   crash: (() => void) | null;
 }
 
@@ -168,7 +168,7 @@ async function createLessonTopic(admin: Admin): Promise<void> {
   }
 }
 
-/** Waits until the brokers know the lesson's topic, and returns its number of partitions. */
+/** Waits until the brokers know about the lesson's topic, and returns its partition count. */
 function waitForTopic(admin: Admin): Promise<number> {
   return retry(admin, `Topic ${PROTOCOLS_TOPIC}`, async () => {
     const [{ errorCode, partitions }] = (await admin.metadata([PROTOCOLS_TOPIC])).topics;

@@ -38,15 +38,17 @@ import {
 } from "./story-actions.js";
 import { GroupMembers, type GroupStepRequest } from "./team.js";
 
-/** Delay added to each write of a slow disk, in ms. */
+/** Delay added to each write to a slow disk, in ms. */
 const SLOW_DISK_MS = 250;
 
 interface CourseCluster extends ServedCluster {
-  /** Second cluster for destructive experiments; null if these routes already belong to it. */
+  /** Second cluster for destructive experiments; null if these routes serve that cluster. */
   readonly scratch: Scratch | null;
 }
 
-/** Returns a function that adds the routes of the first page and the lessons to the console. */
+/**
+ * Returns a function that extends the console with the routes for the first page and the lessons.
+ */
 export function courseRoutes(scratch: Scratch | null): MoreRoutes {
   return (app, subject) => {
     const team = new GroupMembers(subject.target, subject.feed);
@@ -232,7 +234,9 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
     if (topics.length > 0) audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
     return context.json({ topics });
   });
-  /** Ends all faults and deletes these topics, for callers that name topics instead of a lesson. */
+  /**
+   * Ends all faults and deletes `topics`. Used by callers that specify topics instead of a lesson.
+   */
   const resetCluster = async (topics: readonly string[]): Promise<readonly string[]> => {
     const local = breakableCluster(target);
     team.endAll();

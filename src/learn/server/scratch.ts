@@ -18,8 +18,8 @@ interface RunningScratch {
 }
 
 /**
- * A second cluster for experiments that destroy data, used if the main cluster keeps its data. It
- * is started on request, has its own directory and ports, and is deleted afterwards.
+ * A second cluster for destructive experiments, used if the main cluster's data is persistent. The
+ * scratch cluster starts on demand, has its own directory and ports, and is deleted after use.
  */
 export class Scratch {
   state: ScratchState = "none";
@@ -58,8 +58,7 @@ export class Scratch {
   }
 
   /**
-   * Responds to a request with the scratch cluster's routes, which are the same as those of the
-   * main cluster.
+   * Handles a request using the scratch cluster's routes, which are the same as the main cluster's.
    */
   async fetch(request: Request): Promise<Response> {
     const { running } = this;

@@ -19,8 +19,8 @@ const DELIVERY_TIMEOUT_MS = 15_000;
  */
 const STANDSTILL_LIMIT_MS = 4_000;
 /**
- * Time to wait for a new topic's leader, in ms. On a busy machine, Apache Kafka's brokers are slow
- * at first.
+ * Time to wait for a new topic's leader, in ms. Apache Kafka brokers are slow to warm up on a busy
+ * machine.
  */
 const TOPIC_TIMEOUT_MS = 30_000;
 /** Time to wait for the markers of a transaction that has just ended, in ms. */
@@ -202,14 +202,15 @@ export interface ReadRequest {
   readonly partition: number;
   readonly offset: number;
   readonly sentCrc: number | null;
-  /** Group whose offset is committed; the group of the page's own consumer if omitted. */
+  /** Group to commit the offset for. Defaults to the group of the page's own consumer. */
   readonly group?: string;
   readonly isolation?: Isolation;
 }
 
 /**
- * Reads a record from the leader like a normal consumer, and commits the next offset. Returns the
- * result, with the reason if the commit failed. Throws a `Failure` if the record could not be read.
+ * Reads a record from the leader like a normal consumer, and commits the next offset. If the commit
+ * fails, the returned result includes the reason. Throws a `Failure` if the record could not be
+ * read.
  */
 export async function runReader(target: Target, feed: ConsoleFeed, request: ReadRequest): Promise<object> {
   const { run, topic, partition, offset } = request;
@@ -274,7 +275,7 @@ function noLeaderReason(errorCode: number, topic: string, partition: number): st
 
 /**
  * Reads the record from each running replica and compares it with the record that was sent. Returns
- * a result for each replica, with an error if it could not be read.
+ * one result per replica, which includes an error if the read failed.
  */
 export async function readFromEach(target: Target, feed: ConsoleFeed, request: ReadRequest): Promise<object> {
   const { run, topic, partition, offset } = request;

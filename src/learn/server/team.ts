@@ -29,8 +29,8 @@ interface Member {
 }
 
 /**
- * The programs that read a chapter's topic as members of one consumer group. The members' names
- * determine which member is assigned a partition first.
+ * The programs that read a chapter's topic as members of one consumer group. Their names determine
+ * the order in which they are assigned partitions.
  */
 export class GroupMembers {
   private readonly target: Target;

@@ -35,7 +35,7 @@ export class Board {
     Object.assign(station, { light, seq: event.seq, note });
   }
 
-  /** Fills a row of the table. `texts` contains the texts of its columns. */
+  /** Fills a row of the table. `texts` holds the text for each column. */
   fillRow(
     index: number,
     light: Light,

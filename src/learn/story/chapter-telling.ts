@@ -3,9 +3,7 @@ import { findChapter } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
 import { ackHighlight, type Highlight, type PageAction, type PageTexts } from "./telling.js";
 
-/**
- * Returns the texts and buttons of a chapter, in the same form as those of the page's own story.
- */
+/** Returns the texts and buttons for a chapter, in the same format as for the page's own story. */
 export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
   const { chapter, cast, step, move, explanation, guess, whatIf } = run;
   const say = (text: string): string => withBrokerIds(text, cast);
@@ -81,8 +79,8 @@ function completeTexts(fields: Partial<PageTexts> & Pick<PageTexts, "heading" | 
 }
 
 /**
- * Returns the texts and buttons for the demonstration of a wrong answer in another chapter. When
- * the demonstration is over, the main button returns to the learner's chapter.
+ * Returns the texts and buttons shown while another chapter demonstrates a wrong answer. When the
+ * demonstration is over, the main button leads back to the learner's chapter.
  */
 function demonstrationTexts(
   { move, explanation, chapter, isOver }: ChapterRun,
@@ -107,7 +105,7 @@ function buttonFor(move: Move, index: number, say: (text: string) => string): Pa
     do: "move",
     index,
     label: say(move.button),
-    // The button of a trap is never red, because the colour would give the trap away.
+    // A trap's button is never red, because the colour would give the trap away.
     isDanger: move.isTrap !== true && (move.danger === true || move.do.some((action) => action.do === "kill")),
   };
 }

@@ -8,8 +8,8 @@ export interface BrokerTime {
   readonly broker: number;
   readonly tNs: number;
   /**
-   * Id of the clock that the broker reads. It is "" if no broker reported a clock, which means that
-   * all brokers share one.
+   * Id of the broker's clock; "" if no broker reported a clock, in which case all brokers share
+   * one.
    */
   readonly clock: string;
 }
@@ -30,7 +30,7 @@ export class Clocks {
     this.samples.set(key, [...known.slice(-MAX_SAMPLES), sample]);
   }
 
-  /** Returns the id of the clock that a broker reads, or "" if it is unknown. */
+  /** Returns the id of a broker's clock, or "" if it is unknown. */
   of(broker: number): string {
     return this.current.get(broker) ?? "";
   }
@@ -40,14 +40,14 @@ export class Clocks {
     if (a.broker === b.broker && a.clock === b.clock) return true;
     if (a.clock !== b.clock) return false;
     if (a.clock === "") return this.current.size === 0;
-    // Copies of a virtual machine report the same clock id although their clocks differ. In this
-    // case, the measured times contradict each other.
+    // Clones of a virtual machine report the same clock id even if their clocks differ, but their
+    // measured times then contradict each other.
     return intersection(this.toObserverTime(a, a.tNs), this.toObserverTime(b, a.tNs)) !== null;
   }
 
   /**
-   * Returns the time from `a` to `b`. If their clocks differ, only a lower and an upper bound are
-   * known.
+   * Returns the time from `a` to `b`. If they come from different clocks, only lower and upper
+   * bounds are known.
    */
   between(a: BrokerTime, b: BrokerTime): Bounds {
     if (this.shareClock(a, b)) return { low: b.tNs - a.tNs, high: b.tNs - a.tNs };

@@ -1,8 +1,8 @@
 import type { PageAction } from "./telling.js";
 
 /**
- * Returns a longer explanation of a button, for learners who hesitate to press it; "" if the button
- * needs none.
+ * Returns a longer explanation of a button for learners who hesitate to press it, or "" if the
+ * button needs none.
  */
 export function hintForAction(act: PageAction): string {
   switch (act.do) {

@@ -127,7 +127,7 @@ test("the true duration is always within its bounds, for any clocks and network 
     const stops = replay(journey, pathEvents(TIMES_MS), shifts);
     for (const [key, ms] of Object.entries(TIMES_MS)) {
       const { low, high, broker } = stops.get(key) as JourneyStop;
-      // Allow an error of a microsecond, because numbers of this size are rounded.
+      // Allow a tolerance of one microsecond, because numbers this large are rounded.
       assert.ok(
         low - 1e3 <= ms * MS && ms * MS <= high + 1e3,
         `round ${round}, ${key}: ${ms} ms within ${low}..${high} ns`,
@@ -150,8 +150,7 @@ test("without clock measurements, a follower's times are bounded by related even
   assert.equal(timeOf("told-3"), "1.60");
   assert.equal(timeOf("read"), "1.70 or more");
   assert.match(explainBounds(journey.stops), /^Brokers 2 and 3 do not read the leader's clock\./);
-  // The events are in the order of cause and effect, although broker 2's clock shows an earlier
-  // time than the leader's.
+  // The events are in causal order, although broker 2's clock is behind the leader's.
   const keys = journey.stops.map(({ key }) => key);
   assert.ok(keys.indexOf("sent-2") < keys.indexOf("copied-2") && keys.indexOf("copied-2") < keys.indexOf("told-2"));
 });
@@ -174,7 +173,7 @@ test("a fast clock measurement narrows the bounds unless it contradicts the even
   );
 });
 
-test("brokers on copied virtual machines get bounds instead of exact times if their clocks differ", () => {
+test("brokers on cloned virtual machines get bounds instead of exact times if their clocks differ", () => {
   const shifts = { 1: 9e12, 2: 9e12, 3: 3e12 };
   const fastDelays: [number, number] = [0.02 * MS, 0.03 * MS];
   const journey = new Journey();

@@ -32,8 +32,8 @@ export class Journey {
   private readonly found = new Map<string, JourneyMark>();
 
   /**
-   * Events that arrived before the event in which the leader reports the record's offset. Events
-   * can arrive out of order because each broker has its own event stream.
+   * Events that arrived before the leader reported the record's offset. Events can arrive out of
+   * order because each broker has its own event stream.
    */
   private early: ConsoleEvent[] = [];
 
@@ -111,7 +111,7 @@ export class Journey {
   }
 
   /**
-   * Returns the time from `begin` to each event, by the event's key. `marks` must be sorted by
+   * Returns the time from `begin` to each event, indexed by event key. `marks` must be sorted by
    * stage.
    */
   private computeBounds(begin: JourneyMark, marks: readonly JourneyMark[]): Map<string, Bounds> {
@@ -123,7 +123,7 @@ export class Journey {
       marks,
       (mark) => {
         const byCause = caused.get(mark.key) as Bounds;
-        // If the measured time contradicts the order of cause and effect, ignore the measurement.
+        // Ignore a measured time that contradicts the causal order.
         return exact.get(mark.key) ?? intersection(byCause, this.clocks.between(begin, mark)) ?? byCause;
       },
       exact,
@@ -220,7 +220,7 @@ export interface Verdict {
   readonly text: string;
 }
 
-/** Describes which failures the record can survive, given its current replicas. */
+/** Describes the failures that the record can survive, given its current replicas. */
 export function verdict(holders: readonly number[], isCommitted: boolean, fsync: boolean): Verdict {
   if (holders.length === 0) return { light: "red", text: "No replica is known to have it." };
   if (!isCommitted) return { light: "amber", text: "Not committed yet: it could be lost if the leader changes." };

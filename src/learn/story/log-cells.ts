@@ -3,9 +3,9 @@ import type { Play, SentMessage } from "./play.js";
 import type { Story } from "./story.js";
 
 /**
- * State of a message in a broker's log. The broker has the message (`here`), is appending it
- * (`arriving`), had it and lost it (`lost`), will fetch it (`next`), or cannot fetch it
- * (`missing`). `free` means that the message has no offset yet.
+ * State of a message in a broker's log: `here` if the broker has it, `arriving` if the broker is
+ * appending it, `lost` if the broker once had it, `next` if the broker will fetch it, `missing` if
+ * the broker cannot fetch it, and `free` if it has no offset yet.
  */
 export type CellState = "here" | "arriving" | "lost" | "compacted" | "deleted" | "next" | "missing" | "free";
 
@@ -25,18 +25,18 @@ export interface LogView {
   readonly cells: readonly LogCell[];
   /** Short text about the broker's role and whether it is in sync. */
   readonly role: string;
-  /** Whether the broker is in the ISR, in which case the high watermark waits for it. */
+  /** Whether the broker is in the ISR. The high watermark waits for every broker in the ISR. */
   readonly isInSync: boolean;
 }
 
 /** The high watermark, which the page draws as a line between two messages. */
 export interface Watermark {
   readonly offset: number;
-  /** Number of messages before the line, which consumers can read. */
+  /** Number of messages before the line. Consumers can read these messages. */
   readonly after: number;
 }
 
-/** Returns the position of the high watermark among these messages, or null if there is none. */
+/** Returns the position of the high watermark among `messages`, or null if there is none. */
 export function watermarkIn(story: Story, messages: readonly SentMessage[]): Watermark | null {
   const { hw } = story;
   if (hw < 0 || story.isDeleted) return null;
@@ -58,7 +58,7 @@ export function newestPerOffset(play: Play): readonly SentMessage[] {
   );
 }
 
-/** Returns the view of a broker's log for these messages. */
+/** Returns a view of a broker's log that covers `messages`. */
 export function buildLogView(play: Play, story: Story, lane: Lane, messages: readonly SentMessage[]): LogView {
   const cells = messages.map((newest) => {
     const rivals = play.messages.filter(({ offset }) => offset === newest.offset);

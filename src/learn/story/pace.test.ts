@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
 import { sceneEndAfter, slowdownFactor } from "./pace.js";
 
-test("only scenes shorter than a second are slowed down, to a few seconds", () => {
+test("only scenes shorter than a second are stretched to a few seconds", () => {
   assert.deepEqual([0.4, 3.5, 53, 900, 1000, 20_000].map(slowdownFactor), [10_000, 1000, 100, 5, 1, 1]);
   for (let ms = 0.3; ms < 1000; ms *= 1.3) {
     const shownMs = ms * slowdownFactor(ms);
@@ -21,7 +21,7 @@ const event = (kind: ConsoleEvent["kind"], more: Partial<ConsoleEvent>): Console
   kind,
 });
 
-test("playback stays slow from a message to its acknowledgement, and from a leader's death to the next election", () => {
+test("slow playback lasts until a message is acknowledged or a dead leader is replaced", () => {
   const shown = { topic: "t", partition: 0, leader: 1 };
   const isEnd = sceneEndAfter(event("produce-received", { detail: { client: "me" } }), shown);
   assert.equal(isEnd?.(event("acknowledged", { detail: { client: "another" } })), false);

@@ -2,11 +2,11 @@ import type { ConsoleEvent } from "../../console/event.js";
 
 /** Minimum time for which a scene is shown, in ms. Shorter scenes are slowed down. */
 const MIN_SCENE_MS = 3_000;
-/** Minimum duration of a scene that is shown live, in ms. */
+/** Minimum duration, in ms, for a scene to be shown live. */
 const LIVE_MS = 1_000;
 const FACTORS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000];
 
-/** Returns the factor by which a scene of this duration is slowed down. */
+/** Returns the slowdown factor for a scene that lasts `ms`. */
 export function slowdownFactor(ms: number): number {
   if (ms >= LIVE_MS) return 1;
   return FACTORS.find((factor) => ms * factor >= MIN_SCENE_MS) ?? FACTORS[FACTORS.length - 1];

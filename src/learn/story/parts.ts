@@ -1,10 +1,8 @@
-/**
- * The parts of a page that shows what happened to a record, and functions that format their values.
- */
+/** The page parts that show what happened to a record, and functions that format their values. */
 
 /**
- * Colour of a part. `dark` means that the event has not occurred yet, `lit` that the result was as
- * expected, `amber` that its guarantees were weaker than expected, and `red` that it failed.
+ * Colour of a part: `dark` if the event has not occurred yet, `lit` if the result was as expected,
+ * `amber` if the guarantees were weaker than expected, and `red` if the operation failed.
  */
 export type Light = "dark" | "lit" | "amber" | "red";
 
@@ -86,7 +84,7 @@ export interface TrackerStep {
   brokersLight: Light;
 }
 
-/** The time after the last fault during which nothing could be written to the partition. */
+/** The period after the last fault during which the partition accepted no writes. */
 export interface WriteOutage {
   readonly fromNs: number;
   /** Time at which another broker became leader; null until then. */

@@ -22,7 +22,7 @@ const THREE_BROKERS: StoryBase = {
   },
 };
 
-/** Simulates the first page. It receives events with times in ms since the page was opened. */
+/** Simulates the first page. Event times are in ms since the page was opened. */
 class Page {
   readonly story: Story;
   readonly play: Play;
@@ -82,7 +82,7 @@ class Page {
   }
 }
 
-test("the story leads from the first message to the last scene, with one suggested action at a time", () => {
+test("the story runs from the first message to the last scene, with one suggested action at a time", () => {
   const page = new Page();
   assert.equal(page.suggestion, "write: Send");
   page.request(0, 3, "hello", 0);
@@ -206,7 +206,7 @@ test("while a broker is missing, the page suggests restoring it instead of killi
   assert.equal(page.suggestion, "break: Resume broker 2");
 });
 
-test("in a cluster of two brokers, which cannot fail over, killing the leader is offered but not suggested", () => {
+test("killing the leader is offered but not suggested in a two-broker cluster, which cannot fail over", () => {
   const page = new Page(BASE);
   page.request(0, 1, "hello", 0);
   page.copy(1, 1, 2, 0);

@@ -19,8 +19,8 @@ export interface SentMessage {
    */
   ackDelayNs: number | null;
   /**
-   * Whether the acknowledgement waited for other replicas, which is the case if the producer used
-   * acks=all and the ISR had more than one member.
+   * Whether the acknowledgement waited for other replicas. True if the producer used acks=all and
+   * the ISR had more than one member.
    */
   isReplicatedFirst: boolean;
   /** In-sync replicas at the time of the acknowledgement. */
@@ -42,7 +42,7 @@ export interface ReadResult {
   readonly problem: string;
 }
 
-/** The exit of a broker's process, after the learner has sent a message. */
+/** An exit of a broker process that occurs after the learner has sent a message. */
 export interface Death {
   readonly broker: number;
   readonly pid: number | null;
@@ -92,13 +92,13 @@ export class Play {
   messages: SentMessage[] = [];
   deaths: Death[] = [];
   period: Period | null = null;
-  /** Followers that have fetched the last message but have not reported its append yet. */
+  /** Followers that have fetched the last message but have not yet reported appending it. */
   readonly copying = new Set<number>();
   /** Last message that a chapter's program has processed; null if there is none. */
   program: { readonly name: string; readonly message: SentMessage; readonly isDone: boolean } | null = null;
   /** Producer run of each message in the brokers' logs, by broker and offset. */
   private readonly runsByOffset = new Map<string, string>();
-  /** Messages that a broker's log contains or once contained, by broker and producer run. */
+  /** Messages that each broker's log contains or once contained, by broker and producer run. */
   private readonly appendedRuns = new Set<string>();
   private leader: number;
   /**
@@ -235,10 +235,7 @@ export class Play {
     }
   }
 
-  /**
-   * Records that a broker has appended the page's messages with offsets from `from` to `to`
-   * (exclusive).
-   */
+  /** Records that a broker has appended the page's messages in the offset range [`from`, `to`). */
   private recordAppend(broker: number, from: unknown, to: unknown): void {
     for (const { offset, run } of this.messages) {
       if (offset === null || offset < Number(from) || offset >= Number(to)) continue;
@@ -251,8 +248,8 @@ export class Play {
   }
 
   /**
-   * Records that a broker has compacted its log below offset `end`. Only the last message of each
-   * key remains there.
+   * Records that a broker has compacted its log below offset `end`. Below that offset, only the
+   * last message for each key remains.
    */
   private onCompacted(broker: number, end: number): void {
     const kept = new Set<string>();
@@ -263,7 +260,9 @@ export class Play {
     }
   }
 
-  /** Returns whether compaction has removed the message, because a later one has the same key. */
+  /**
+   * Returns whether compaction has removed the message in favour of a later one with the same key.
+   */
   isCompacted({ id }: Lane, { offset }: SentMessage): boolean {
     return this.runsByOffset.get(`${id} ${offset}`) === COMPACTED;
   }
@@ -343,7 +342,8 @@ export class Play {
   private onSuccessor(tNs: number, leader: number): void {
     const { death, period } = this;
     if (death === null || !death.wasLeader || death.leaderlessNs !== null || period?.kind !== "death") return;
-    // The new leader's event may have an earlier time than the supervisor's report of the death.
+    // The new leader's event may have an earlier timestamp than the supervisor's report of the
+    // death.
     death.leaderlessNs = Math.max(0, tNs - period.fromNs);
     period.marks.push({ kind: "leads", broker: leader, atNs: death.leaderlessNs });
     period.durationNs = death.leaderlessNs;
@@ -362,7 +362,7 @@ export class Play {
     return this.period?.kind === "send" && this.period.durationNs === null;
   }
 
-  /** Returns whether the last message has an offset from `from` to `to` (exclusive). */
+  /** Returns whether the last message's offset is in the range [`from`, `to`). */
   private concernsLast(from: unknown, to: unknown): boolean {
     const offset = this.last?.offset ?? null;
     return offset !== null && Number(from) <= offset && Number(to) > offset;

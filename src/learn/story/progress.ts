@@ -10,10 +10,7 @@ import {
 } from "./parts.js";
 import type { Story } from "./story.js";
 
-/**
- * Updates a story's board with the steps that are complete, their results, and the evidence for
- * them.
- */
+/** Updates a story's board with the completed steps, their results and the supporting evidence. */
 export class Progress {
   private readonly story: Story;
 
@@ -21,7 +18,7 @@ export class Progress {
     this.story = story;
   }
 
-  /** Updates all parts that may change with any event. */
+  /** Updates the parts that any event can change. */
   update(event: ConsoleEvent): void {
     const { story } = this;
     const { run } = story;
@@ -106,7 +103,7 @@ export class Progress {
     evidence: Evidence[],
   ): void {
     const { story } = this;
-    // When all brokers are up again, the row about the failure keeps its text about the brokers.
+    // When all brokers are up again, the failure row keeps its description of the brokers.
     const isOver = index === 2 && story.downBrokers.length === 0 && story.rows[2].brokers !== "";
     const brokers = isOver ? story.rows[2].brokers : story.brokerStatus;
     story.board.fillRow(index, light, event, { message, brokers, result }, evidence);

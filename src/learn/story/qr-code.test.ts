@@ -5,8 +5,8 @@ import { qrCode } from "./qr-code.js";
 
 const LINK = "http://127.0.0.1/#0.1.0/1k/-/5q2M3.16uhsSSGVsbG8.z2K1/m3a/9f03ab12";
 /**
- * Texts that need the smallest, a medium and the largest QR code, with the width of the code and a
- * hash of the modules that python-qrcode 8.3.1 draws.
+ * Texts that need the smallest, a medium-sized and the largest QR code. Each comes with the code's
+ * width and a hash of the modules that python-qrcode 8.3.1 generates.
  */
 const REFERENCE_CODES = [
   ["Hi", 21, "1a8771aa669bfebd"],

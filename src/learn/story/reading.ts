@@ -10,9 +10,7 @@ const CRC_LABEL = "CRC of the value";
  * last two stations.
  */
 export class ReadTracker {
-  /**
-   * Whether the CRC of the record that was read differs from the CRC of the record that was sent.
-   */
+  /** Whether the record's CRC when read differs from its CRC when sent. */
   isDamaged = false;
   private readonly story: Story;
   private damagedNs = -1;
@@ -30,7 +28,7 @@ export class ReadTracker {
     this.commit = null;
   }
 
-  /** Prepares for reading the record again. */
+  /** Prepares to read the record again. */
   prepareReread(): void {
     this.commit = null;
   }

@@ -9,8 +9,8 @@ interface BrokerReturn {
   /** Log end offset when the broker failed; −1 if unknown. */
   readonly endBefore: number;
   /**
-   * Offset to which the broker truncated its log and from which it fetches; null until its first
-   * fetch.
+   * Offset to which the broker truncated its log and from which it fetches; null until the broker's
+   * first fetch.
    */
   from: number | null;
   bytes: number;
@@ -21,7 +21,7 @@ interface BrokerReturn {
 }
 
 /**
- * Tracks how failed brokers return. Most of the data comes from the leader's events, because a
+ * Tracks failed brokers as they return. Most of the data comes from the leader's events, because a
  * returning broker may catch up before the console receives events from it.
  */
 export class ReturnTracker {
@@ -51,7 +51,7 @@ export class ReturnTracker {
     if (this.endsBefore.has(broker) && !this.returns.has(broker)) this.onReturning(broker, tNs, "it was unfenced");
   }
 
-  /** Called when a broker starts to return. See `Return.began`. */
+  /** Called when a broker starts to return. See `BrokerReturn.began`. */
   onReturning(broker: number, tNs: number, began: string): void {
     const endBefore = this.endsBefore.get(broker) ?? -1;
     const fresh = { startedNs: tNs, began, endBefore, from: null, bytes: 0, records: 0, caughtUpNs: null };
@@ -89,8 +89,8 @@ export class ReturnTracker {
   }
 
   /**
-   * Called when the broker has rejoined the ISR. The broker's own event about catching up may be
-   * missing.
+   * Called when the broker has rejoined the ISR. The broker may not have published its own catch-up
+   * event.
    */
   onInSync(broker: number, tNs: number): void {
     const known = this.returns.get(broker);

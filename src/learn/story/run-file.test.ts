@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseRun, type SavedRun } from "./run-file.js";
 import { BASE, StoryDriver } from "./story.test.support.js";
 
-// These tests check input files that may be truncated, edited, or not saved runs at all.
+// These tests cover input files that are truncated, edited, or not saved runs at all.
 
 function savedRun(): SavedRun {
   const driver = new StoryDriver();
@@ -14,11 +14,11 @@ function savedRun(): SavedRun {
   return { format: "holdfast-run", version: 1, topic: "t", partition: 0, base: BASE, events: driver.events };
 }
 
-test("a saved run is read unchanged", () => {
+test("a saved run is read back unchanged", () => {
   assert.deepEqual(parseRun(JSON.stringify(savedRun())), JSON.parse(JSON.stringify(savedRun())));
 });
 
-test("a file that is not a saved run, has an unknown version, or is truncated is rejected with the reason", () => {
+test("an unrelated file, an unknown version and a truncated file are each rejected with a reason", () => {
   assert.throws(() => parseRun("{"), /it is not JSON/);
   assert.throws(() => parseRun("[]"), /not a saved run of Holdfast/);
   assert.throws(() => parseRun(JSON.stringify({ ...savedRun(), version: 2 })), /another version/);
@@ -28,7 +28,7 @@ test("a file that is not a saved run, has an unknown version, or is truncated is
   for (let length = 0; length < text.length; length += 7) assert.throws(() => parseRun(text.slice(0, length)), Error);
 });
 
-test("a run with a field of the wrong type is either rejected with a reason or shown without an exception", () => {
+test("a run with a field of the wrong type is either rejected with a reason or shown without throwing", () => {
   const wrongValues = [null, "x", -1, [], {}, [null], true];
   let rejectedCount = 0;
   for (const path of pathsOf(savedRun())) {

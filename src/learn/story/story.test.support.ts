@@ -30,7 +30,7 @@ export const BASE: StoryBase = {
   seq: 0,
 };
 
-/** Creates events with one second between them, and applies them to a story. */
+/** Creates events one second apart and applies them to a story. */
 export class StoryDriver {
   readonly story: Story;
   readonly events: ConsoleEvent[] = [];

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Story } from "./story.js";
 import { BASE, StoryDriver } from "./story.test.support.js";
 
-// These tests create the page's story only from events, without a page or a clock.
+// These tests build the story from events alone, without a page or a clock.
 
 test("each row of the story's table is filled only when its own event arrives", () => {
   const driver = new StoryDriver();
@@ -43,13 +43,13 @@ test("the same events always produce the same story", () => {
   assert.deepEqual(replayed.transcript, driver.story.transcript);
 });
 
-test("an ISR change that a leader only proposed has no effect", () => {
+test("an ISR change that is proposed but not committed has no effect", () => {
   const driver = new StoryDriver();
   driver.emit(1, "isr", { leader: 1, epoch: 0, isr: [1], cause: "broker 2 fell behind", detail: { proposed: true } });
   assert.deepEqual(driver.story.isr, [1, 2]);
 });
 
-test("a record with a single replica is shown in amber until an unclean election loses it, and then in red", () => {
+test("a record with a single replica turns from amber to red when an unclean election loses it", () => {
   const driver = new StoryDriver();
   driver.process(2, "killed");
   driver.partition("isr", 1, 0, [1]);
@@ -128,7 +128,7 @@ test("a record is lost only if the disks of all its replicas are wiped", () => {
   assert.deepEqual([driver.story.leader, driver.story.isr, driver.lights], [-1, [], "lit lit red dark dark"]);
 });
 
-test("a returning broker is shown with its truncation, and with the bytes and the time that it needed to catch up", () => {
+test("the story shows a returning broker's truncation, catch-up bytes and catch-up time", () => {
   const driver = new StoryDriver();
   driver.run();
   driver.replicate();
@@ -161,7 +161,7 @@ test("a fenced broker that missed nothing is shown as catching up 0 bytes, timed
   assert.equal(evidence["Broker 2 caught up"], "0 bytes to 1, 1000 ms after it was unfenced");
 });
 
-test("a wrong CRC is shown in red, whichever event arrives first, until a later read is intact", () => {
+test("a wrong CRC stays red until a later read succeeds, regardless of event order", () => {
   const detail = { client: "holdfast-reader-r", to: 1 };
   for (const isBrokerFirst of [true, false]) {
     const driver = new StoryDriver();
@@ -212,7 +212,7 @@ test("a record's path shows its validation between the request and the append", 
   );
 });
 
-test("with too few in-sync replicas, step 2 is amber until the producer gives up and then turns red", () => {
+test("with too few in-sync replicas, step 2 turns from amber to red when the producer gives up", () => {
   const driver = new StoryDriver();
   driver.emit(1, "config", { partition: undefined, cause: "min.insync.replicas was set to 2", detail: { type: 2 } });
   assert.equal(driver.story.minInsync, 2);
@@ -242,7 +242,7 @@ test("a broker without a replica is not shown as a replica, even if it reports e
   assert.equal(driver.story.leader, 2);
 });
 
-test("the row about the failover keeps its text when all brokers are running again", () => {
+test("the failover row keeps its text when all brokers are running again", () => {
   const driver = new StoryDriver();
   driver.run();
   driver.replicate();

@@ -17,8 +17,8 @@ import { ReturnTracker } from "./returns.js";
 import { describeEvent } from "./sentences.js";
 
 /**
- * Everything that has happened to one record. It depends only on events, not on clocks or timers.
- * The same events therefore always produce the same page, whether they arrive live, are replayed,
+ * Everything that has happened to one record. The story depends only on events, not on clocks or
+ * timers, so the same events always produce the same page, whether they arrive live, are replayed,
  * or come from a file.
  */
 export class Story {
@@ -48,11 +48,11 @@ export class Story {
    * began.
    */
   wasAllDown = false;
-  /** Explanation of how the record was lost; null if it was not. */
+  /** Explanation of how the record was lost; null if it was not lost. */
   loss: string | null = null;
   /** Whether the topic was deleted. */
   isDeleted = false;
-  /** Invariant that was violated in a run of the simulator; null if there is none. */
+  /** Invariant that was violated in a simulator run; null if there is none. */
   violation: { readonly promise: string; readonly found: string } | null = null;
   fault: Fault | null = null;
   outage: WriteOutage | null = null;
@@ -123,8 +123,8 @@ export class Story {
   }
 
   /**
-   * Returns whether a majority of the controllers remains if only `count` brokers are up. Every
-   * broker is also a controller.
+   * Returns whether `count` running brokers form a majority of the controllers. Every broker is
+   * also a controller.
    */
   isMajority(count: number): boolean {
     return count * 2 > this.base.brokers.length;
@@ -166,7 +166,7 @@ export class Story {
     this.seq = event.seq;
     const isOwn = event.topic === this.topic && event.partition === this.partition;
     const text = describeEvent(event, this, isOwn);
-    // A producer keeps retrying after a rejection, so mention the same rejection only once.
+    // A producer keeps retrying after a rejection, so mention each distinct rejection only once.
     const isKnown = event.kind === "refused" && this.transcript.some((each) => each.text === text);
     if (text !== null && !isKnown) this.transcript.push({ seq: event.seq, text });
     if (isOwn) this.applyPartitionEvent(event);
@@ -358,8 +358,8 @@ export class Story {
   }
 
   /**
-   * Records how the record was lost: a broker that lacked the record was elected leader, or the
-   * last disk that had the record was wiped.
+   * Records the cause of the record's loss: a broker that lacked the record was elected leader, or
+   * the last disk that had the record was wiped.
    */
   private recordLoss(how: string, event: ConsoleEvent): void {
     if (this.run === null || this.run.offset === null || this.loss !== null) return;
@@ -531,7 +531,7 @@ export class Story {
       leaderBefore: known?.leaderBefore ?? stateBefore.leader,
     };
     // Without an event feed, a failure is detected only when the broker is fenced, so the time of
-    // its death is unknown.
+    // the broker's death is unknown.
     const isTimed = event.kind !== "fenced" || this.base.source === "events";
     if (broker === this.fault.leaderBefore && isTimed) {
       const leaderNs = earlierState === null ? null : Math.max(event.tNs, earlierState.tNs);
@@ -580,11 +580,11 @@ export class Story {
   }
 }
 
-/** Maximum time between events about the leader, epoch and ISR that count as one change, in ns. */
+/** Window within which leader, epoch and ISR events count as one change, in ns. */
 const SAME_CHANGE_NS = 50e6;
 /**
- * Maximum time between the exit of a process and the fencing of its broker for both to count as one
- * failure, in ns. The broker may be fenced only after its session timeout.
+ * Window within which a process exit and the fencing of its broker count as one failure, in ns. The
+ * broker may not be fenced until its session times out.
  */
 const SAME_FAULT_NS = 15e9;
 /** Kinds of events that come only from brokers with a replica of the partition. */

@@ -9,7 +9,7 @@ import { type TermNote, termNoteForScene } from "./words.js";
 export type PageAction =
   | { readonly do: "send" | "read" | "skip" | "again" | "more" | "leave"; readonly label: string }
   /**
-   * Actions in a chapter: start it over, see a wrong answer in the chapter where it is right, or
+   * Chapter actions: start over, watch a wrong answer play out in the chapter where it is right, or
    * return from that chapter.
    */
   | { readonly do: "retry" | "see" | "back"; readonly label: string }
@@ -19,7 +19,7 @@ export type PageAction =
   /** `heal` ends the faults of a broker whose process is still alive. */
   | { readonly do: "kill" | "start" | "heal"; readonly broker: number; readonly label: string };
 
-/** A duration or number that the page shows in large type. */
+/** A duration or count that the page shows in large type. */
 export interface Highlight {
   readonly ns: number;
   /**
@@ -36,12 +36,12 @@ export interface PageTexts {
   readonly why: string;
   /** Action that the page suggests; null if there is none. */
   readonly next: PageAction | null;
-  /** Other possible actions, with smaller buttons. */
+  /** Other available actions, shown as smaller buttons. */
   readonly alternatives: readonly PageAction[];
   readonly highlight: Highlight | null;
   /** Kafka term that the page explains in this scene; null if there is none. */
   readonly termNote: TermNote | null;
-  /** A question that the learner may answer. All buttons also work without an answer. */
+  /** An optional question for the learner. The buttons work whether or not it is answered. */
   readonly question: Question | null;
 }
 
@@ -78,7 +78,7 @@ export type Scene =
   | "violated"
   | "chapter";
 
-/** The texts of a scene without the Kafka term that it explains. */
+/** The texts of a scene, excluding the note on a Kafka term. */
 type SceneTexts = Omit<PageTexts, "termNote">;
 
 /** The facts that the texts of several scenes depend on. */
@@ -174,8 +174,9 @@ function rejectedTexts(now: SceneFacts): SceneTexts {
 }
 
 /**
- * Returns the texts for when the message is stored and the leader can be killed. If a broker is
- * missing or no other broker could take over, the page does not suggest killing the leader.
+ * Returns the texts for the scene in which the message is stored and the leader can be killed. If a
+ * broker is missing or no other broker could take over, the page does not suggest killing the
+ * leader.
  */
 function breakTexts(now: SceneFacts): SceneTexts {
   const { play, story, leader, last, canBreak, canTakeOver } = now;
@@ -229,8 +230,8 @@ function storedText(story: Story, last: SentMessage, holders: readonly Lane[]): 
 }
 
 /**
- * Returns the texts for when a broker must return before the leader is killed, because otherwise
- * too few brokers would remain.
+ * Returns the texts that ask the learner to bring a broker back before killing the leader, because
+ * too few brokers would remain otherwise.
  */
 function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane[]): SceneTexts {
   const { story, base, last } = now;
@@ -253,7 +254,7 @@ function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane
     heading: `${has} Broker ${first.id} is not in sync.`,
     why: `Wait for it. ${reasonToStart(story, up)}`,
     next: { do: "skip", label: `Waiting for broker ${first.id}` },
-    // A broker that has not restarted may be cut off, and would then never return by itself.
+    // A broker that has not restarted may be cut off, in which case it will never return by itself.
     alternatives: hasRestarted ? [] : [{ do: "heal", broker: first.id, label: "or end its faults" }],
   };
 }
@@ -283,8 +284,8 @@ function capitalize(text: string): string {
 }
 
 /**
- * Returns a small button for killing the leader of a cluster in which no other broker can take
- * over, even if all brokers are up.
+ * Returns a small button that kills the leader in a cluster that cannot fail over even with all
+ * brokers up.
  */
 function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
   return canBreak && leader !== null
@@ -293,8 +294,8 @@ function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
 }
 
 /**
- * Returns the texts for when there is no leader, because the election is in progress or no replica
- * can be elected.
+ * Returns the texts shown while there is no leader, either because an election is in progress or
+ * because no replica can be elected.
  */
 function leaderlessTexts(now: SceneFacts, death: Death): SceneTexts {
   const { story, base } = now;
@@ -378,7 +379,7 @@ function keptTexts(now: SceneFacts, death: Death): SceneTexts {
 }
 
 /**
- * Returns the final texts for when the message has been read and the page cannot suggest killing
+ * Returns the final texts, shown when the message has been read and the page cannot suggest killing
  * the leader.
  */
 function readEndTexts(now: SceneFacts, { broker, isEqual }: ReadResult): SceneTexts {
@@ -462,8 +463,8 @@ function lostTexts({ story }: SceneFacts): SceneTexts {
 }
 
 /**
- * Returns the texts at the end of a simulator run that violated an invariant. The page offers no
- * action, but the learner can look at earlier events.
+ * Returns the texts shown at the end of a simulator run that violated an invariant. The page offers
+ * no action, but the learner can look at earlier events.
  */
 function violationTexts({ promise, found }: NonNullable<Story["violation"]>): SceneTexts {
   return {
@@ -483,8 +484,8 @@ function startButtonFor({ canBreak }: SceneFacts, lane: Lane | undefined): PageA
 }
 
 /**
- * Returns the time that the acknowledgement took, or null if the message was not acknowledged or
- * the time is unknown.
+ * Returns the acknowledgement latency, or null if it is unknown or the message was not
+ * acknowledged.
  */
 export function ackHighlight({ ackDelayNs }: SentMessage): Highlight | null {
   return ackDelayNs ? { ns: ackDelayNs, says: "from its arrival at the leader to the acknowledgement" } : null;
@@ -508,10 +509,10 @@ export function numberWord(count: number): string {
   return WORDS[count] ?? String(count);
 }
 
-/** The answer to one of the three questions below the diagram of the cluster. */
+/** The answer to one of the three questions below the cluster diagram. */
 export interface Answer {
   readonly question: string;
-  /** Ids of the brokers at the beginning of the answer. */
+  /** Ids of the brokers named at the start of the answer. */
   readonly brokers: readonly number[];
   /** Conjunction between the names of the brokers in `brokers`. */
   readonly joined: "and" | "or";
@@ -519,8 +520,8 @@ export interface Answer {
 }
 
 /**
- * Answers the three questions, using the same state as the diagram of the brokers. `nextAcks` is
- * the acks setting of the first message, before it is sent.
+ * Answers the three questions from the same state as the cluster diagram. `nextAcks` is the acks
+ * setting to assume until the first message is sent.
  */
 export function answerQuestions(story: Story, nextAcks = -1): readonly Answer[] {
   const lanes = story.replicaBrokers;

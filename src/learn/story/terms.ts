@@ -12,7 +12,7 @@ export interface ExplainedTerm {
   readonly here: string;
 }
 
-/** Terms that the page explains at the end of the story, by their ids in the glossary. */
+/** Glossary ids of the terms that the page explains at the end of the story. */
 export const TERMS = [
   "topic",
   "partition",
@@ -24,7 +24,7 @@ export const TERMS = [
   "quorum",
 ] as const;
 
-/** Explains why the message survived, with eight Kafka terms and the facts of this run. */
+/** Explains why the message survived, using eight Kafka terms and the facts of this run. */
 export function explainTerms(play: Play, story: Story, duration: (ns: number) => string): readonly ExplainedTerm[] {
   const { topic, partition, leader, hw } = story;
   const stored = play.messages.filter(({ offset }) => offset !== null);

@@ -15,9 +15,9 @@ interface TimedEvent {
 export function replayChapter(run: ChapterRun, script: Script, events: readonly TimedEvent[]): void {
   let applied = 0;
   const applyUpTo = (us: Moment): void => {
-    // An event with the same time as an action may be caused by that action, such as the exit of a
-    // killed process. So unless a move is in progress, begin the action's move before applying the
-    // event.
+    // An action may cause an event with the same timestamp, such as the exit of a killed process.
+    // Therefore, start the action's move before applying the event, unless a move is already in
+    // progress.
     while (applied < events.length && (events[applied].us < us || (events[applied].us === us && run.move !== null)))
       run.apply(events[applied++].event);
   };

@@ -10,16 +10,16 @@ import type { Moment } from "./protocol.js";
 import { SimulatedCluster } from "./simulated-cluster.js";
 
 /**
- * A simulated cluster and one client, which runs on its own machine. The client is ordinary
- * promise-based code, which runs between the events of the simulation.
+ * A simulated cluster and one client on its own machine. The client is ordinary promise-based code
+ * that runs between simulation events.
  */
 export class ClientWorld {
   readonly cluster: SimulatedCluster;
-  /** The cluster, as the client's code accesses it. */
+  /** The cluster as seen by the client's code. */
   readonly target: Target;
   /** Whether something has happened that the client's code may be waiting for. */
   hasNews = false;
-  /** Waits until the client's code has done everything that it can do at this virtual time. */
+  /** Waits until the client's code can make no more progress at this virtual time. */
   private readonly turn: () => Promise<void>;
   private thrown: unknown = null;
 
@@ -53,8 +53,8 @@ export class ClientWorld {
   }
 
   /**
-   * Runs the cluster and the client up to virtual time `us`. Stops earlier and returns false if
-   * `isEnough` returns true, which is checked after all events of a microsecond.
+   * Runs the cluster and the client up to virtual time `us`. Stops early and returns false if
+   * `isEnough` returns true. `isEnough` is checked only after the last event in a microsecond.
    */
   async play(us: Moment, isEnough: () => boolean): Promise<boolean> {
     const { simulation } = this.cluster;

@@ -28,7 +28,7 @@ function fault(verb: string, broker: number | null): Command {
   return { path: "/api/fault", body: { verb, broker } };
 }
 
-/** Returns actions for these commands, about two seconds apart. */
+/** Turns `commands` into actions about two seconds apart. */
 function withTimes(...commands: Command[]): Action[] {
   return commands.map((command, index) => ({ at: 2_000_000 * (index + 1) + index * 16_667, ...command }));
 }
@@ -95,7 +95,7 @@ test("an invalid link is rejected with the reason", () => {
   for (const [link, reason] of cases) assert.throws(() => readLink(link), reason);
 });
 
-test("the release can be read from any link, whatever the format of the rest", () => {
+test("the release can be read from a link even if the rest has an unknown format", () => {
   assert.equal(parseRelease("0.2.0-rc.1/whatever"), "0.2.0-rc.1");
 });
 

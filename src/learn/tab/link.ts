@@ -4,8 +4,8 @@ import { findChapter } from "../chapters/chapters.js";
 import { type Action, type Command, type Moment, SCRIPT_LIMITS, type Script } from "./protocol.js";
 
 /**
- * The contents of a link that replays a run. The link contains them as text in its fragment (`#…`),
- * which browsers do not send to servers:
+ * The contents of a link that replays a run. They are encoded in the URL fragment (`#…`), which
+ * browsers do not send to servers:
  *
  *     release/seed/chapter/actions/rest/hash      0.1.0/1k/-/5q2M3.16uhsSSGVsbG8.z2K1/m3a/9f03ab12
  *
@@ -27,15 +27,13 @@ export interface Link {
 }
 
 /**
- * Maximum length of a link. Browsers and messengers accept longer links, but no manually created
- * run comes close to this length.
+ * Maximum length of a link. Browsers and messaging apps accept longer links, but no run played by
+ * hand comes close to this limit.
  */
 const MAX_LENGTH = 16_000;
 const MAX_SEED = 2 ** 32 - 1;
 
-/**
- * An error that is shown to the user: the run cannot be written as a link, or the link is invalid.
- */
+/** An error shown to the user if a run cannot be encoded as a link or a link is invalid. */
 export class LinkFailure extends Error {}
 
 export function writeLink(link: Link): string {
@@ -65,8 +63,8 @@ export function writeLink(link: Link): string {
 }
 
 /**
- * Returns the release in a link. The rest of the link is not parsed, because other releases may use
- * a different format.
+ * Returns the release recorded in a link. The rest of the link is not parsed, because other
+ * releases may use a different format.
  */
 export function parseRelease(text: string): string {
   const [release] = text.split("/", 1);
@@ -120,7 +118,7 @@ interface LinkPartition {
 class LinkContext implements LinkPartition {
   topic: string;
   partition = 0;
-  /** Texts of the producer's runs, in the order of their numbers, which start at 1. */
+  /** Texts of the producer runs, ordered by run number. Run numbers start at 1. */
   readonly sent: string[] = [];
 
   constructor(chapter: string | null) {
@@ -159,7 +157,7 @@ const RESET = /^\/api\/groups\/([^/]+)\/reset$/;
  * letters are free.
  */
 const BODILESS_PATHS = ["/api/experiment/stale", "/api/protocols/start", "/api/protocols/kill"];
-/** Possible values of `saves` in a `cook` action, which a link encodes by their index. */
+/** Possible values of `saves` in a `cook` action. A link encodes a value by its index. */
 const COMMIT_TIMES: readonly unknown[] = ["after", "before", "never"];
 
 const encodeNumber = (value: unknown): string => (typeof value === "number" ? value.toString(36) : "");
@@ -238,7 +236,7 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
   },
   A: {
     matches: (path) => path === "/api/chapter",
-    // Omit the number of replicas if the chapter defines it.
+    // Omit the replication factor if the chapter defines it.
     write: ({ copies }, { topic }) => [chapterOfTopic(topic) === null ? encodeNumber(copies) : ""],
     read: ([copies], { topic }) => {
       const chapter = copies === "" ? chapterOfTopic(topic) : { copies: decodeNumber(copies), configs: {} };
@@ -353,8 +351,8 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
 };
 
 /**
- * Returns the topic and partition of a command. Returns null if the command has no topic, or
- * encodes the topic in its own fields.
+ * Returns the topic and partition of a command, or null if the command has no topic or encodes the
+ * topic in its own fields.
  */
 function commandPartition({ path, body }: Command): LinkPartition | null {
   const { topic, partition = 0, only } = body as Fields;
@@ -374,8 +372,8 @@ function encodeCommand({ path, body }: Command, context: LinkContext): string | 
   const [letter, form] = Object.entries(FORMATS).find(([, each]) => each.matches(path, fields)) ?? [];
   if (letter === undefined || form === undefined) return null;
   const text = form.write(fields, context, path).join(",");
-  // Reject a command with data that the letter's format cannot represent, because the link would
-  // lose this data.
+  // Reject the command if the letter's format cannot represent all of its data, because the link
+  // would lose that data.
   const again = decodeCommand(letter, text, context);
   return again.path === path && isSame(again.body, body) ? letter + text : null;
 }

@@ -11,7 +11,7 @@ const SIGNS = { kept: "●", unpromised: "○", gone: "·", lost: "✕" } as con
  * acknowledgement.
  */
 const KINDS = ["appended", "replica-appended", "acknowledged", "answered"];
-/** Expected result for each of these events, in different setups. */
+/** Expected result for each of `KINDS`, in different setups. */
 const EXPECTED_SIGNS: readonly (readonly [string, Setup])[] = [
   ["·○○●", { isCut: false, acks: -1 }],
   ["····", { isCut: true, acks: -1 }],
@@ -19,7 +19,7 @@ const EXPECTED_SIGNS: readonly (readonly [string, Setup])[] = [
 ];
 
 for (const seed of [1, 2, 3]) {
-  test(`an acknowledged message is lost only if the leader acknowledges it without waiting for followers, with seed ${seed}`, async () => {
+  test(`an acknowledged message is lost only if the leader does not wait for followers (seed ${seed})`, async () => {
     const { marks } = await runs.way(seed);
     for (const [expected, setup] of EXPECTED_SIGNS) {
       let signs = "";
@@ -32,7 +32,7 @@ for (const seed of [1, 2, 3]) {
   });
 }
 
-test("killing the leader at the same event has the same outcome in each run with the same seed", async () => {
+test("killing the leader at a given event has the same outcome in every run with the same seed", async () => {
   const way = await runs.way(4);
   assert.deepEqual(await runs.way(4), way);
   const copied = way.marks.find(({ kind }) => kind === "replica-appended");

@@ -16,7 +16,7 @@ const VALUE = "Hello!";
  * producer is connected.
  */
 const SENT_US: Moment = 1_100_000;
-/** Maximum time from sending the message to its last event if there is no fault, in µs. */
+/** Maximum time between sending the message and its last event in a fault-free run, in µs. */
 const PATH_US = 50_000;
 /**
  * Maximum time to wait for the election, in µs. If the other brokers are cut off from the leader,
@@ -85,7 +85,7 @@ class Run {
   private elected = -1;
   /** Virtual time of the last broker event. */
   private lastUs: Moment = -1;
-  /** Position of the last broker event among the broker events in the same microsecond. */
+  /** Index of the last broker event among those in the same microsecond. */
   private nth = 0;
 
   constructor(seed: number, turn: () => Promise<void>, onMark: (mark: Mark) => void = () => undefined) {
@@ -104,7 +104,7 @@ class Run {
     await this.world.play(us, () => false);
   }
 
-  /** Sends the message. Resolves immediately afterwards, without waiting for a response. */
+  /** Sends the message and resolves without waiting for a response. */
   async send({ isCut, acks }: Setup, end: Mark | null): Promise<void> {
     const { target, cluster } = this.world;
     await this.playTo(SERVING_US);
@@ -161,7 +161,7 @@ class Run {
     return recordsIn(found.records, 0, 1, await target.recordPorts()).records.length > 0;
   }
 
-  /** Runs the simulation until the client's promise is settled. */
+  /** Runs the simulation until the client's promise settles. */
   private async runUntilSettled<Value>(work: Promise<Value>): Promise<Value> {
     let isDone = false;
     const settle = (): void => {
@@ -185,7 +185,7 @@ class Run {
     this.nth = us === this.lastUs ? this.nth + 1 : 1;
     this.lastUs = us;
     this.addMark(kind, broker, peer, this.nth);
-    // Kill the leader during this event, so that the leader cannot send anything more.
+    // Kill the leader during this event, so that it cannot send anything else.
     if (this.killAt !== null && us - SENT_US === this.killAt.us && this.nth === this.killAt.nth) this.kill();
   }
 

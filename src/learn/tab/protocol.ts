@@ -8,8 +8,8 @@ import type { Mark, Setup } from "../../console/moments.js";
 export type Moment = number;
 
 /**
- * Virtual time by which all brokers are ready. Actions cannot be executed, and runs cannot be
- * opened, before this time.
+ * Virtual time by which all brokers are ready. Before this time, actions cannot be executed and
+ * runs cannot be opened.
  */
 export const SERVING_US: Moment = 1_000_000;
 
@@ -35,39 +35,38 @@ export const SCRIPT_LIMITS = {
   /** Maximum duration of a run: one hour. */
   us: 3_600_000_000,
   actions: 500,
-  /** Maximum length of each action's path and body, as JSON. */
+  /** Maximum length of each action's path and body, serialized as JSON. */
   bytes: 65_536,
 } as const;
 
 /** Messages from the page to the worker. */
 export type ToWorker =
   /**
-   * Starts a new cluster with this seed and script, and plays it up to virtual time `us`. All event
-   * streams end. Later actions of the script are executed at their time, unless the user does
-   * something else first.
+   * Starts a new cluster with this seed and script, and plays it up to virtual time `us`. Ends all
+   * event streams. The script's later actions run as scheduled, unless the user acts first.
    */
   | { readonly type: "open"; readonly seed: number; readonly script: Script; readonly us: Moment }
   /**
-   * Sets the speed of virtual time. 1 is real time, 0.1 is ten times slower, and 0 stops time. Time
-   * is stopped after `open`.
+   * Sets the speed of virtual time: 1 is real time, 0.1 is a tenth of real time, and 0 stops time.
+   * Time is stopped after `open`.
    */
   | { readonly type: "speed"; readonly speed: number }
   /** Continues until a broker event is sent to the page, and then stops time. */
   | { readonly type: "step" }
   /**
-   * Moves to an earlier or later virtual time of the same run. An earlier time requires a replay,
-   * which ends all event streams like `open`.
+   * Moves to an earlier or later virtual time in the same run. Moving back requires a replay, which
+   * ends all event streams, as `open` does.
    */
   | { readonly type: "to"; readonly us: Moment }
   /**
-   * Executes a POST request to the console. The request is added to the script at the current time,
-   * and replaces all later actions. The `answer` arrives when enough virtual time has passed. If
-   * the request only reads data such as lags or messages, it is handled like `ask`.
+   * Executes a POST request to the console. The request is added to the script at the current time
+   * and replaces all later actions. The `answer` arrives when enough virtual time has passed. A
+   * request that only reads data, such as consumer lag or messages, is handled like `ask`.
    */
   | { readonly type: "do"; readonly id: number; readonly command: Command }
   /**
-   * Executes a GET request to the console, whose path includes the query. This never changes the
-   * run and gets a response even while time is stopped.
+   * Executes a GET request to the console. `path` includes the query string. The request never
+   * changes the run, and gets a response even while time is stopped.
    */
   | { readonly type: "ask"; readonly id: number; readonly path: string }
   /**
@@ -99,12 +98,12 @@ export type ToWorker =
 
 /** Messages from the worker to the page. */
 export type FromWorker =
-  /** The worker is ready and accepts `open`. This is its first message. */
+  /** Signals that the worker is ready to accept `open`. This is the worker's first message. */
   | { readonly type: "ready"; readonly release: string }
   /**
-   * The current virtual time, sent after each change and several times per second while time
-   * passes. While the run is played at full speed, after `open` or `to`, `until` is the target
-   * time. Otherwise `until` is null.
+   * The current virtual time, sent after each change and several times per second while time is
+   * running. `until` is the target time while the run is fast-forwarded after `open` or `to`, and
+   * null otherwise.
    */
   | {
       readonly type: "time";
@@ -117,14 +116,14 @@ export type FromWorker =
   /** The seed and all actions, sent after each change. */
   | { readonly type: "script"; readonly seed: number; readonly script: Script }
   /**
-   * The hash of everything that has happened up to `us`, sent whenever time stops. Equal runs have
-   * equal hashes.
+   * The hash of everything that has happened up to `us`, sent whenever time stops. Identical runs
+   * have the same hash.
    */
   | { readonly type: "hash"; readonly us: Moment; readonly hash: string }
-  /** An error that is shown to the user: a request was invalid, or the cluster cannot continue. */
+  /** An error shown to the user if a request is invalid or the cluster cannot continue. */
   | { readonly type: "failed"; readonly error: string; readonly advice: string }
-  /** The response to `do` or `ask`, in the same form as from the console's server. */
+  /** The response to `do` or `ask`, in the format that the console's server uses. */
   | { readonly type: "answer"; readonly id: number; readonly status: number; readonly body: unknown }
   | { readonly type: "hello"; readonly id: number; readonly hello: Hello }
-  /** An event for an event stream. `id` is that of the `watch` message. */
+  /** An event on an event stream. `id` matches the id of the `watch` message. */
   | { readonly type: "event"; readonly id: number; readonly event: ConsoleEvent };

@@ -1,19 +1,19 @@
 import { TabWorld } from "./tab-world.js";
 
-/** Virtual time for which the spare world runs before `isLate` is checked again, in µs. */
+/** Virtual time that the spare world runs between checks of `isLate`, in µs. */
 const SLICE_US = 1_000_000;
 /**
- * Maximum virtual time by which a queried world may be ahead of the displayed world, in µs. Each
- * query takes some virtual time, so after too many queries the queried world would return data from
+ * Maximum virtual time by which a query world may be ahead of the displayed world, in µs. Each
+ * query takes some virtual time, so after too many queries the query world would return data from
  * the future.
  */
 const AHEAD_MAX_US = 100_000;
 
 /**
- * Creates worlds for queries, because a query would change the future of the displayed world. A
+ * Creates separate worlds for queries, because a query would change the displayed world's future. A
  * query world has played the same script up to the same virtual time, and is reused while time is
- * stopped. In addition, a spare world follows the displayed one, so that the next query does not
- * have to wait for a replay of the whole run.
+ * stopped. A spare world also follows the displayed one, so that the next query does not have to
+ * wait for a replay of the whole run.
  */
 export class QueryWorlds {
   private readonly turn: () => Promise<void>;
@@ -30,7 +30,7 @@ export class QueryWorlds {
     this.spare = null;
   }
 
-  /** Returns a world for queries that is at the same virtual time as the displayed world. */
+  /** Returns a query world at the same virtual time as the displayed world. */
   async at(shown: TabWorld): Promise<TabWorld> {
     const runKey = `${shown.us} ${shown.hash}`;
     if (this.queried?.runKey === runKey && this.queried.world.us <= shown.us + AHEAD_MAX_US) return this.queried.world;

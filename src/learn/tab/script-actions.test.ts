@@ -22,13 +22,13 @@ test("actions and their times are described in plain words", () => {
   assert.equal(formatVirtualTime(62_345_678), "1:02.345");
 });
 
-test("a run is shown from the moment before the first visible action", () => {
+test("playback of a run starts just before the first visible action", () => {
   assert.equal(firstShownTime(SCRIPT, 99_000_000), 2_999_999);
   assert.equal(firstShownTime(SCRIPT, 2_500_000), 2_500_000);
   assert.equal(firstShownTime(SCRIPT.slice(0, 1), 5_000_000), 5_000_000);
 });
 
-test("replacing the broker of one fault leaves all other actions unchanged", () => {
+test("changing the broker targeted by one fault leaves all other actions unchanged", () => {
   assert.equal(affectedBroker(SCRIPT[1]), null);
   assert.equal(affectedBroker(SCRIPT[2]), 1);
   const other = withBroker(SCRIPT, 2, 3);

@@ -70,7 +70,7 @@ export function affectedBroker({ path, body }: Command): number | null {
   return path === "/api/fault" && typeof broker === "number" ? broker : null;
 }
 
-/** Returns a copy of the script in which the action at `index` affects another broker. */
+/** Returns a copy of the script in which the action at `index` affects `broker` instead. */
 export function withBroker(script: Script, index: number, broker: number): Script {
   return script.map((action, at) =>
     at === index ? { ...action, body: { ...(action.body as object), broker } } : action,
@@ -78,8 +78,7 @@ export function withBroker(script: Script, index: number, broker: number): Scrip
 }
 
 /**
- * Returns the virtual time from which a run should be shown. Skips actions at the beginning that
- * only create topics.
+ * Returns the virtual time from which to show a run. Skips initial actions that only create topics.
  */
 export function firstShownTime(script: Script, end: Moment): Moment {
   const first = script.find(({ path }) => !TOPIC_COMMANDS.has(path));

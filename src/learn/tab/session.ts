@@ -20,23 +20,23 @@ export interface SessionContext {
 
 type MessageOf<T extends ToWorker["type"]> = Extract<ToWorker, { type: T }>;
 
-/** Virtual time that is played at full speed before the progress is reported, in µs. */
+/** Virtual time played at full speed between progress reports, in µs. */
 const SLICE_US = 500_000;
-/** Time between two readings of the real clock while virtual time passes, in ms. */
+/** Interval between readings of the real clock while virtual time is running, in ms. */
 const FRAME_MS = 16;
 /**
  * Maximum real time that one frame can catch up on, in ms. Without a limit, a page would have to
- * catch up on all the time that it spent in the background.
+ * make up all the time that it spent in the background.
  */
 const FRAME_MAX_MS = 250;
-/** Part of each frame in which the session prepares for the next query, in ms. */
+/** Time per frame spent preparing for the next query, in ms. */
 const PREPARE_MS = 8;
-/** Interval at which the session reports the time while it passes, in ms. */
+/** Interval between time reports while virtual time is running, in ms. */
 const REPORT_MS = 100;
 /** Maximum virtual time that `step` plays while it waits for the next event, in µs. */
 const STEP_MAX_US = 15_000_000;
 
-/** Runs the simulated cluster of a page at the requested speed, and handles the page's messages. */
+/** Runs a page's simulated cluster at the requested speed and handles the page's messages. */
 export class TabSession {
   private readonly context: SessionContext;
   private world: TabWorld | null = null;
@@ -47,7 +47,7 @@ export class TabSession {
   private wake: () => void = () => undefined;
   private readonly watches = new Map<number, { readonly topic: string | null; readonly end: () => void }>();
   private opened = 0;
-  /** Number of broker events that were sent to the page. */
+  /** Number of broker events sent to the page. */
   private eventsSent = 0;
   private reportedMs = Number.NEGATIVE_INFINITY;
 
@@ -63,7 +63,7 @@ export class TabSession {
     this.wake();
   }
 
-  /** Handles messages and lets virtual time pass, for as long as the page is open. */
+  /** Handles messages and advances virtual time for as long as the page is open. */
   async run(): Promise<never> {
     let lastMs = this.context.now();
     for (;;) {

@@ -17,13 +17,13 @@ import type { SimProcess } from "../../sim/kernel/process.js";
 import type { SimNode } from "../../sim/sim-node.js";
 
 const BROKER_COUNT = 3;
-/** Delays of an idle local network and of a laptop's disks. */
+/** Typical latencies of an idle local network and a laptop's disks. */
 const NETWORK = { latencyMinUs: 80, latencySpreadUs: 120, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
 const DISK = { readUs: 40, writeUs: 40, syncUs: 500 };
 
 /**
  * Broker configs. They match those of `holdfast up`, except that the internal topics have fewer
- * partitions, because each partition adds load on the browser.
+ * partitions to reduce the load on the browser.
  */
 const PROPERTIES = {
   "offsets.topic.num.partitions": "3",
@@ -68,8 +68,8 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
   }
 
   /**
-   * Does nothing, because the simulation always supports faults. The exception is request faults,
-   * which `applyFaults` rejects.
+   * Does nothing, because the simulation always supports faults. Only request faults are
+   * unsupported, and `applyFaults` rejects those.
    */
   requireFaults(): void {}
 
@@ -115,7 +115,7 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
 
 class SimulatedBroker implements RunningBroker {
   readonly plan: RunningBroker["plan"];
-  /** Id of the broker's process; null because a simulated broker has none. */
+  /** Process id; always null, because a simulated broker has no process. */
   readonly pid = null;
   readonly node: SimNode;
   readonly events: EventFeed;

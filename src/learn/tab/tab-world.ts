@@ -9,18 +9,18 @@ import { ClientWorld } from "./client-world.js";
 import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.js";
 import type { SimulatedCluster } from "./simulated-cluster.js";
 
-/** A response of the console's routes. */
+/** A response from one of the console's routes. */
 export interface RouteResponse {
   readonly status: number;
-  /** Parsed value if the response is JSON, otherwise its bytes. */
+  /** The parsed body if the response is JSON, otherwise the raw bytes. */
   readonly body: unknown;
 }
 
 /**
- * A simulated cluster with the console's routes, in virtual time. Its seed and script determine
- * everything that happens. A query would change the later events, because it sends requests to the
- * brokers, which then consume random numbers. Queries therefore go to a separate world that was
- * played from the same script.
+ * A simulated cluster with the console's routes, running in virtual time. Its seed and script
+ * determine everything that happens. A query would change later events, because the brokers consume
+ * random numbers while handling its requests. Queries therefore go to a separate world that has
+ * played the same script.
  */
 export class TabWorld {
   readonly seed: number;
@@ -76,9 +76,9 @@ export class TabWorld {
   }
 
   /**
-   * Plays the world up to virtual time `us`, which must be a whole number and not in the past.
-   * Stops earlier if `isEnough` returns true after an event, but still plays all other events of
-   * that microsecond. The time alone therefore identifies where the run has stopped.
+   * Plays the world up to virtual time `us`, which must be an integer and not in the past. Stops
+   * early if `isEnough` returns true after an event, but still plays the remaining events in that
+   * microsecond, so the time alone identifies where the run stopped.
    */
   async runTo(us: Moment, isEnough: () => boolean = () => false): Promise<void> {
     for (let [next] = this.planned; next !== undefined; [next] = this.planned) {
@@ -93,18 +93,18 @@ export class TabWorld {
   }
 
   /**
-   * Executes a command now, and drops all planned actions. Resolves without waiting for the
-   * response. `answer` resolves with the response, which takes some virtual time.
+   * Executes a command now and drops all planned actions. Resolves without waiting for the
+   * response. `answer` resolves with the response after some virtual time has passed.
    */
   async do({ path, body }: Command): Promise<{ readonly answer: Promise<RouteResponse> }> {
     this.planned = [];
-    // Advance the time if the previous action had the same time, so that a replay also lets time
-    // pass between the two actions.
+    // If the previous action ran at the current time, advance the clock, so that time also passes
+    // between the two actions in a replay.
     if (this.executedActions.at(-1)?.at === this.us) await this.runTo(this.us + 1);
     return { answer: this.executeAction({ at: this.us, path, body }) };
   }
 
-  /** The actions that were executed. */
+  /** The actions executed so far. */
   get executed(): Script {
     return this.executedActions;
   }
@@ -165,13 +165,10 @@ async function parseResponse(response: Response): Promise<RouteResponse> {
   return { status: response.status, body };
 }
 
-/** Virtual time that passes before the next check for the response to a query, in µs. */
+/** Virtual time between checks for the response to a query, in µs. */
 const QUERY_STEP_US = 100_000;
 
-/**
- * Converts a value to JSON. Equal values give the same text, even if their fields are in a
- * different order.
- */
+/** Converts a value to JSON. Equal values produce the same string, regardless of field order. */
 function canonicalJson(value: unknown): string {
   return JSON.stringify(value ?? null, (_key, each: unknown) =>
     each === null || typeof each !== "object" || Array.isArray(each)

@@ -6,7 +6,7 @@ import { WorkerBackend, type WorkerPort } from "./worker-backend.js";
 
 const HELLO: Hello = { newest: 3, source: "events", run: "1", tNs: 0, ms: 0 };
 
-/** Connects a backend to a session in the same thread instead of a worker. */
+/** Connects a backend to a session that runs in the same thread instead of in a worker. */
 function connectBackend() {
   const sent: ToWorker[] = [];
   const port: WorkerPort = { postMessage: (message) => void sent.push(message), onmessage: null };
@@ -55,7 +55,7 @@ test("the value of a record is returned as bytes", async () => {
   assert.deepEqual(new Uint8Array(await (await value).arrayBuffer()), new Uint8Array([0, 255]));
 });
 
-test("a run from a link is played with its events marked as replayed once a page watches it", () => {
+test("a run from a link starts playing once a page watches it, with its events marked as replayed", () => {
   const { sent, backend, answer } = connectBackend();
   backend.open({ seed: 7, script: [], from: 20_000, to: 5_000_000 });
   const calls: string[] = [];
@@ -91,7 +91,7 @@ test("opening another cluster ends the event streams and requests of the previou
   assert.equal(backend.run.opened, 1);
 });
 
-test("producer runs are named after their number in the script, so that a replay uses the same names", () => {
+test("producer runs are named by their position in the script, so that a replay uses the same names", () => {
   const { backend, answer } = connectBackend();
   assert.equal(backend.nameRun(), "1");
   const run = { at: 5, path: "/api/run", body: {} };
@@ -113,7 +113,7 @@ test("messages sent before the worker is ready are delivered afterwards", () => 
   ]);
 });
 
-test("commands and steps preserve the speed that the user has chosen", () => {
+test("commands and steps preserve the speed chosen by the user", () => {
   const { sent, backend, answer } = connectBackend();
   const time = (speed: number): FromWorker => ({ type: "time", us: 5, ms: 0, speed, until: null });
   backend.setSpeed(0);
@@ -147,7 +147,7 @@ test("reading the hash for a link stops time until the hash arrives", async () =
   assert.equal(sent.length, 2);
 });
 
-test("the virtual time of an event does not depend on where its clock started", () => {
+test("an event's virtual time does not depend on the clock's start time", () => {
   const { backend, answer } = connectBackend();
   backend.watch("/api/events?since=0", recordCalls([]));
   const begin = 1_767_225_600_000;
@@ -157,7 +157,7 @@ test("the virtual time of an event does not depend on where its clock started", 
   assert.equal(backend.momentOf({ tNs: 7_001_120_001 }), 101_021);
 });
 
-test("requests for separate runs return their own result or error", async () => {
+test("each request for a separate run gets its own result or error", async () => {
   const { sent, backend, answer } = connectBackend();
   const way = backend.moments.way(7);
   const again = backend.moments.way(8);

@@ -16,21 +16,20 @@ export interface RunState {
   readonly us: Moment;
   readonly speed: number;
   /**
-   * Virtual time up to which the run is being played at full speed; null if it is not being
-   * fast-forwarded.
+   * Virtual time to which the run is being fast-forwarded; null if it is not being fast-forwarded.
    */
   readonly until: Moment | null;
   /** Hash of the run when time was last stopped; null if time has never been stopped. */
   readonly hash: { readonly us: Moment; readonly hash: string } | null;
   /**
-   * Number of commands that await a response. Responses arrive only while virtual time is running.
+   * Number of commands awaiting a response. Responses arrive only while virtual time is running.
    */
   readonly pendingCommands: number;
-  /** Whether a run that was opened from a link has been shown to its end. */
+  /** Whether a run opened from a link has been played to the end. */
   readonly isShown: boolean;
   /** Number of clusters opened so far. The pages restart when this number changes. */
   readonly opened: number;
-  /** Error after which the cluster cannot continue; null if there is none. */
+  /** Fatal error that stopped the cluster; null if there is none. */
   readonly failure: { readonly error: string; readonly advice: string } | null;
 }
 
@@ -45,15 +44,12 @@ export interface RunToOpen {
   readonly to: Moment | null;
 }
 
-/**
- * Paths of commands that create topics. A page that shows a run skips these commands at the
- * beginning of the run.
- */
+/** Paths of commands that create topics. Playback skips these commands at the start of a run. */
 export const TOPIC_COMMANDS: ReadonlySet<string> = new Set(["/api/story/topic", "/api/chapter"]);
 
 /**
- * The `Backend` of pages with simulated brokers. It sends their requests to the worker and controls
- * the speed of time.
+ * The `Backend` for pages with simulated brokers. It sends the pages' requests to the worker and
+ * controls the speed of virtual time.
  */
 export class WorkerBackend implements Backend {
   readonly isInPage = true;
@@ -79,7 +75,7 @@ export class WorkerBackend implements Backend {
     failure: null,
   };
   private readonly port: WorkerPort;
-  /** Messages that are queued until the worker is ready; null once it is ready. */
+  /** Messages queued until the worker is ready; null once it is ready. */
   private unsent: ToWorker[] | null = [];
   private readonly listeners = new Set<() => void>();
   private readonly pendingResponses = new Map<number, (answer: Response) => void>();
@@ -93,8 +89,8 @@ export class WorkerBackend implements Backend {
    */
   private namedRuns = 0;
   /**
-   * Virtual time up to which the run is shown as soon as a page watches it; null if there is
-   * nothing left to show.
+   * Virtual time up to which the run will play once a page watches it; null if there is nothing
+   * left to play.
    */
   private showUntil: Moment | null = null;
   /** Virtual time up to which received events belong to a replay; null if there is no replay. */
@@ -145,7 +141,7 @@ export class WorkerBackend implements Backend {
     this.send({ type: "speed", speed });
   }
 
-  /** Continues to the next event. Time then stops only if it was stopped before. */
+  /** Continues to the next event. Time stops there only if it was already stopped. */
   step(): void {
     const { speed } = this.run;
     this.isStoppedByUser ||= speed === 0;
@@ -284,8 +280,8 @@ export class WorkerBackend implements Backend {
         break;
       }
       case "hello":
-        // Both times are in ms since 1970, so they have a small rounding error. Round to whole µs
-        // to remove it.
+        // Both times are in ms since 1970, so they carry a small floating-point error. Round to
+        // whole µs to remove it.
         this.startNs = message.hello.tNs - 1000 * Math.round(this.run.us + (message.hello.ms - this.ms) * 1000);
         this.watchers.get(message.id)?.onHello(message.hello);
         break;
@@ -305,7 +301,7 @@ export class WorkerBackend implements Backend {
 type WithoutId<T extends ToWorker["type"]> = T extends T ? Omit<Extract<ToWorker, { type: T }>, "id"> : never;
 
 /**
- * Returns the number of messages that a command sends. Each of them is a producer run with its own
+ * Returns the number of messages that a command sends. Each message is a producer run with its own
  * name.
  */
 function countRuns({ path, body }: Command): number {
@@ -313,7 +309,7 @@ function countRuns({ path, body }: Command): number {
   return path === "/api/run" ? 1 : 0;
 }
 
-/** Creates a response. The body is sent unchanged if it consists of bytes, otherwise as JSON. */
+/** Creates a response. A binary body is sent unchanged, and any other body is sent as JSON. */
 function createResponse(status: number, body: unknown): Response {
   const isRaw = body instanceof Uint8Array;
   return new Response(isRaw ? new Uint8Array(body) : JSON.stringify(body), { status });

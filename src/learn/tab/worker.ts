@@ -1,4 +1,4 @@
-// The worker with the simulated cluster. It runs a session, using the browser's APIs.
+// The worker that hosts the simulated cluster. It runs a session using the browser's APIs.
 
 import { RELEASE } from "../../runtime/release.js";
 import type { FromWorker, ToWorker } from "./protocol.js";

@@ -43,7 +43,7 @@ for (const [name, codec] of CODECS) {
   });
 }
 
-test("an allocation that would fail throws an error before native code attempts it", () => {
+test("an allocation that is too large throws before it reaches native code", () => {
   requireMemory(100_000_000);
   assert.throws(() => requireMemory(2 ** 47), isOutOfMemory);
   requireAddressSpace(2 ** 30);
@@ -51,7 +51,7 @@ test("an allocation that would fail throws an error before native code attempts 
   assert.equal(isOutOfMemory(new Error("unexpected end of file")), false);
 });
 
-test("CRC-32C matches the standard check value, and gives the same result in one step or in parts", () => {
+test("CRC-32C matches the standard check value whether computed in one step or incrementally", () => {
   const digest = loadDigest();
   const check = new TextEncoder().encode("123456789");
   assert.equal(digest.crc32c(check, 0, 9), 0xe3069283);
@@ -63,7 +63,7 @@ test("CRC-32C matches the standard check value, and gives the same result in one
   );
 });
 
-test("portable zstd reads and writes valid frames immediately, and compresses them as soon as its compressor is loaded", async () => {
+test("portable zstd handles valid frames immediately, but compresses only once its compressor has loaded", async () => {
   const zstd = new PortableZstd();
   for (const length of [0, 1, 131_072, 131_073, text.length]) {
     const frame = zstd.compress(text.subarray(0, length));
@@ -80,7 +80,7 @@ test("lz4: the size of a frame is known before it is decompressed", async () => 
   const compression = await loadCompression();
   const random = new SeededRandom(5);
   for (const length of [0, 1, 14, 65_536, 65_537, 300_000]) {
-    // Mixes compressible and random parts.
+    // Mix compressible and random parts.
     const bytes = Uint8Array.from({ length }, (_, i) => ((i >> 10) % 3 === 0 ? random.below(256) : i >> 9));
     const frame = compression.compress(3, bytes);
     assert.equal(lz4FrameBytes(frame), length);

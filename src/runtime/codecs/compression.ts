@@ -12,7 +12,9 @@ import { isOutOfMemory, requireMemory } from "./out-of-memory.js";
 import { compressSnappy, decompressSnappy } from "./snappy.js";
 import { createZstd, PortableZstd, type Zstd } from "./zstd.js";
 
-/** Types of the native modules. Without them, implementations in plain JavaScript are used. */
+/**
+ * Types of the native modules. If a module is missing, a plain JavaScript implementation is used.
+ */
 interface Snappy {
   compressSync(bytes: Uint8Array): Uint8Array;
   uncompressSync(bytes: Uint8Array): Uint8Array | string;
@@ -29,14 +31,14 @@ const require = createRequire(import.meta.url);
  */
 const WORKING_MEMORY_FACTORS = { 1: 2, 2: 1, 3: 3, 4: 2 } as const;
 /**
- * Minimum input size for a memory check, in bytes. Smaller input never decompresses to a size that
- * could exhaust memory.
+ * Minimum input size that triggers a memory check, in bytes. Smaller input cannot expand enough to
+ * exhaust memory.
  */
 const MIN_MEMORY_CHECK_BYTES = 16384;
 
 /**
- * Returns the codecs available on this machine, fully loaded. Codecs without a native module are
- * implemented in JavaScript, which is slower.
+ * Returns the codecs available on this machine, fully loaded. Codecs without a native module fall
+ * back to a slower JavaScript implementation.
  */
 export async function loadCompression(): Promise<Compression> {
   const compression = new NodeCompression();
@@ -60,8 +62,8 @@ export class NodeCompression implements Compression {
   }
 
   /**
-   * Resolves when all codecs are fully loaded. Before that, zstd does not compress on versions of
-   * Node without built-in zstd.
+   * Resolves when all codecs are fully loaded. Until then, zstd output is uncompressed on Node
+   * versions without built-in zstd.
    */
   async prepare(): Promise<void> {
     const zstd = this.zstdModule();
@@ -136,12 +138,12 @@ function loadOptional<M>(name: string): M | null {
 }
 
 /**
- * Returns the decompressed size according to the headers of a block or frame, before anything is
- * allocated; 0 if it is unknown or cannot exceed `maxBytes`.
+ * Returns the decompressed size declared in the headers of a block or frame, without allocating
+ * anything. Returns 0 if the size is unknown or cannot exceed `maxBytes`.
  */
 function declaredSize(codec: CodecId, b: Uint8Array, maxBytes: number): number {
   if (codec === 2) return snappyBlockBytes(b);
-  // The lz4 library has no size limit. A block can grow to at most 255 times its size.
+  // The lz4 library has no size limit, but a block can expand to at most 255 times its size.
   if (codec === 3 && b.length * 255 <= maxBytes) return 0;
   if (codec === 3) return lz4FrameBytes(b, "bound") <= maxBytes ? 0 : lz4FrameBytes(b);
   if (codec === 4) return zstdFrameBytes(b);

@@ -10,8 +10,8 @@ interface NativeCrc32 {
 const NATIVE_FROM_BYTES = 64;
 
 /**
- * Returns the CRC-32C functions. They use the native module if it is installed, and otherwise
- * JavaScript with lookup tables.
+ * Returns the CRC-32C functions. They use the native module if it is installed, and a table-based
+ * JavaScript implementation otherwise.
  */
 export function loadDigest(): Digest {
   let native: NativeCrc32;

@@ -17,8 +17,8 @@ const BLOCK_BYTES = 65_536;
 const BLOCK_CODE = 4;
 const MIN_MATCH_BYTES = 4;
 /**
- * Maximum length that fits in one 4-bit half of a token. Longer lengths continue in the bytes after
- * the token.
+ * Maximum length that fits in one nibble of a token. Longer lengths continue in the bytes after the
+ * token.
  */
 const MAX_NIBBLE = 15;
 
@@ -29,8 +29,8 @@ const MAX_NIBBLE = 15;
 const MAX_TRIES = 256;
 
 /**
- * Compresses `input` to an lz4 frame in plain JavaScript. Used on machines without the native
- * module, and when a compression level is set, because that module does not support levels.
+ * Compresses `input` to an lz4 frame in plain JavaScript. Used if the native module is missing or
+ * if a compression level is set, because that module does not support levels.
  */
 export function compressLz4(input: Uint8Array, level?: number): Uint8Array {
   const tries = level === undefined ? 0 : Math.min(MAX_TRIES, 1 << level);
@@ -89,7 +89,8 @@ function compressBlock(input: Uint8Array, from: number, end: number, tries: numb
 }
 
 /**
- * Decompresses an lz4 frame. Throws CompressionError if it is invalid or larger than `maxBytes`.
+ * Decompresses an lz4 frame. Throws CompressionError if the frame is invalid or the output exceeds
+ * `maxBytes`.
  */
 export function decompressLz4(input: Uint8Array, maxBytes: number): Uint8Array {
   const view = new DataView(input.buffer, input.byteOffset, input.length);

@@ -1,8 +1,8 @@
 import { CompressionError } from "../../core/ports/index.js";
 
 /**
- * Maximum distance of a match. Snappy and lz4 both consist of literals and copies of earlier bytes,
- * which can be at most this far back.
+ * Maximum distance of a match. Snappy and lz4 both encode data as literals and copies of earlier
+ * bytes, and a copy can reach at most this far back.
  */
 const MAX_DISTANCE = 65_535;
 const MIN_MATCH_BYTES = 4;
@@ -13,10 +13,13 @@ const MIN_MATCH_BYTES = 4;
 const MATCH_MARGIN = 12;
 const LITERAL_TAIL = 5;
 const HASH_BITS = 14;
-/** After 2^5 misses the search takes longer steps, to skip incompressible data quickly. */
+/** After 2^5 misses, the search takes longer steps to skip incompressible data quickly. */
 const MISSES_PER_STEP_BITS = 5;
 
-/** Callback for each match: the `length` bytes at `at` equal those `distance` bytes before. */
+/**
+ * Callback for each match. The `length` bytes at `at` equal the bytes that start `distance` bytes
+ * earlier.
+ */
 export type OnMatch = (at: number, length: number, distance: number) => void;
 
 /**
@@ -44,9 +47,9 @@ export function findMatches(input: Uint8Array, from: number, to: number, onMatch
 }
 
 /**
- * Finds long matches. Compares up to `tries` earlier positions with the same hash, nearest first,
- * and prefers a match that starts one byte later if it is longer. The range must not be longer than
- * `MAX_DISTANCE`.
+ * Finds long matches by comparing up to `tries` earlier positions with the same hash, nearest
+ * first. If a longer match starts one byte later, that match is preferred. The range must not be
+ * longer than `MAX_DISTANCE`.
  */
 export function findLongestMatches(input: Uint8Array, from: number, to: number, tries: number, onMatch: OnMatch): void {
   const search = new ChainSearch(input, from, to, tries);
@@ -78,9 +81,9 @@ class ChainSearch {
   private readonly from: number;
   private readonly end: number;
   private readonly tries: number;
-  /** Latest position by hash. */
+  /** Latest position for each hash. */
   private readonly latest: Int32Array;
-  /** Previous position with the same hash, by position. */
+  /** For each position, the previous position with the same hash. */
   private readonly earlier: Int32Array;
   private indexedUntil: number;
 
@@ -151,8 +154,8 @@ export class OutputBuffer {
   }
 
   /**
-   * Appends `count` bytes that start `distance` bytes before the end. The copied bytes may include
-   * some that this call appends.
+   * Appends a copy of the `count` bytes that start `distance` bytes before the end. The source
+   * range may overlap the bytes being appended.
    */
   repeat(distance: number, count: number): void {
     if (distance === 0 || distance > this.length) throw new CompressionError("a copy refers to data before the start");

@@ -34,7 +34,7 @@ function run<J extends WorkerJob, R extends WorkerResult>(
   job: Omit<J, "kind">,
 ): Promise<[R | null, string]> {
   return new Promise((resolve) => {
-    // Keep the process running, because the worker thread alone does not.
+    // Keep the process alive, because the worker thread alone does not.
     const timer = setInterval(() => {}, 1000);
     worker.run(
       { ...job, kind: kind.name },
@@ -89,7 +89,7 @@ test("the worker thread returns the same results as the main thread, without blo
   assert.ok(turns > 0);
 });
 
-test("compaction in the worker thread compresses with zstd from the first batch, and shares its offset map with the main thread", async () => {
+test("compaction in the worker thread writes zstd from the first batch and uses a shared offset map", async () => {
   const ports = { digest: loadDigest(), compression: await loadCompression() };
   const worker = new NodeWorker();
   const encoder = new TextEncoder();
@@ -111,7 +111,7 @@ test("compaction in the worker thread compresses with zstd from the first batch,
   assert.ok((filtered?.bytes[0].length ?? 0) < batch.length);
 });
 
-test("a job that kills its thread is retried once and then reported as lost, and the next job runs", async () => {
+test("a job that kills its thread is reported as lost after one retry, without blocking the next job", async () => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-worker-"));
   try {
     const program = join(folder, "thread.mjs");
@@ -162,7 +162,7 @@ test("cancelling a job stops it immediately and starts the next job", async () =
   }
 });
 
-test("a job fails with the reason if its thread cannot start", async () => {
+test("if the thread cannot start, the job fails with the cause", async () => {
   const worker = new NodeWorker(new URL("no-such-program.js", import.meta.url));
   const [result, failure] = await check(worker, Uint8Array.of(0));
   assert.equal(result, null);

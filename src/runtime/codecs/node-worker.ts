@@ -34,7 +34,7 @@ interface Task {
  * `holdfast.decompressed.batch.max.bytes` allows. Jobs never fall back to the event loop.
  */
 export class NodeWorker implements Worker {
-  /** Number of started jobs. */
+  /** Number of jobs started so far. */
   started: number;
   private readonly program: URL;
   private thread: Thread | null;
@@ -68,8 +68,8 @@ export class NodeWorker implements Worker {
 
   /**
    * Cancels a running job by terminating its thread, because a job cannot be interrupted. Queued
-   * jobs are not started until the thread has exited, because jobs are often cancelled together
-   * when their clients give up.
+   * jobs wait until the thread has exited, because they are often cancelled too when their clients
+   * give up.
    */
   private cancel(task: Task): void {
     if (task !== this.current) return;

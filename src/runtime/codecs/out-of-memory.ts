@@ -8,22 +8,22 @@ const OUT_OF_MEMORY_CODES: ReadonlySet<unknown> = new Set([
   "ERR_ZLIB_INITIALIZATION_FAILED",
 ]);
 /**
- * Minimum size of an allocation to check, in bytes. Smaller allocations rarely fail, and checking
- * them would cost more than it saves.
+ * Minimum allocation size that triggers a memory check, in bytes. Smaller allocations rarely fail,
+ * and checking them would cost more than it saves.
  */
 const MIN_MEMORY_CHECK_BYTES = 16777216;
 
 let closedPort: MessagePort | null = null;
 
-/** Returns whether an error means that memory ran out. V8 has no error type for it. */
+/** Returns whether `error` is an out-of-memory error. V8 has no dedicated error type for this. */
 export function isOutOfMemory(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return OUT_OF_MEMORY_CODES.has((error as NodeJS.ErrnoException).code) || /allocation failed/i.test(error.message);
 }
 
 /**
- * Throws an error if `bytes` bytes of memory cannot be allocated. Call this function before native
- * code that would abort the process instead.
+ * Throws if `bytes` bytes of memory cannot be allocated. Call this before running native code that
+ * would abort the process on a failed allocation.
  */
 export function requireMemory(bytes: number): void {
   if (bytes >= MIN_MEMORY_CHECK_BYTES) free(new ArrayBuffer(bytes));
@@ -38,10 +38,7 @@ export function requireAddressSpace(bytes: number): void {
   free(new Resizable(0, { maxByteLength: bytes }));
 }
 
-/**
- * Frees memory immediately, without waiting for garbage collection, by transferring it to a closed
- * port.
- */
+/** Frees `buffer` by transferring it to a closed port, without waiting for garbage collection. */
 function free(buffer: ArrayBuffer): void {
   if (closedPort === null) {
     closedPort = new MessageChannel().port1;

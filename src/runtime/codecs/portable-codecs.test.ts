@@ -35,7 +35,7 @@ const CODECS: Codec[] = [
 const SEEDS = 150;
 
 /**
- * Returns random data of up to several blocks: noise, long runs, near and far repetitions, or a
+ * Returns random data up to several blocks long: noise, long runs, near and far repetitions, or a
  * mix.
  */
 function sample(random: SeededRandom): Buffer {

@@ -7,13 +7,13 @@ function matches(expression: string, text: string): boolean | string {
   return typeof compiled === "string" ? compiled : compiled.matches(text);
 }
 
-test("a pattern matches only if it matches the whole text", () => {
+test("a pattern must match the whole string", () => {
   assert.equal(matches("orders-.*", "orders-eu"), true);
   assert.equal(matches("orders", "orders-eu"), false);
   assert.equal(matches("(?i)[[:alpha:]]+", "Orders"), true);
 });
 
-test("a pattern that makes JavaScript's engine backtrack endlessly is matched quickly", () => {
+test("a pattern that causes catastrophic backtracking in JavaScript is matched quickly", () => {
   assert.equal(matches("(a*)*(a*)*(a*)*b", "a".repeat(200)), false);
 });
 

@@ -4,8 +4,8 @@ import type { Pattern, Patterns } from "../../core/ports/index.js";
 const require = createRequire(import.meta.url);
 
 /**
- * Implements regular expressions with a port of RE2 to JavaScript (decision 30). It is loaded at
- * first use, because few clusters have consumers that subscribe to a pattern.
+ * Implements regular expressions with a JavaScript port of RE2 (decision 30). The library is loaded
+ * on first use, because few clusters have consumers that subscribe to a pattern.
  */
 export const RE2: Patterns = {
   compile(expression): Pattern | string {

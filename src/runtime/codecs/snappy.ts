@@ -8,7 +8,7 @@ const COPY_NEAR = 1;
 const COPY = 2;
 const MAX_COPY_BYTES = 64;
 /**
- * Maximum length of a literal that is stored in the first byte. Longer lengths follow in 1 to 4
+ * Maximum literal length that can be encoded in the first byte. Longer lengths follow in 1 to 4
  * bytes.
  */
 const MAX_SHORT_LITERAL = 60;
@@ -51,7 +51,8 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
 }
 
 /**
- * Decompresses a snappy block. Throws CompressionError if it is invalid or larger than `maxBytes`.
+ * Decompresses a snappy block. Throws CompressionError if the block is invalid or the output
+ * exceeds `maxBytes`.
  */
 export function decompressSnappy(input: Uint8Array, maxBytes: number): Uint8Array {
   const announced = snappyBlockBytes(input);

@@ -9,7 +9,8 @@ export interface Zstd {
 }
 
 /**
- * The zstd functions of node:zlib, which exist in Node 22.15 and later, but not in Node 20's types.
+ * The zstd functions of node:zlib. They exist in Node 22.15 and later, but are missing from Node
+ * 20's types.
  */
 interface ZlibWithZstd {
   zstdCompressSync?(bytes: Uint8Array, options?: { params?: Record<number, number> }): Uint8Array;
@@ -20,12 +21,12 @@ interface ZlibWithZstd {
 const require = createRequire(import.meta.url);
 
 /**
- * Loads the compressor. The entry point of a broker's process replaces `load` with its own
- * function, because `import()` fails in code that V8 loaded from a cache.
+ * Loads the compressor. A broker process's entry point replaces `load` with its own function,
+ * because `import()` fails in code that V8 loaded from a cache.
  */
 export const webAssemblyZstd = { load: () => import("@hpcc-js/wasm-zstd") };
 
-/** Returns Node's own zstd if available, and otherwise an implementation based on two libraries. */
+/** Returns Node's built-in zstd if available, or else an implementation based on two libraries. */
 export function createZstd(): Zstd {
   return builtInZstd() ?? new PortableZstd();
 }
@@ -43,8 +44,8 @@ function builtInZstd(): Zstd | null {
 /**
  * A zstd implementation for Node versions that lack one (see docs/decisions/0008). It must work
  * synchronously from the very first batch, so it decompresses in plain JavaScript. It compresses
- * with WebAssembly, which takes a moment to load. Until WebAssembly is loaded, it writes frames of
- * raw blocks, which are valid zstd but not smaller.
+ * with a WebAssembly module, which takes a moment to load. Until then, it writes frames of raw
+ * blocks, which are valid zstd but uncompressed.
  */
 export class PortableZstd implements Zstd {
   private writer: ((bytes: Uint8Array, level?: number) => Uint8Array) | null;

@@ -6,8 +6,8 @@ import { diskError } from "./disk-error.js";
 import { retryWhileHeldAsync } from "./held-files.js";
 
 /**
- * Replaces a small file atomically, so that either the old or the new file exists after a crash.
- * Writes a temporary file, syncs and renames it, and then syncs the directory.
+ * Replaces a small file atomically, so that a crash leaves either the old or the new file. Writes a
+ * temporary file, syncs and renames it, and then syncs the directory.
  */
 export class AtomicWrite implements DiskCompletion {
   /** Next write to the same file, which waits for the current write; null if there is none. */
@@ -85,7 +85,7 @@ export class AtomicWrite implements DiskCompletion {
     );
   }
 
-  /** Called after the directory sync, on systems that need one. */
+  /** Called after the directory has been synced, on systems that require this. */
   onDiskDone(error: DiskError | null): void {
     this.release();
     this.completion.onDiskDone(error);

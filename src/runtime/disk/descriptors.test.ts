@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 
-// Each test runs its own process, because the limit applies to a process.
+// Each test starts its own process, because the open file limit is per process.
 
 const root = mkdtempSync(join(tmpdir(), "holdfast-descriptors-"));
 after(() => rmSync(root, { recursive: true, force: true }));
@@ -44,7 +44,7 @@ test("the reported open file limit matches the process's actual limit", { skip }
   assert.equal(runWith(123, "console.log(openFileLimit())"), "123");
 });
 
-test("doctor reports a limit that is too low, and a broker refuses to start with it", { skip }, () => {
+test("an open file limit that is too low is reported by doctor and prevents a broker from starting", { skip }, () => {
   const main = new URL("../../../../bin/holdfast.js", import.meta.url).pathname;
   const run = (openFiles: number, ...args: string[]) =>
     spawnSync("sh", ["-c", `ulimit -n ${openFiles} && exec "$@"`, "sh", process.execPath, main, ...args], {
@@ -66,7 +66,7 @@ test("doctor reports a limit that is too low, and a broker refuses to start with
   );
 });
 
-test("ten times as many files as the limit can be written, synced and read concurrently", { skip }, () => {
+test("ten times more files than the limit allows can be written, synced and read concurrently", { skip }, () => {
   const script = `
     const pool = new FilePool(disk, 4096);
     const files = Array.from({ length: 1000 }, (_, i) => new PooledFile(pool, root + "/log-" + i));

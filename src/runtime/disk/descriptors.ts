@@ -13,12 +13,12 @@ const MAX_TASKS = 32;
  * connections have used up the rest.
  */
 const SPARES_COUNT = 4;
-/** Delay before a task that found no free descriptor is retried, in ms. */
+/** Delay before retrying a task that found no free descriptor, in ms. */
 const RETRY_MS = 20;
 
 /**
- * Manages the file descriptors that this process uses for files. All disks share one instance,
- * because the limit applies to the process. The remaining descriptors are for connections.
+ * Manages the descriptors that this process uses for files, leaving the rest for connections. All
+ * disks share one instance, because the limit is per process.
  */
 export class Descriptors {
   /**
@@ -49,7 +49,7 @@ export class Descriptors {
   }
 
   /**
-   * Maximum number of files to keep open: half of the process's limit, and less while connections
+   * Maximum number of files to keep open: half of the process's limit, or fewer while connections
    * use more than the other half.
    */
   get maxIdleFiles(): number {
@@ -59,7 +59,7 @@ export class Descriptors {
 
   /**
    * Whether to close files synchronously. In the thread pool, a close would wait behind pending
-   * syncs, which takes too long while many files are open.
+   * syncs, which takes too long when many files are open.
    */
   get closesSynchronously(): boolean {
     return this.isShort || this.openCount * 2 > this.maxFiles;
@@ -111,8 +111,7 @@ export class Descriptors {
   }
 
   /**
-   * Runs a task as soon as it is allowed to open a file. The task must call `endTask` after closing
-   * the file.
+   * Runs `task` as soon as it may open a file. The task must call `endTask` after closing the file.
    */
   beginTask(task: () => void): void {
     if (this.tasks >= MAX_TASKS) {

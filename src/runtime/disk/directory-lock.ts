@@ -9,10 +9,10 @@ import { diskError, withDiskErrors } from "./disk-error.js";
  *
  * Node has no advisory file locks, so the mechanism depends on the system:
  * - Linux: an abstract socket named after the directory's device and inode, which the kernel
- *   removes with the process. It works within one network namespace. Containers that share a volume
- *   but no network must be kept apart by their operator. Apache Kafka locks the file `.lock`, so a
- *   lock on that file is detected too.
- * - macOS, BSD, Windows: `.lock` is opened exclusively, which these systems support.
+ *   removes when the process exits. This works only within one network namespace, so operators must
+ *   ensure that containers on separate networks do not use the same directory. A lock on the file
+ *   `.lock`, which Apache Kafka takes, is also detected.
+ * - macOS, BSD, Windows: `.lock` is opened in exclusive mode.
  *
  * The file `.lock` contains the owner's process id, for information only.
  */
@@ -24,10 +24,11 @@ export function lockDirectory(directory: string): DiskLock {
 function bindName(directory: string, path: string): DiskLock {
   const { dev, ino } = withDiskErrors(directory, () => fs.statSync(directory, { bigint: true }));
   const server = createServer((socket) => socket.destroy());
-  // Ignore the error event, which is emitted later. A failed bind is detected below.
+  // Ignore the asynchronous error event, because a failed bind is detected below.
   server.on("error", () => {});
   server.listen({ path: `\0holdfast-directory-${dev}-${ino}`, exclusive: true });
-  // Binding succeeds or fails within `listen`, although its event is emitted later.
+  // Binding succeeds or fails synchronously in `listen`, although the corresponding event is
+  // emitted later.
   if (!server.listening) throw lockedError(directory, path);
   server.unref();
   try {
@@ -58,12 +59,12 @@ function isLockedByKafka(path: string): boolean {
     // The system does not expose its locks, so none can be detected.
     return false;
   }
-  // Example of a line: "1: POSIX  ADVISORY  WRITE 4711 08:01:1234567 0 EOF"
+  // Example line: "1: POSIX  ADVISORY  WRITE 4711 08:01:1234567 0 EOF"
   return locks.split("\n").some((line) => line.includes("POSIX") && line.includes(`:${stat.ino} `));
 }
 
 /**
- * The flag O_EXLOCK, which opens a file exclusively. On Windows, libuv implements it as a share
+ * The O_EXLOCK flag, which opens a file exclusively. On Windows, libuv implements it as a share
  * mode.
  */
 const O_EXLOCK = process.platform === "win32" ? 0x10000000 : 0x20;

@@ -4,8 +4,8 @@ import { processDescriptors } from "./descriptors.js";
 import { diskError } from "./disk-error.js";
 
 /**
- * Whether directories are synced. Windows cannot open them, and its file system journals file names
- * itself.
+ * Whether directories are synced. Windows cannot open directories, and its file system journals
+ * file names anyway.
  */
 export const SYNCS_DIRECTORIES = process.platform !== "win32";
 

@@ -7,12 +7,12 @@ import { captureDiskError, diskError, withDiskErrors } from "./disk-error.js";
 import type { PromptWrites } from "./prompt-writes.js";
 
 /**
- * Number of bytes after which written data is flushed even if no sync is required, because a full
- * page cache would block every write.
+ * Number of unsynced bytes that triggers a flush even if no sync is required, because a full page
+ * cache would block every write.
  */
 const FLUSH_BYTES = 256 * 1024;
 
-/** One open file. It is closed after its pending operations have completed. */
+/** An open file. It is closed only after its pending operations have completed. */
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly fd: number;
@@ -159,7 +159,7 @@ export class NodeFile implements DiskFile {
     this.pending++;
   }
 
-  /** Called by each operation when it has completed, before its callback. */
+  /** Called by each operation on completion, before the operation's callback runs. */
   onOperationDone(): void {
     this.pending--;
     if (this.isClosed && this.pending === 0) this.closeDescriptor();
@@ -170,8 +170,8 @@ export class NodeFile implements DiskFile {
   }
 
   /**
-   * Closes the descriptor. Errors of close(2) can be ignored, because unsynced data is not
-   * guaranteed to be durable. To make it durable, the file is synced through another descriptor,
+   * Closes the descriptor. Errors from close(2) can be ignored, because unsynced data is not
+   * guaranteed to be durable. Durability comes from syncing the file through another descriptor,
    * which covers all earlier writes and reports their errors (decision 21).
    */
   private closeDescriptor(): void {
@@ -183,7 +183,7 @@ export class NodeFile implements DiskFile {
     try {
       fs.closeSync(this.fd);
     } catch {
-      // The error can be ignored, as explained above. The descriptor is free in any case.
+      // The error can be ignored, as explained above. The descriptor is released either way.
     }
     descriptors.onClosed();
   }
@@ -307,7 +307,7 @@ class WriteOperation {
   }
 }
 
-/** Returns what remains of the chunks after `count` bytes. */
+/** Returns the chunks without their first `count` bytes. */
 function remainingChunks(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let left = count;
   for (let i = 0; i < chunks.length; i++) {

@@ -85,7 +85,7 @@ test("files and directories are created, listed in order, renamed and removed", 
   assert.equal(disk.exists(`${path}/a`), false);
 });
 
-test("the name of a removed file can be reused immediately, and its descriptor is closed soon afterwards", async () => {
+test("removing a file frees its name immediately and closes its descriptor soon afterwards", async () => {
   const path = folder();
   const { openCount } = processDescriptors();
   for (let i = 0; i < 100; i++) {
@@ -99,7 +99,7 @@ test("the name of a removed file can be reused immediately, and its descriptor i
   assert.deepEqual(disk.list(path), []);
 });
 
-test("the disk reports total and usable space of a directory's file system", () => {
+test("the disk reports the total and usable space of a directory's file system", () => {
   const space = disk.space(folder());
   assert.ok(space !== null && space.usableBytes > 0 && space.totalBytes >= space.usableBytes);
   assert.throws(() => disk.space(`${root}/missing`), DiskError);
@@ -135,7 +135,7 @@ test("system errors become DiskErrors with code and path", async () => {
   assert.equal(error?.code, "ENOENT");
   assert.equal(error?.path, `${path}/none/file`);
   const unsynced = await done((completion) => disk.syncDirectory(`${path}/none`, completion));
-  // On Windows, a directory sync does nothing, because the file system journals file names itself.
+  // On Windows, a directory sync does nothing, because the file system journals file names anyway.
   assert.equal(unsynced?.code, process.platform === "win32" ? undefined : "ENOENT");
 });
 
@@ -208,7 +208,7 @@ test("concurrent operations on one file each report their own result", async () 
   file.close();
 });
 
-test("closing a file completes its pending operations, and using it afterwards throws", async () => {
+test("closing a file completes its pending operations and rejects new ones", async () => {
   const file = disk.open(`${folder()}/log`, true);
   const written = done((completion) => file.write(0, [bytes("last words")], completion));
   const synced = done((completion) => file.sync(completion));
@@ -309,7 +309,7 @@ test("the boot id stays the same until the machine restarts", () => {
   assert.equal(new NodeDisk().bootId(), disk.bootId());
 });
 
-test("reading a file that another program truncated stops at its end", async () => {
+test("reading a file that another program has truncated stops at the new end", async () => {
   const file = disk.open(`${folder()}/log`, true);
   file.writeSync(bytes("0123456789"), 0);
   truncateSync(file.path, 4);
@@ -317,7 +317,7 @@ test("reading a file that another program truncated stops at its end", async () 
   file.close();
 });
 
-test("with an event loop, small writes complete within the call and are reported later", async () => {
+test("with an event loop, small writes run synchronously but report completion later", async () => {
   const path = `${folder()}/log`;
   const file = new NodeDisk(new NodeLoop(new NodeClock())).open(path, true);
   const reports = [
@@ -338,7 +338,7 @@ test("with an event loop, a failed write is reported with its error code", {
   file.close();
 });
 
-test("syncs are skipped while data need not survive a machine crash", {
+test("syncs are skipped while data does not need to survive a machine crash", {
   skip: process.platform !== "linux" && "only Linux has a file that cannot be synced",
 }, async () => {
   let needsSync = false;

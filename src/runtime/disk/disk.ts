@@ -15,7 +15,7 @@ import { PromptWrites } from "./prompt-writes.js";
 import { TreeRemover } from "./tree-remover.js";
 import { unlinkNow } from "./unlink-now.js";
 
-/** Implements the Disk port with the machine's file system. */
+/** Implements the Disk port using the machine's file system. */
 export class NodeDisk implements Disk {
   private readonly atomicWrites: Map<string, AtomicWrite>;
   private readonly promptWrites: PromptWrites | null;
@@ -26,8 +26,8 @@ export class NodeDisk implements Disk {
 
   /**
    * If `loop` is given, small writes complete within the current event loop turn. Otherwise all
-   * writes use the thread pool. While `needsSync` returns false, data need not survive a machine
-   * crash, so syncs complete immediately.
+   * writes use the thread pool. While `needsSync` returns false, data does not need to survive a
+   * machine crash, so syncs complete immediately.
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
     this.atomicWrites = new Map();
@@ -86,8 +86,8 @@ export class NodeDisk implements Disk {
   }
 
   writeFileAtomicallySync(path: string, bytes: Uint8Array): void {
-    // Synchronous and asynchronous atomic writes never overlap for one file, because synchronous
-    // ones run only during startup and shutdown.
+    // Synchronous and asynchronous atomic writes to the same file never overlap, because
+    // synchronous ones run only during startup and shutdown.
     const temporary = `${path}.tmp`;
     const needsSync = this.needsSync();
     withDiskErrors(path, () => {

@@ -4,8 +4,8 @@ import { block } from "../time/block.js";
 import { setTimeout } from "../time/real-time.js";
 
 /**
- * Error codes that Windows returns for creating, renaming or deleting a file while a program has it
- * open. Virus scanners and search indexers briefly open new files, and a deleted file keeps its
+ * Error codes that Windows returns on an attempt to create, rename or delete a file that a program
+ * has open. Virus scanners and search indexers briefly open new files, and a deleted file keeps its
  * name until it is closed.
  */
 const HELD_CODES = new Set(["EPERM", "EACCES", "EBUSY", "ENOTEMPTY"]);
@@ -19,7 +19,7 @@ const RETRY_MS = 10;
 
 type Callback = (error: NodeJS.ErrnoException | null) => void;
 
-/** Returns whether an operation failed because a program has the file open on Windows. */
+/** Returns whether `error` is a Windows error caused by a program holding the file open. */
 export function isHeld(error: unknown): boolean {
   return process.platform === "win32" && HELD_CODES.has((error as NodeJS.ErrnoException).code ?? "");
 }
@@ -69,7 +69,7 @@ export async function replaceFile(path: string, text: string, mode = 0o666): Pro
   }
 }
 
-/** Renames a file or directory, even if this process still has files in the directory open. */
+/** Renames a file or directory, even if this process still has files open inside the directory. */
 export function renameWithOpenFiles(from: string, to: string): void {
   try {
     fs.renameSync(from, to);
@@ -81,9 +81,9 @@ export function renameWithOpenFiles(from: string, to: string): void {
 }
 
 /**
- * Windows cannot rename a directory that contains open files, but it can move the files. They are
- * moved in name order, so that `partition.metadata` goes last. If the process dies halfway, the
- * next start still finds the topic id of the remaining files.
+ * Moves a directory's files one by one, because Windows cannot rename a directory that contains
+ * open files. The files are moved in name order, so that `partition.metadata` goes last. If the
+ * process dies halfway, the remaining files still have their topic id on restart.
  */
 function moveEntries(from: string, to: string): void {
   fs.mkdirSync(to);

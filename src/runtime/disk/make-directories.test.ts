@@ -24,7 +24,7 @@ test("missing parents are created, existing directories are kept, and conflicts 
   }
 });
 
-test("a parent that cannot contain directories causes an error instead of an endless loop", {
+test("a parent that cannot contain directories causes an error instead of an infinite loop", {
   skip: process.platform !== "linux",
 }, () => {
   assert.throws(() => makeDirectories("/proc/holdfast/x"), { code: "ENOENT" });

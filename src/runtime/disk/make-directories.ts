@@ -2,8 +2,8 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 
 /**
- * Creates a directory and its missing parents. It replaces Node's recursive mkdir, which loops
- * forever within one call if a parent exists but cannot contain directories, as in /proc.
+ * Creates a directory and its missing parents. Used instead of Node's recursive mkdir, which loops
+ * forever if a parent exists but cannot contain directories, as in /proc.
  */
 export function makeDirectories(path: string, mode = 0o777): void {
   if (isDirectory(path)) return;

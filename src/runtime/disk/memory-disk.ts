@@ -11,9 +11,9 @@ import { setImmediate, wallMs } from "../time/real-time.js";
 import { captureDiskError } from "./disk-error.js";
 
 /**
- * A disk in memory, for temporary clusters within one process. Like a real disk, it outlives its
+ * An in-memory disk for temporary clusters within one process. Like a real disk, it outlives its
  * broker, so a killed broker finds its data after a restart. Asynchronous operations complete in a
- * later event loop turn. Syncs do nothing, because data is lost only with the process itself.
+ * later event loop turn. Syncs do nothing, because data is lost only when the process itself exits.
  */
 export class MemoryDisk implements Disk {
   readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
@@ -38,7 +38,7 @@ export class MemoryDisk implements Disk {
     this.tree.locks.clear();
   }
 
-  /** Returns a copy of all files, which shares their bytes until either side modifies them. */
+  /** Returns a copy-on-write snapshot of all files. */
   snapshot(): MemoryTree {
     return this.tree.fork();
   }

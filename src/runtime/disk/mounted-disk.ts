@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
 
-/** Codes of errors that concern a whole disk. Messages of such errors name the disk. */
+/** Error codes that apply to a whole disk. Messages for these errors include the disk's name. */
 const DISK_ERROR_CODES = new Set(["ENOSPC", "EDQUOT", "EROFS", "EIO"]);
 
 /** Returns the error message, with the disk's name if the error concerns the whole disk. */
@@ -20,18 +20,18 @@ function mountedDisk(path: string): string | null {
   try {
     mounts = fs.readFileSync("/proc/self/mountinfo", "utf8");
   } catch {
-    // A container may hide /proc, or the process has no free descriptor.
+    // A container may hide /proc, or the process may have no free descriptors.
     return null;
   }
   const real = existingPath(path);
   let found: { source: string; point: string } | null = null;
   for (const line of mounts.split("\n")) {
-    // Example of a line: "36 35 98:0 /root /data rw,noatime master:1 - ext4 /dev/sda1 rw"
+    // Example line: "36 35 98:0 /root /data rw,noatime master:1 - ext4 /dev/sda1 rw"
     const [mount, filesystem] = line.split(" - ");
     if (filesystem === undefined) continue;
     const point = unescapeOctal(mount.split(" ")[4]);
     const isAbove = point === "/" || real === point || real.startsWith(`${point}/`);
-    // Of several mounts at the same path, the last one hides the others.
+    // If several mounts share a path, the last one hides the others.
     if (isAbove && point.length >= (found?.point.length ?? 0)) {
       found = { source: unescapeOctal(filesystem.split(" ")[1]), point };
     }

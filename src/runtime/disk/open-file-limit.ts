@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** Open file limit to assume on systems that have none, such as Windows, or do not report it. */
+/** Open file limit to assume if the system has none (as on Windows) or does not report it. */
 const ASSUMED_LIMIT = 8192;
 
 /** Minimum open file limit. With a lower limit, a broker has no descriptors left for clients. */
@@ -12,8 +12,8 @@ export const MIN_OPEN_FILES = 64;
 const OPEN_FILES_RECOMMENDED = 1024;
 
 /**
- * Returns a warning if the limit is too low for a broker or will soon be a problem, or null if it
- * is high enough.
+ * Returns a warning if the limit is too low or nearly too low for a broker, or null if it is high
+ * enough.
  */
 export function openFilesAdvice(limit: number): string | null {
   if (limit >= OPEN_FILES_RECOMMENDED) return null;
@@ -25,8 +25,8 @@ export function openFilesAdvice(limit: number): string | null {
 }
 
 /**
- * Returns how many files and connections this process can have open: the soft limit, which Node
- * raises to the hard limit at startup.
+ * Returns the number of files and connections that this process can have open. This is the soft
+ * limit, which Node raises to the hard limit at startup.
  */
 export function openFileLimit(): number {
   if (process.platform === "win32") return ASSUMED_LIMIT;

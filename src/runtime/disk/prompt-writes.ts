@@ -9,8 +9,8 @@ import { performance } from "../time/real-time.js";
  */
 const MAX_PROMPT_BYTES = 256 * 1024;
 /**
- * Duration at which a write counts as slow, in ms. Such a write probably waited for the disk,
- * because the page cache was full. In rare cases, its thread was preempted by another process.
+ * Duration at which a write counts as slow, in ms. A slow write has usually waited for the disk
+ * because the page cache was full, although occasionally its thread was just preempted.
  */
 const SLOW_WRITE_MS = 5;
 /**
@@ -19,14 +19,14 @@ const SLOW_WRITE_MS = 5;
  */
 const SLOW_WRITE_SUSPICION = 3;
 const MAX_SUSPICION = 5;
-/** Time for which all writes use the thread pool after the disk was slow, in ms. */
+/** Time for which all writes use the thread pool after the disk is found to be slow, in ms. */
 const POOL_ONLY_MS = 250;
 
 /**
- * Writes to the page cache synchronously, within the current event loop turn. For 16 KiB, the
- * thread pool's wake-ups cost several times as much as the copy into the cache, and the result
- * comes a turn later. To avoid blocking on the disk itself, writes use the thread pool for a while
- * after several slow writes. Completions are reported at the end of the turn.
+ * Writes to the page cache synchronously, within the current event loop turn. For a 16 KiB write,
+ * waking the thread pool costs several times as much as copying into the cache, and the result
+ * arrives a turn later. After several slow writes, writes temporarily use the thread pool to avoid
+ * blocking on the disk. Completions are reported at the end of the turn.
  */
 export class PromptWrites implements TurnTask {
   private readonly loop: NodeLoop;
@@ -42,9 +42,9 @@ export class PromptWrites implements TurnTask {
   }
 
   /**
-   * Writes the chunks. Returns false if not everything was written. The caller must then write all
-   * chunks through the thread pool, which also reports the error. The descriptor is not used after
-   * this call.
+   * Writes the chunks. Returns false if the write was incomplete, in which case the caller must
+   * rewrite all chunks through the thread pool, which reports any error. The descriptor is not used
+   * after this call.
    */
   write(fd: number, position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): boolean {
     let bytes = 0;

@@ -4,12 +4,13 @@ import { processDescriptors } from "./descriptors.js";
 import { diskError } from "./disk-error.js";
 import { retryWhileHeldAsync } from "./held-files.js";
 
-/** Pending removals. The first one is running. */
+/** Queue of removals. The first one is in progress. */
 const queue: TreeRemover[] = [];
 
 /**
- * Removes a directory tree in the thread pool, one file and one tree at a time. Deleting a large
- * file can occupy a thread for a long time, and writes and syncs need the other threads.
+ * Removes a directory tree in the thread pool. Only one file is deleted at a time across all trees,
+ * because deleting a large file can occupy a thread for a long time, and writes and syncs need the
+ * other threads.
  */
 export class TreeRemover {
   private readonly root: string;

@@ -4,14 +4,14 @@ import { retryWhileHeld } from "./held-files.js";
 
 /** On Windows, the name of a deleted file may remain in use while the file is open. */
 const LEAVES_OPEN_FILES = process.platform === "win32";
-/** Open descriptors of deleted files, which are closed one at a time. */
+/** Descriptors of deleted files, waiting to be closed one at a time. */
 const deletedDescriptors: number[] = [];
 let isFreeing = false;
 
 /**
- * Deletes a file's name synchronously. Its blocks are freed when its last descriptor is closed, in
- * the thread pool, one file at a time. A file system that discards freed blocks on the disk can
- * take tens of milliseconds for large files. Throws system errors.
+ * Unlinks a file synchronously. Its blocks are freed later, when the thread pool closes its last
+ * descriptor, one file at a time. Freeing a large file can take tens of milliseconds on a file
+ * system that discards freed blocks. Throws system errors.
  */
 export function unlinkNow(path: string, descriptors: Descriptors): void {
   const fd = LEAVES_OPEN_FILES || descriptors.closesSynchronously ? -1 : openIfPossible(path);

@@ -12,7 +12,7 @@ export interface FaultState {
 export const NO_FAULTS: FaultState = { cuts: [], msPerWrite: 0, requests: [] };
 
 /**
- * Environment variable through which a supervisor permits fault injection in a broker's process and
- * passes the initial faults.
+ * Environment variable that a supervisor sets to enable fault injection in a broker process and
+ * pass in the initial faults.
  */
 export const FAULTS_VARIABLE = "HOLDFAST_FAULTS";

@@ -10,7 +10,7 @@ import {
 } from "../../core/ports/index.js";
 import { ForwardingConnection } from "./forwarding-network.js";
 
-/** A blocked link to the broker that listens on these ports, in one or both directions. */
+/** A link, blocked in one or both directions, to the broker that listens on these ports. */
 export interface LinkCut {
   readonly ports: readonly number[];
   /** Whether outgoing data is blocked. */
@@ -19,14 +19,14 @@ export interface LinkCut {
   readonly in: boolean;
 }
 
-/** Connection timeout in ms, like that of a real network. */
+/** Connection timeout, in ms, as on a real network. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
  * A network that can block its links to given ports. Links are blocked on the connecting side, so
- * each broker of a partitioned pair blocks its own. A blocked link reports no errors: data sent
- * over it arrives when the link is restored, like TCP retransmissions, and new connections are
- * neither accepted nor refused.
+ * each broker in a partitioned pair blocks its own outgoing connections. A blocked link reports no
+ * errors: data sent over it arrives when the link is restored, as with TCP retransmissions, and new
+ * connections are neither accepted nor refused.
  */
 export class FaultableNetwork implements Network {
   private readonly inner: Network;
@@ -183,13 +183,13 @@ class FaultableConnection extends ForwardingConnection {
     while (this.heldEvents.length > 0 && !this.isCut("in")) this.heldEvents.shift()?.();
   }
 
-  /** Avoids creating a closure while the link is not blocked. */
+  /** Overridden to avoid creating a closure while the link is not blocked. */
   override onData(bytes: Uint8Array): void {
     if (this.heldEvents.length === 0 && !this.isCut("in")) this.handler?.onData(bytes);
     else super.onData(bytes);
   }
 
-  /** This event is delivered even if the link is blocked, because it concerns sent data. */
+  /** This event is delivered even if the link is blocked, because it concerns outgoing data. */
   override onDrain(): void {
     this.handler?.onDrain();
   }

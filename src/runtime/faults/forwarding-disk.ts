@@ -89,7 +89,7 @@ export abstract class ForwardingDisk implements Disk {
   }
 }
 
-/** A file of a forwarding disk. */
+/** A file on a `ForwardingDisk`. */
 export class ForwardingFile implements DiskFile {
   readonly path: string;
   protected readonly inner: DiskFile;

@@ -3,10 +3,10 @@ import type { Connection, ConnectionHandler, NetworkError } from "../../core/por
 /**
  * A connection that forwards calls to a socket, and the socket's events to a handler. Subclasses
  * decide when events are delivered, and may override individual calls. They must implement
- * `recycle` themselves, because the memory that it frees may contain undelivered bytes.
+ * `recycle` themselves, because recycled memory may still contain undelivered bytes.
  */
 export abstract class ForwardingConnection implements Connection, ConnectionHandler {
-  /** The socket; null until it exists. */
+  /** The underlying socket; null until it is created. */
   protected socket: Connection | null;
   /** Receiver of the events; null until the connection is accepted. */
   protected handler: ConnectionHandler | null;
@@ -16,7 +16,7 @@ export abstract class ForwardingConnection implements Connection, ConnectionHand
     this.handler = handler;
   }
 
-  /** Calls `event` immediately, delays it or drops it. Delayed events keep their order. */
+  /** Runs `event` immediately, delays it or drops it. Delayed events stay in order. */
   protected abstract deliver(event: () => void): void;
 
   get remoteAddress(): string {

@@ -5,15 +5,15 @@ import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "./fault-state.js";
 import { FaultableDisk } from "./faultable-disk.js";
 import { FaultableNetwork } from "./faultable-network.js";
 
-/** Injects faults into a broker's ports. It exists only for brokers that permit fault injection. */
+/** Injects faults into a broker's ports. Created only for brokers that permit fault injection. */
 export class NodeFaults {
   readonly requests: RequestFaults;
   private readonly network: FaultableNetwork;
   private readonly disk: FaultableDisk;
 
   /**
-   * Delayed operations use the timers of `ports`. When an in-process broker is killed, its timers
-   * stop too, so its delayed operations never happen.
+   * Delayed operations use the timers of `ports`. Killing an in-process broker also stops its
+   * timers, so its delayed operations never run.
    */
   constructor(ports: Ports, state: FaultState) {
     this.network = new FaultableNetwork(ports.network, ports.timers);
@@ -35,7 +35,10 @@ export class NodeFaults {
   }
 }
 
-/** Parses a fault state from JSON. Throws an Error that describes what is invalid. */
+/**
+ * Parses a fault state from JSON. Throws an Error that describes the problem if the state is
+ * invalid.
+ */
 export function faultStateFrom(text: string): FaultState {
   const given = JSON.parse(text) as Partial<FaultState>;
   const { cuts = [], msPerWrite = 0, requests = [] } = given;
@@ -53,18 +56,18 @@ function isRequestFault({ id, type, apiKey }: RequestFault): boolean {
 }
 
 /**
- * Permission to inject faults into this broker over HTTP on loopback. Without it, the broker uses
- * its ports directly.
+ * Permission to inject faults into this broker over HTTP on a loopback address. Without this
+ * permission, the broker uses its ports directly.
  */
 export interface FaultPermit {
-  /** Token that requests must send as a bearer token. */
+  /** Bearer token that requests must include. */
   readonly token: string;
   readonly state: FaultState;
-  /** All time skips of the cluster's clocks. */
+  /** All time skips applied to the cluster's clocks. */
   readonly skips: readonly TimeSkip[];
 }
 
-/** Reads and deletes the environment variable, so that child processes do not inherit it. */
+/** Reads the environment variable and then deletes it so that child processes do not inherit it. */
 export function takeFaultPermit(environment: NodeJS.ProcessEnv): FaultPermit | null {
   const text = environment[FAULTS_VARIABLE];
   delete environment[FAULTS_VARIABLE];

@@ -6,8 +6,8 @@ import { monotonicNs } from "../time/real-time.js";
 /** The clock that timestamps events. */
 export interface EventClock {
   /**
-   * Returns an id that is equal for all processes whose event times are comparable, and different
-   * for all others, as far as this machine can tell.
+   * Returns an id that two processes share if and only if their event times are comparable, as far
+   * as this machine can tell.
    */
   id(clusterId: string): string;
   /** Returns the monotonic time in ns, from an arbitrary origin. */
@@ -17,9 +17,9 @@ export interface EventClock {
 const ID_LENGTH = 16;
 
 /**
- * The monotonic clock since this machine's boot. Its id is a hash that includes the cluster id, so
- * that it reveals neither the boot nor the host, and two clusters on one machine cannot be
- * correlated.
+ * The monotonic clock that starts when this machine boots. Its id is a hash that includes the
+ * cluster id, so it identifies neither the boot nor the host, and two clusters on one machine
+ * cannot be correlated.
  */
 export const machineClock: EventClock = {
   id(clusterId: string): string {
@@ -30,8 +30,8 @@ export const machineClock: EventClock = {
 };
 
 /**
- * Returns the id of this process's time namespace. On Linux, processes such as those of a container
- * can have their own monotonic clock.
+ * Returns the id of this process's time namespace. On Linux, a group of processes such as a
+ * container can have its own monotonic clock.
  */
 function timeNamespace(): string {
   try {

@@ -15,13 +15,13 @@ const MAX_KEPT_EVENTS = 4096;
  */
 const KEEP_EVENTS_MS = 60_000;
 /**
- * Time for which events are kept after startup, in ms, so that watchers of the previous run can
+ * Time for which events are kept after startup, in ms, so that watchers from before a restart can
  * reconnect.
  */
 const KEEP_AFTER_START_MS = 5_000;
 /**
- * Maximum number of unsent bytes for one watcher. A slower watcher is disconnected and can resume
- * from the kept events.
+ * Maximum number of unsent bytes per watcher. A watcher that exceeds this limit is disconnected and
+ * can resume from the kept events.
  */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
@@ -32,8 +32,8 @@ interface KeptEvent {
 }
 
 /**
- * Serves the broker's events as server-sent events: `id` is a sequence number, `event` the kind,
- * and `data` the event as JSON. An event's `tNs` is the time on the clock named in the response
+ * Serves the broker's events as server-sent events: `id` is a sequence number, `event` is the kind,
+ * and `data` is the event as JSON. An event's `tNs` is the time on the clock named in the response
  * header. Only times from the same clock are comparable.
  */
 export class EventStream implements EventSubscriber {
@@ -42,8 +42,8 @@ export class EventStream implements EventSubscriber {
   private readonly clock: EventClock;
   private readonly watchers: Set<ServerResponse>;
   /**
-   * Events by sequence number modulo `MAX_KEPT_EVENTS`. `sequence` is the number of the latest
-   * event.
+   * Ring buffer of events, indexed by sequence number modulo `MAX_KEPT_EVENTS`. `sequence` is the
+   * number of the latest event.
    */
   private kept: KeptEvent[];
   private sequence: number;
@@ -63,7 +63,7 @@ export class EventStream implements EventSubscriber {
     this.idle = timers.schedule(KEEP_AFTER_START_MS, { onTimer: () => this.stopRecording() });
   }
 
-  /** `clockId` is the id of `clock` in this cluster. */
+  /** Streams events in response to `request`. `clockId` is the id of `clock` in this cluster. */
   serve(request: IncomingMessage, response: ServerResponse, clockId: string): void {
     response.writeHead(200, {
       "Content-Type": "text/event-stream",
@@ -87,8 +87,8 @@ export class EventStream implements EventSubscriber {
   onEvent(event: BrokerEvent): void {
     const kept = { id: ++this.sequence, tNs: this.clock.nowNs(), event };
     this.kept[this.sequence % MAX_KEPT_EVENTS] = kept;
-    // Most events from startup are never requested, and formatting them would add about a tenth to
-    // the CPU cost of small records.
+    // Most events from startup are never requested, and formatting them would add about 10% to the
+    // CPU cost of small records.
     if (this.watchers.size === 0) return;
     const text = formatEvent(kept);
     for (const watcher of this.watchers) {
@@ -104,11 +104,10 @@ export class EventStream implements EventSubscriber {
     this.isSubscribed = false;
   }
 
-  /** Sends the kept events after `last`. If some are missing, a `gap` event comes first. */
+  /** Sends the kept events that follow `last`, preceded by a `gap` event if some are missing. */
   private replay(response: ServerResponse, last: number): void {
     const oldest = Math.max(1, this.sequence - MAX_KEPT_EVENTS + 1);
-    // An id above the current sequence number is from before a restart, so replay everything that
-    // is kept.
+    // An id above the current sequence number predates a restart, so replay all kept events.
     const from = last >= 0 && last <= this.sequence ? last + 1 : oldest;
     if (from < oldest || last > this.sequence) {
       response.write(`event: gap\ndata: ${JSON.stringify({ after: last, next: Math.max(from, oldest) })}\n\n`);

@@ -12,7 +12,7 @@ import { HttpServer } from "./http-server.js";
 
 const feed = new EventFeed();
 const status = { ready: false, state: "recovering", nodeId: 7, clusterId: "c" };
-/** A node with only the property that the tested endpoints use. */
+/** A stub node with only the property that the tested endpoints use. */
 const node = { status } as unknown as HoldfastNode;
 const server = new HttpServer(
   createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 }),
@@ -50,7 +50,7 @@ test("/healthz always succeeds, whereas /readyz reports the node's state until i
   assert.deepEqual(await get("/readyz?verbose"), { status: 200, text: "ready\n" });
 });
 
-test("requests for other host names or with modifying methods are rejected", async () => {
+test("requests with a foreign host name or a mutating method are rejected", async () => {
   assert.equal((await get("/healthz", { headers: { host: "evil.example:80" } })).status, 403);
   assert.equal((await get("/events", { headers: { host: "evil.example" } })).status, 403);
   assert.equal((await get("/healthz", { headers: { host: "[::1]:8080" } })).status, 200);
@@ -93,7 +93,7 @@ test("the clock id is the same on every node of a cluster and reveals nothing ab
   assert.ok(!text.includes(bootId()) && !text.includes(hostname()));
 });
 
-test("a clock probe determines another clock's offset, accurate to one round trip", async () => {
+test("a clock probe measures another clock's offset to within one round trip", async () => {
   const shiftNs = 4_000e9;
   const shifted = { id: () => "another", nowNs: () => Number(process.hrtime.bigint()) + shiftNs };
   const ports = createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 });
@@ -111,7 +111,7 @@ test("a clock probe determines another clock's offset, accurate to one round tri
   assert.equal(await probeClock({ host: "127.0.0.1", port: other.port }), null);
 });
 
-test("events are streamed as they happen, and missed events are replayed to a watcher that reconnects", async () => {
+test("a watcher receives events live and gets missed events when it reconnects", async () => {
   const first = await events(2, null, () => {
     feed.emit({ kind: "isr", topic: "t", partition: 0, isr: [1, 2] });
     feed.emit({ kind: "leader", topic: "t", partition: 0, leader: 2 });

@@ -49,7 +49,7 @@ export class HttpServer {
 
   /**
    * Enables `PUT /faults`, which sets the injected faults and requires `token`. The route works
-   * only on loopback, and does not exist unless this method is called.
+   * only on a loopback address and does not exist unless this method is called.
    */
   allowFaults(control: NodeFaults, token: string): void {
     if (isLoopback(this.host)) this.faults = { control, token };
@@ -105,8 +105,8 @@ export class HttpServer {
   }
 
   /**
-   * Sends the current time of the event clock, for clients that compare event times of several
-   * brokers. They measure the round trip themselves.
+   * Sends the current time of the event clock, for clients that compare event times across brokers.
+   * The clients measure the round trip themselves.
    */
   private sendClock(response: ServerResponse): void {
     const { nodeId, clusterId } = this.node.status;
@@ -116,7 +116,7 @@ export class HttpServer {
   }
 
   private sendMetrics(response: ServerResponse): void {
-    // The library is loaded at the first scrape, because most test clusters are never scraped.
+    // The library is loaded on the first scrape, because most test clusters are never scraped.
     this.metrics ??= import("../metrics/metrics.js").then(({ NodeMetrics }) => {
       const metrics = new NodeMetrics(this.node, this.ports);
       return new SharedRuns(() => metrics.gather());

@@ -8,12 +8,11 @@ import type { ServerMetrics } from "../../core/server/front/server-metrics.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import type { Exposition } from "./exposition.js";
 
-// The metrics have the names that Strimzi's JMX exporter configuration gives to Apache Kafka's
-// metrics.
+// Metric names match those that Strimzi's JMX exporter configuration uses for Apache Kafka.
 
 /**
- * Adds the metrics of this node as a broker and controller. `idle` is the fraction of time since
- * the last scrape in which the event loop was idle, 0–1.
+ * Adds this node's broker and controller metrics. `idle` is the fraction of time (0–1) that the
+ * event loop has been idle since the last scrape.
  */
 export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition): Iterable<void> {
   const { replicas, serverMetrics, image, raft } = node;
@@ -213,7 +212,7 @@ const TOPIC_COUNTERS: readonly [string, string, (stats: TopicStats) => number][]
 ];
 
 /**
- * Adds the metrics of topics. Samples without a topic label are totals over all topics, including
+ * Adds the topic metrics. Samples without a topic label are totals over all topics, including
  * deleted ones.
  */
 function* exposeTopicStats(replicas: ReplicaManager, into: Exposition): Iterable<void> {

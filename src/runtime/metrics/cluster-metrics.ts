@@ -7,8 +7,8 @@ import type { HoldfastNode } from "../../core/server/node.js";
 import { endOffsetsAtLeaders } from "./ends-at-leaders.js";
 import type { Exposition } from "./exposition.js";
 
-// The metrics have the same names as in kafka_exporter. Each broker reports the partitions that it
-// leads and the groups that it coordinates, so sums over all brokers count nothing twice.
+// Metric names match those of kafka_exporter. Each broker reports only the partitions that it leads
+// and the groups that it coordinates, so summing over all brokers counts nothing twice.
 
 /**
  * Adds this node's metrics about the cluster's topics and groups. `expose` spreads the work over
@@ -73,7 +73,10 @@ function* exposePartitions(image: MetadataImage, replicas: ReplicaManager, into:
   }
 }
 
-/** Yields partitions without a leader. Their first replica reports them, because no leader can. */
+/**
+ * Yields leaderless partitions. Each is reported by its first replica, because it has no leader to
+ * report it.
+ */
 function* leaderlessPartitions(image: MetadataImage, nodeId: number): Iterable<{ topic: string; partition: number }> {
   for (const { name, partitions } of image.topics.byName.values()) {
     for (const { index, leader, replicas } of partitions) {
@@ -128,8 +131,8 @@ interface TopicSum {
   readonly topic: string;
   offset: number;
   /**
-   * Lag of the group; null if the lag of a partition is unknown, because a partial sum would
-   * understate the lag.
+   * Total lag of the group; null if the lag of any partition is unknown, because a partial sum
+   * would understate it.
    */
   lag: number | null;
 }

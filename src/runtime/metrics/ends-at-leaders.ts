@@ -7,7 +7,7 @@ import { ErrorCode } from "../../core/protocol/errors.js";
 import { portsToBrokers } from "../../core/security/login/peer-ports.js";
 import { BrokerLinks } from "../../core/transactions/broker-links.js";
 
-/** Maximum wait for a leader's response during a scrape, in ms. */
+/** Maximum time to wait for a leader's response during a scrape, in ms. */
 const RESPONSE_TIMEOUT_MS = 1_000;
 const LATEST = -1;
 

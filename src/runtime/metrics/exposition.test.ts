@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Exposition } from "./exposition.js";
 
-test("families, samples and labels are written in Prometheus's format", () => {
+test("families, samples and labels are written in the Prometheus text format", () => {
   const exposition = new Exposition();
   exposition.gauge("up", "Whether it is up.", 1);
   exposition

@@ -1,8 +1,8 @@
 type Labels = Readonly<Record<string, string | number>>;
 
 /**
- * Writes Prometheus's text exposition format 0.0.4, one family at a time. Does not use a library,
- * because it must write a line for each partition quickly.
+ * Writes the Prometheus text exposition format 0.0.4, one family at a time. No library is used,
+ * because writing one line per partition must be fast.
  */
 export class Exposition {
   private readonly parts: string[];
@@ -16,7 +16,7 @@ export class Exposition {
     this.topics = new Map();
   }
 
-  /** Starts a metric family, to which the following samples belong. */
+  /** Starts a metric family. Subsequent samples belong to it. */
   family(name: string, type: "gauge" | "counter", help: string): this {
     this.name = name;
     this.parts.push(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`);

@@ -11,7 +11,7 @@ import { exposeTurns } from "./turn-metrics.js";
 
 const require = createRequire(import.meta.url);
 
-/** The metrics of one node in Prometheus's format. */
+/** One node's metrics in the Prometheus format. */
 export class NodeMetrics {
   private readonly node: HoldfastNode;
   private readonly ports: NodePorts;

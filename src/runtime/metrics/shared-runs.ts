@@ -1,6 +1,6 @@
 /**
- * Shares runs of a slow task between callers. A call during a run gets the result of the next run,
- * because the current one may have missed recent changes.
+ * Shares runs of a slow task between callers. A call made during a run gets the result of the next
+ * run, because the current one may have missed recent changes.
  */
 export class SharedRuns<T> {
   private readonly task: () => Promise<T>;

@@ -6,8 +6,8 @@ interface Transferable {
 }
 
 /**
- * Returns the memory of a buffer to the operating system. Garbage collection may take minutes to do
- * so in a mostly idle process.
+ * Releases a buffer's memory to the operating system. Garbage collection may take minutes to do so
+ * in a mostly idle process.
  */
 export function freeMemory(buffer: ArrayBuffer): void {
   const { transfer } = buffer as Transferable;

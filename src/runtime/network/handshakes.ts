@@ -1,7 +1,10 @@
 import type { Socket } from "node:net";
 import type { Handshake, ListenHandler } from "../../core/ports/index.js";
 
-/** Tracks the TLS handshakes of one listener, and reports their start and end to its handler. */
+/**
+ * Tracks a listener's TLS handshakes and notifies the listener's handler when each one starts and
+ * ends.
+ */
 export class Handshakes {
   private readonly handler: ListenHandler;
   /**

@@ -19,7 +19,7 @@ const clock = new NodeClock();
 const loop = new NodeLoop(clock);
 const network = new NodeNetwork(loop, new NodeTimers(clock));
 
-/** Records the events of one end of a connection, and lets a test wait for them. */
+/** Records the events at one end of a connection and lets a test wait for them. */
 class TestEnd implements ConnectionHandler {
   connection: Connection | null = null;
   readonly pieces: Uint8Array[] = [];
@@ -175,7 +175,9 @@ test("the memory of recycled messages is reused, but never while a message is in
     bytes = number % 100 === 99 ? 700_000 : 1 + (seed % 120_000);
     near.send([new Uint8Array(bytes).fill(number % 251)]);
   };
-  /** Messages still in use: the one being received, the previous one, and those that are kept. */
+  /**
+   * Messages still in use: the one being received, the previous one, and any that were retained.
+   */
   let latest: { readonly pieces: Uint8Array[]; readonly value: number } = { pieces: [], value: 0 };
   let before = latest;
   const kept: (typeof latest)[] = [];
@@ -209,7 +211,7 @@ test("the memory of recycled messages is reused, but never while a message is in
   assert.ok(buffers.size < messages / 6, `${buffers.size} buffers for ${messages} messages`);
 });
 
-test("connecting to a closed port fails with an error code, for an address and for a host name", async () => {
+test("connecting to a closed port fails with an error code, whether by address or by host name", async () => {
   const testListener = new TestListener();
   const port = await testListener.port;
   testListener.listener.close();
@@ -225,7 +227,7 @@ test("connecting to a closed port fails with an error code, for an address and f
   assert.equal(localhost.error?.code, "ECONNREFUSED", "also for a name with several addresses");
 });
 
-test("a connection can use a host name, and data sent before it opens arrives", async () => {
+test("data sent while connecting to a host name arrives once the connection opens", async () => {
   const testListener = new TestListener("localhost");
   const client = new TestEnd();
   const accepted = testListener.next();
@@ -247,7 +249,7 @@ test("listening on a port that is in use fails", async () => {
   testListener.listener.close();
 });
 
-test("`end` sends pending data and closes the connection cleanly for the peer", async () => {
+test("`end` sends pending data and then closes the connection cleanly", async () => {
   const { client, server } = await pair();
   const far = server.connection as Connection;
   far.send([Buffer.alloc(3_000_000, 7)]);
@@ -328,7 +330,7 @@ test("a paused connection receives nothing until it is resumed", async () => {
   testListener.listener.close();
 });
 
-test("unsent data for a slow reader is counted, and onDrain reports when it is sent", async () => {
+test("data queued for a slow reader counts as unsent until onDrain is called", async () => {
   const { client, server } = await pair();
   const near = client.connection as Connection;
   server.connection?.pause();
@@ -379,7 +381,7 @@ test("a response arrives even if the server closes right after sending it", asyn
   server.close();
 });
 
-test("network settings come from the configuration, and the backlog is short only if configured", () => {
+test("network settings follow the configuration and default to a long backlog", () => {
   const properties = {
     "process.roles": "broker",
     "node.id": "1",

@@ -30,8 +30,8 @@ export interface NetworkSettings {
 const DEFAULT_NETWORK: NetworkSettings = { connectTimeoutMs: 10_000, backlog: 1024 };
 
 /**
- * Returns the network settings of a configuration. The default backlog is longer than Apache
- * Kafka's, because many clients that connect at the same time would otherwise wait for seconds.
+ * Returns the network settings from `config`. The default backlog is longer than Apache Kafka's,
+ * because clients would otherwise wait for seconds when many of them connect at the same time.
  */
 export function networkSettings(config: NodeConfig): NetworkSettings {
   const name = "socket.listen.backlog.size";
@@ -78,7 +78,7 @@ export class NodeNetwork implements Network {
   }
 }
 
-/** Name of a listener with TLS, and the contexts that contain its settings. */
+/** The name of a TLS listener and the contexts that contain its settings. */
 interface SecuredListener {
   readonly contexts: TlsContexts;
   readonly name: string;
@@ -131,13 +131,13 @@ function tlsServer(
   handshakes: Handshakes,
 ): Server {
   const options = contexts.server(name);
-  // Loaded only for TLS, because it would delay the start of every other node.
+  // Load the module only when TLS is used, because loading it slows down startup.
   const { createServer: createTlsServer } = process.getBuiltinModule("node:tls");
   const server = createTlsServer({ ...options, ...socketOptions }, (socket: TLSSocket) => {
     if (!handshakes.complete(socket)) return void socket.destroy();
     const hasCertificate = socket.getPeerX509Certificate() !== undefined;
-    // Node leaves two checks to the server. It lets a client resume a session without the required
-    // certificate, and it accepts an invalid certificate that was only requested.
+    // Node leaves two checks to the server: it lets a client resume a session without the required
+    // certificate, and it accepts an invalid certificate if one was requested but not required.
     const isRejected = hasCertificate ? !socket.authorized && options.requestCert : options.rejectUnauthorized;
     if (!isRejected) accept(socket);
     else {
@@ -152,7 +152,7 @@ function tlsServer(
     // Health checks and port scanners only open and close a connection, so do not report them.
     const isProbe = (error as NodeJS.ErrnoException).code === "ECONNRESET";
     if (!isProbe) handler.onHandshakeFailed?.(socket.remoteAddress ?? "", networkError(error));
-    // Node closes the connection itself, but not after a timeout.
+    // Node closes the connection itself, except after a timeout.
     socket.destroy();
   });
   return server;

@@ -18,7 +18,7 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
 };
 const SEQUENCE = 0x30;
 
-/** Error for a PKCS#12 file whose password is wrong. */
+/** Thrown if the password for a PKCS#12 file is wrong. */
 export class WrongPassword extends Error {}
 
 /**
@@ -73,7 +73,7 @@ function decrypt(value: DerValue, password: string): Uint8Array {
   const decipher = createDecipheriv(known[0], key, iv.content);
   try {
     const plain = Buffer.concat([decipher.update(content.content), decipher.final()]);
-    // A wrong key may result in valid padding by chance, but not in valid DER.
+    // A wrong key may produce valid padding by chance, but not valid DER.
     decodeDerValues(plain);
     return plain;
   } catch {

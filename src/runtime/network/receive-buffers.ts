@@ -4,28 +4,28 @@ const READ_BYTES = 64 * 1024;
 const BUSY_READ_BYTES = 16 * 1024;
 const OWN_BUFFER_BYTES = 256 * 1024;
 /**
- * Minimum space left in a socket's own buffer. With less, the buffer is replaced, because small
+ * Minimum free space in a socket's own buffer. Below this, the buffer is replaced, because small
  * reads cost as much as large ones.
  */
 const MIN_REMAINING_BYTES = 64 * 1024;
-/** If a socket needs more reads than this to fill its own buffer, it counts as low-traffic. */
+/** A socket counts as low-traffic if it takes more reads than this to fill its own buffer. */
 const MAX_OWN_READS = 64;
 const SLAB_BYTES = 64 * 1024;
 /**
- * Maximum number of sockets with their own buffer, which limits the memory that idle sockets hold.
+ * Maximum number of sockets with their own buffer. This limits the memory that idle sockets hold.
  */
 const MAX_OWN_BUFFERS = 32;
 
 /**
  * Provides the buffers into which sockets read.
  *
- * Sockets with little traffic share one buffer, because a read and its callback are one step of the
- * event loop. The received bytes are copied from it into a slab.
+ * Low-traffic sockets share one buffer. This is safe because a read and its callback run in one
+ * step of the event loop. The received bytes are copied from the shared buffer into a slab.
  *
  * A socket that receives a lot of data has its own buffer, which consecutive reads fill. Its bytes
  * are passed on without copying, and a message that took several reads is still contiguous. If the
- * receiver recycles the bytes, two buffers alternate, because each new buffer would bring V8's next
- * garbage collection closer, which costs more than the reads.
+ * receiver recycles the bytes, the socket alternates between two buffers. Allocating new buffers
+ * would trigger more garbage collections, which cost more than the reads.
  *
  * Node's default, a new 64 KiB buffer per read that is shrunk to the received size, costs twice as
  * much for small reads.
@@ -59,8 +59,8 @@ export class ReceiveBuffers {
   }
 
   /**
-   * Reserves a buffer for the exclusive use of a socket. Returns false if too many sockets have
-   * one.
+   * Reserves a buffer for one socket's exclusive use. Returns false if too many sockets already
+   * have one.
    */
   reserveOwn(): boolean {
     if (this.ownBufferCount >= MAX_OWN_BUFFERS) return false;
@@ -80,7 +80,7 @@ export class SocketReader {
   private buffer: Uint8Array;
   private hasOwnBuffer: boolean;
   private ownBufferReads: number;
-  /** The socket's own buffer in full. It is being filled and holds the latest message. */
+  /** The whole of the socket's own buffer, which is being filled and holds the latest message. */
   private own: Uint8Array;
   /**
    * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
@@ -92,7 +92,7 @@ export class SocketReader {
    */
   private earlier: Uint8Array | null;
   private bytesSinceRecycled: number;
-  /** Buffer for the next read if it has changed; otherwise undefined. */
+  /** Buffer for the next read; undefined if the buffer has not changed. */
   private next: Uint8Array | undefined;
 
   constructor(buffers: ReceiveBuffers) {
@@ -111,7 +111,7 @@ export class SocketReader {
     return this.buffer;
   }
 
-  /** Returns the `count` bytes that were just read. They belong to the receiver. */
+  /** Returns the `count` bytes that were just read. Ownership passes to the receiver. */
   take(count: number): Uint8Array {
     const { buffer, buffers } = this;
     if (!this.hasOwnBuffer) {
@@ -129,9 +129,7 @@ export class SocketReader {
     return buffer.subarray(0, count);
   }
 
-  /**
-   * See `Connection.recycle`. The next read reuses the memory of the messages before the last one.
-   */
+  /** See `Connection.recycle`. The next read reuses the memory of all messages except the last. */
   recycle(isUnused: boolean): void {
     if (!this.hasOwnBuffer) return;
     const { own, earlier, isOwnBufferRetained } = this;
@@ -155,7 +153,7 @@ export class SocketReader {
     this.readInto(allocate(OWN_BUFFER_BYTES));
   }
 
-  /** Makes the next reads fill `own` from its start. */
+  /** Directs subsequent reads into `own`, starting at its beginning. */
   private readInto(own: Uint8Array): void {
     this.own = this.buffer = this.next = own;
     this.isOwnBufferRetained = false;

@@ -16,11 +16,11 @@ import { allocate, type ReceiveBuffers, type SocketReader } from "./receive-buff
 
 /** Idle time after which the kernel probes whether the peer's machine is alive, in ms. */
 export const KEEP_ALIVE_MS = 60_000;
-/** Number of queued bytes above which `onDrain` is called once they have been sent. */
+/** Number of queued bytes above which `onDrain` is called once the queue has drained. */
 const DRAIN_MARK_BYTES = 256 * 1024;
 /**
- * Maximum total size of the chunks from one event loop turn that are joined, in bytes. Joining is
- * cheaper than passing each chunk to the kernel.
+ * Maximum total size, in bytes, up to which the chunks from one event loop turn are joined. Joining
+ * is cheaper than passing each chunk to the kernel.
  */
 const MAX_JOIN_BYTES = 8 * 1024;
 const JOIN_SLAB_BYTES = 64 * 1024;
@@ -166,8 +166,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
   }
 
   /**
-   * Takes over a socket that a listener accepted. `listenHandler` returns the handler of its
-   * events.
+   * Takes over a socket that a listener accepted. `listenHandler` returns the handler for the
+   * socket's events.
    */
   accept(socket: Socket, listenHandler: ListenHandler): void {
     const { _handle: handle } = socket as unknown as { _handle: { useUserBuffer?: unknown } | null };
@@ -199,8 +199,8 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     const { reader } = this;
     let isAfterRead = false;
     return {
-      // Called for each connection attempt, because a name may have several addresses, and after
-      // each read.
+      // Called after each read and for each connection attempt. A host name with several addresses
+      // may need several attempts.
       buffer: () => {
         if (!isAfterRead) return reader.current;
         isAfterRead = false;
@@ -246,7 +246,7 @@ export class SocketConnection implements Connection, TurnTask, TimerTask {
     this.reader.close();
     this.outbox.length = 0;
     this.outboxBytes = 0;
-    // Errors that occur while we close the connection are irrelevant.
+    // Ignore errors that occur while this side is closing the connection.
     const error = this.isEnding ? null : this.error;
     this.isEnding = true;
     this.handler.onClose(error);
@@ -289,7 +289,7 @@ export interface ConnectTarget {
   readonly host: string;
   readonly port: number;
   readonly timeoutMs: number;
-  /** Options for TLS; null for a connection without TLS. */
+  /** TLS options; null for a plaintext connection. */
   readonly tls: ConnectionOptions | null;
 }
 
@@ -337,8 +337,8 @@ function plainAddress(address: string): string {
 }
 
 /**
- * Returns a NetworkError with the system's error code. If several addresses were tried, uses the
- * first error.
+ * Returns a NetworkError with the system's error code. If several addresses were tried, the first
+ * error is used.
  */
 export function networkError(error: NodeJS.ErrnoException): NetworkError {
   const inner = (error as unknown as { errors?: NodeJS.ErrnoException[] }).errors?.[0];

@@ -11,7 +11,7 @@ import { ownCertificate, secureContextOptions, TlsSettingError } from "./tls-set
 /** Timeout for a TLS handshake, in ms. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** Options of TLS connections, by the name of the listener whose settings they come from. */
+/** TLS connection options, keyed by the listener whose settings they come from. */
 interface Contexts {
   readonly servers: ReadonlyMap<string, TlsOptions>;
   readonly clients: ReadonlyMap<string, ConnectionOptions>;
@@ -19,12 +19,12 @@ interface Contexts {
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
-/** The TLS settings of a node or of a client. A node's key and trust stores can be replaced. */
+/** The TLS settings of a node or a client. A node's key stores and trust stores can be replaced. */
 export class TlsContexts implements TlsStores {
   /** Configuration of the node; null for a client. */
   private readonly config: NodeConfig | null;
   private contexts: Contexts;
-  /** Servers in use, by the name of their listener. */
+  /** Servers in use, by listener name. */
   private readonly running: Map<string, Server>;
 
   private constructor(config: NodeConfig | null, contexts: Contexts) {
@@ -55,8 +55,8 @@ export class TlsContexts implements TlsStores {
   }
 
   /**
-   * Updates a listener's server whenever its key or trust store is replaced, until the server
-   * closes.
+   * Updates a listener's server whenever the listener's key store or trust store is replaced, until
+   * the server closes.
    */
   keepCurrent(name: string, server: Server): void {
     this.running.set(name, server);
@@ -83,8 +83,8 @@ export class TlsContexts implements TlsStores {
   }
 
   /**
-   * Returns the contexts with the dynamic configs in `overrides`, or the reason why these contexts
-   * cannot replace the current ones.
+   * Returns new contexts with the dynamic configs in `overrides` applied, or the reason why they
+   * cannot replace the current contexts.
    */
   private prepareReplacement(overrides: ReadonlyMap<string, string>): Contexts | string {
     const { config, contexts } = this;
@@ -121,8 +121,8 @@ function contextsOf(config: NodeConfig, overrides: ReadonlyMap<string, string>):
 }
 
 /**
- * Throws a TlsSettingError if clients that know a listener by its certificate would not recognize
- * its new certificate.
+ * Throws a TlsSettingError if clients that identify a listener by its current certificate would not
+ * recognize the new one.
  */
 function requireCompatible(before: TlsOptions, after: TlsOptions, config: NodeConfig, listener: string): void {
   const [old, next] = [ownCertificate(before), ownCertificate(after)];
@@ -161,8 +161,8 @@ function serverOptions(values: NamedValues, usesSasl: boolean): TlsOptions {
     throw new TlsSettingError(values.nameOf("ssl.keystore.location"), null, reason);
   }
   const clientAuth = "ssl.client.auth";
-  // A listener with SASL only requests certificates if its own settings require it, as in Apache
-  // Kafka.
+  // As in Apache Kafka, a SASL listener requests client certificates only if its listener-specific
+  // settings say so.
   const isOwn = values.nameOf(clientAuth).startsWith("listener.name.");
   const requested = usesSasl && !isOwn ? "none" : values.text(clientAuth);
   if (requested !== "none" && options.ca === undefined) {

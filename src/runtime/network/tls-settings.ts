@@ -6,8 +6,8 @@ import { wallMs } from "../time/real-time.js";
 import { readPkcs12Certificates, WrongPassword } from "./pkcs12.js";
 
 /**
- * A TLS setting that cannot be used. The message contains the setting's name, and its value unless
- * the value is secret.
+ * An error for an unusable TLS setting. The message contains the setting's name and, unless it is
+ * secret, its value.
  */
 export class TlsSettingError extends Error {
   constructor(name: string, value: string | null, reason: string) {
@@ -29,7 +29,7 @@ const VERSIONS = ["TLSv1.2", "TLSv1.3"] as const;
 const CERTIFICATE =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[\s\S]+?-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g;
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END (?:[A-Z]+ )*PRIVATE KEY-----/;
-/** First byte of a JKS file, and of a PKCS#12 file, which is a DER sequence. */
+/** First bytes that identify a JKS file and a PKCS#12 file (a DER sequence), respectively. */
 const JKS_START = 0xfe;
 const DER_START = 0x30;
 
@@ -89,7 +89,7 @@ function keyOptions(values: NamedValues): SecureContextOptions {
   return pfx;
 }
 
-/** Returns the certificate of the private key in these options; null if there is none. */
+/** Returns the certificate that matches the private key in `options`, or null if there is none. */
 export function ownCertificate(options: SecureContextOptions): X509Certificate | null {
   if (typeof options.cert === "string") return new X509Certificate(options.cert);
   if (options.pfx === undefined) return null;
@@ -247,7 +247,7 @@ function cipherOptions(values: NamedValues): SecureContextOptions {
   return { ciphers: ciphers.join(":") };
 }
 
-/** Returns OpenSSL's name of a cipher suite. It equals the IANA name only for TLS 1.3. */
+/** Returns OpenSSL's name for a cipher suite. It matches the IANA name only for TLS 1.3 suites. */
 function openSslName(suite: string): string {
   if (!suite.includes("_WITH_")) return suite;
   return suite

@@ -57,7 +57,7 @@ function contexts(properties: Readonly<Record<string, string>>): TlsContexts {
   );
 }
 
-test("the error for an unusable TLS setting contains its value, but never a secret", () => {
+test("the error for an unusable TLS setting includes the value unless it is secret", () => {
   const locked = createPrivateKey(server.key).export({
     type: "pkcs8",
     format: "pem",
@@ -177,7 +177,7 @@ const plain = { "ssl.keystore.location": store, "ssl.truststore.location": trust
 const required = { ...plain, "ssl.client.auth": "required" };
 const requested = { ...plain, "ssl.client.auth": "requested" };
 
-test("the server gets the verified certificate of a client", async () => {
+test("the server receives the client's verified certificate", async () => {
   assert.deepEqual(await exchange(contexts(required), contexts(withAlice)), { received: "hello", subject: "CN=alice" });
   assert.deepEqual(await exchange(contexts(requested), contexts(withAlice)), {
     received: "hello",
@@ -207,11 +207,11 @@ for (const tool of ["keytool", "openssl"] as const) {
   });
 }
 
-test("a listener reports each handshake as soon as the client connects, so that it can be aborted", async () => {
+test("a listener reports each handshake as soon as the client connects, so that the handshake can be aborted", async () => {
   const reports = new EventEmitter();
   const reported = on(reports, "report");
   const report = (name: string) => (detail: unknown) => void reports.emit("report", name, detail);
-  /** Asserts the name of the next report, and returns its detail. */
+  /** Asserts that the next report has the given name, and returns its detail. */
   const next = async <T>(name: string): Promise<T> => {
     const { value } = await reported.next();
     assert.equal(value[0], name);
@@ -255,7 +255,7 @@ test("a listener reports each handshake as soon as the client connects, so that 
   secured.destroy();
 });
 
-test("a certificate from another authority is rejected, on both sides", async () => {
+test("both client and server reject a certificate from an untrusted authority", async () => {
   const stranger = new CertificateAuthority("CA");
   const mallory = stranger.issue("mallory", []);
   const key = file("mallory.pem", mallory.key + mallory.certificate);
@@ -266,7 +266,7 @@ test("a certificate from another authority is rejected, on both sides", async ()
   await assert.rejects(exchange(contexts(plain), untrusting), /certificate|alert/);
 });
 
-test("the server's certificate must name its host, unless that check is disabled", async () => {
+test("the server's certificate must match its host name unless host name verification is disabled", async () => {
   const elsewhere = authority.issue("broker", ["elsewhere.example"]);
   const remote = contexts({ "ssl.keystore.location": file("remote.pem", elsewhere.key + elsewhere.certificate) });
   await assert.rejects(exchange(remote, contexts(withAlice)), /127\.0\.0\.1/);
@@ -274,7 +274,7 @@ test("the server's certificate must name its host, unless that check is disabled
   assert.equal((await exchange(remote, trusting)).received, "hello");
 });
 
-test("a certificate can only be replaced by a certificate that the same clients accept", () => {
+test("a replacement certificate must be acceptable to the same clients as the old one", () => {
   const path = file("renewed.pem", server.key + server.certificate);
   const stores = contexts({ "ssl.keystore.location": path });
   const replaceBy = (commonName: string, hosts: readonly string[], days?: number): string | null => {

@@ -13,7 +13,7 @@ before(() => {
 });
 after(() => rmSync(directory, { recursive: true }));
 
-/** Runs the program. Returns its result, and whether it ran from saved code. */
+/** Runs the program. Returns its result and whether it ran from cached code. */
 function run(): { value: number; isCached: boolean } {
   const program = runCached<{ value(): number }>(path);
   const value = program.exports.value();
@@ -21,12 +21,12 @@ function run(): { value: number; isCached: boolean } {
   return { value, isCached: program.isCached };
 }
 
-test("a program runs from saved code until the program or the saved code changes", () => {
+test("a program runs from cached code until the program or the cache changes", () => {
   writeFileSync(path, "exports.value = () => 1;");
   assert.deepEqual(run(), { value: 1, isCached: false });
   assert.deepEqual(run(), { value: 1, isCached: true });
 
-  // V8 itself would run the old code, because the source has the same length.
+  // V8 alone would run the stale code, because the new source has the same length.
   writeFileSync(path, "exports.value = () => 2;");
   assert.deepEqual(run(), { value: 2, isCached: false });
   assert.deepEqual(run(), { value: 2, isCached: true });

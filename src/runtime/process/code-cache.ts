@@ -11,19 +11,20 @@ const DIGEST_BYTES = 32;
 /** A CommonJS file that runs from code compiled by an earlier process. */
 export interface CachedProgram<Exports> {
   readonly exports: Exports;
-  /** Whether the program runs from saved code. */
+  /** Whether the program runs from cached code. */
   readonly isCached: boolean;
   /**
-   * Saves the functions compiled so far, unless `isCached`. Takes about 30 ms. V8's flags must not
-   * have changed since the start, because V8 rejects code that was saved with other flags.
+   * Saves the functions compiled so far, unless `isCached` is true. Takes about 30 ms. V8's flags
+   * must not have changed since startup, because V8 rejects code that was saved with different
+   * flags.
    */
   save(): void;
 }
 
 /**
- * Runs a CommonJS file. The compiled code is saved next to the file, where anyone who can change
- * the code can also change the program itself. Does not use Node's own cache, which requires Node
- * 22.1 or later.
+ * Runs a CommonJS file and caches its compiled code next to it. That location is safe, because
+ * anyone who can modify the cache can also modify the program. Node's own cache is not used,
+ * because it requires Node 22.1 or later.
  */
 export function runCached<Exports>(path: string): CachedProgram<Exports> {
   // The wrapper is on a separate line, so that the program's columns match those of its file.
@@ -50,21 +51,21 @@ export function runCached<Exports>(path: string): CachedProgram<Exports> {
 
 /**
  * Returns a string that identifies the Node executable and V8's flags. Compiled code refers to
- * objects inside that file. V8 compares only its own version, and crashes if the code comes from
+ * objects inside the executable. V8 checks only its own version, and crashes if the code comes from
  * another release of Node 20.
  */
 function engineIdentity(): string {
   const file = statSync(process.execPath, { throwIfNoEntry: false });
-  // If the file was replaced since this process started, no other process can use the compiled
-  // code.
+  // If the executable has been replaced since this process started, no other process can use the
+  // compiled code.
   const identity = file === undefined ? [randomUUID()] : [file.size, file.mtimeMs];
   return [process.version, process.arch, ...identity, cachedDataVersionTag()].join();
 }
 
 /**
- * Returns the saved code, or null unless it was saved for exactly this `origin`, which identifies
- * the engine and the source. V8 itself compares only the length of the source, and would run
- * corrupt code.
+ * Returns the cached code if it was saved for exactly this `origin`, or null otherwise. `origin`
+ * identifies the engine and the source. V8 itself checks only the length of the source, and would
+ * run corrupt code.
  */
 function readCode(path: string, origin: Uint8Array): Buffer | null {
   let bytes: Buffer;
@@ -87,9 +88,9 @@ function isWritable(folder: string): boolean {
 }
 
 /**
- * Replaces the file atomically, because several brokers may do this at the same time. Does nothing
- * if that fails, for example because the disk is full or another process reads the file on Windows.
- * In that case, the next start compiles the program again.
+ * Replaces the cache file atomically, because several brokers may write it at the same time.
+ * Ignores failures, such as a full disk or another process reading the file on Windows. After a
+ * failure, the program is compiled again at the next start.
  */
 function writeCode(path: string, origin: Uint8Array, code: Uint8Array): void {
   const temporary = `${path}.${process.pid}`;

@@ -2,12 +2,12 @@ import { writeSync } from "node:fs";
 import { explainSystemError } from "../../core/base/system-error.js";
 
 /**
- * Environment variable with the descriptor on which a supervisor reads an `EndReport`. The report
- * is not sent through the log, because the log could lose it if the disk is full.
+ * Environment variable that holds the descriptor on which a supervisor reads an `EndReport`. The
+ * report is not sent through the log, because it could be lost if the disk is full.
  */
 export const END_REPORT_VARIABLE = "HOLDFAST_END_REPORT";
 
-/** The reason why a broker's process exits, sent as one line of JSON. */
+/** The reason why a broker process is exiting, sent as one line of JSON. */
 export interface EndReport {
   /** Cause and remedy, as a message for the user. */
   readonly reason: string;
@@ -30,8 +30,8 @@ const OUT_OF_MEMORY =
   "The broker's process ran out of memory. Give the machine or container more memory, or run fewer brokers.";
 
 /**
- * Returns the message for an uncaught error caused by the environment, with the remedy, or null if
- * the error is a bug in Holdfast.
+ * Returns a message and a remedy for an uncaught error caused by the environment, or null if the
+ * error is a bug in Holdfast.
  */
 export function machineProblem(error: unknown): string | null {
   const { code, path, syscall, message } = error as NodeJS.ErrnoException;

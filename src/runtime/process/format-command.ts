@@ -18,8 +18,8 @@ export interface FormatOptions extends ConfigOptions, InitialControllers, Featur
 }
 
 /**
- * Throws a StartFailure if the cluster id is invalid. Like Apache Kafka, it accepts any string that
- * fits into a request.
+ * Throws a StartFailure if the cluster id is invalid. As in Apache Kafka, any string that fits in a
+ * request is valid.
  */
 export function checkClusterId(id: string): void {
   if (id !== "" && textSize(id) <= MAX_TEXT_BYTES) return;
@@ -30,7 +30,7 @@ export function checkClusterId(id: string): void {
   );
 }
 
-/** Formats the directories of one node. Reports failures on standard error and by exit code. */
+/** Formats one node's directories. Reports failures on standard error and through the exit code. */
 export async function format(options: FormatOptions): Promise<void> {
   await reportFailures(async () => {
     for (const line of formatDirectories(options)) process.stdout.write(`${line}\n`);

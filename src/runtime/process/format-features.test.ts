@@ -9,7 +9,7 @@ function levels(choice: FeatureChoice, isDynamic = false): [number, ...[string, 
   return [metadataVersion, ...features];
 }
 
-test("metadata versions have Apache Kafka's release names", () => {
+test("metadata versions use Apache Kafka's release names", () => {
   const versions = ["3.3-IV3", "3.5", "3.6-IV1", "3.7-IV4", "3.9", "4.0", "4.0-IV0", "4.1.1", "4.2-IV0", "4.3"];
   assert.deepEqual(versions.map(parseMetadataVersion), [7, 11, 13, 19, 21, 25, 22, 27, 28, 30]);
   for (let level = 7; level <= 30; level++) assert.equal(parseMetadataVersion(metadataVersionName(level) ?? ""), level);
@@ -19,7 +19,7 @@ test("metadata versions have Apache Kafka's release names", () => {
     assert.equal(parseMetadataVersion(none), null);
 });
 
-test("the latest metadata version is the default, and a release or level can be chosen", () => {
+test("the metadata version defaults to the latest but can be chosen by release or level", () => {
   assert.deepEqual(levels({}), [30]);
   assert.deepEqual(levels({ releaseVersion: "4.0" }), [25]);
   assert.deepEqual(levels({ feature: ["metadata.version=29", "eligible.leader.replicas.version=0"] }), [
@@ -30,7 +30,7 @@ test("the latest metadata version is the default, and a release or level can be 
   assert.deepEqual(levels({ feature: ["kraft.version=0"] }), [30]);
 });
 
-test("invalid features are rejected with the allowed values", () => {
+test("the error for an invalid feature lists the allowed values", () => {
   const cases: [FeatureChoice, RegExp][] = [
     [{ releaseVersion: "9.9" }, /9\.9: must be 3\.3-IV3 to 4\.3-IV0/],
     [{ releaseVersion: "4.0", feature: ["metadata.version=29"] }, /set the same level/],

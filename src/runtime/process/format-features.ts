@@ -9,10 +9,13 @@ import { parseMetadataVersion } from "../../core/metadata/release-versions.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /**
- * Initial feature levels of a cluster, specified with the options of Apache Kafka's storage tool.
+ * Initial feature levels of a cluster, specified with the same options as in Apache Kafka's storage
+ * tool.
  */
 export interface FeatureChoice {
-  /** Release whose features are used, such as `4.2` or `4.2-IV0`; by default the latest. */
+  /**
+   * Release whose features are used, such as `4.2` or `4.2-IV0`. Defaults to the latest release.
+   */
   readonly releaseVersion?: string;
   /** Levels of individual features, each as NAME=LEVEL. */
   readonly feature?: readonly string[];
@@ -54,7 +57,7 @@ export function chosenFeatures(choice: FeatureChoice, isDynamicQuorum: boolean):
     const why = isDynamicQuorum ? "controller.quorum.voters is not set" : "controller.quorum.voters is set";
     throw usageFailure(`--feature ${KRAFT_VERSION}=${kraftVersion}: ${why}, so it must be ${isDynamicQuorum ? 1 : 0}.`);
   }
-  // The kraft version is written together with the voters.
+  // `kraft.version` is written together with the voters.
   features.delete(KRAFT_VERSION);
   for (const [name, level] of features) {
     const needed = REQUIRED_METADATA_VERSIONS.get(name)?.[level] ?? 0;

@@ -53,7 +53,7 @@ test("--standalone makes this node the only voter, with its directory id assigne
   });
 });
 
-test("--initial-controllers sorts voters by id, accepts IPv6 addresses, and works on brokers too", () => {
+test("--initial-controllers is parsed into voters sorted by id, even with IPv6 addresses or on a broker", () => {
   const initialControllers = `2@[::1]:9094:${OTHER}, 1@a.example:9093:${DIRECTORY}`;
   const expected = {
     listenerName: "CONTROLLER",
@@ -66,14 +66,14 @@ test("--initial-controllers sorts voters by id, accepts IPv6 addresses, and work
   assert.deepEqual(resolveInitialVoters(BROKER, { initialControllers }), expected);
 });
 
-test("serve formats empty directories, except for a controller without initial voters", () => {
+test("serve formats empty directories unless the node is a controller without initial voters", () => {
   checkFormatOnServe(controller(STATIC), () => false);
   checkFormatOnServe(BROKER, () => false);
   checkFormatOnServe(controller(DYNAMIC), () => true);
   assert.throws(() => checkFormatOnServe(controller(DYNAMIC), () => false), /is not formatted.*--standalone/);
 });
 
-test("invalid combinations are rejected with the remedy", () => {
+test("invalid option combinations are rejected with a suggested fix", () => {
   assert.match(
     rejectionMessage(controller(DYNAMIC), {}),
     /--standalone, --initial-controllers, or --no-initial-controllers/,

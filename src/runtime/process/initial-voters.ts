@@ -7,8 +7,8 @@ import type { InitialVoters } from "../../core/server/format.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /**
- * Initial voters of a dynamic quorum, specified with the options of Apache Kafka's storage tool
- * (KIP-853). At most one of the two may be set.
+ * Initial voters of a dynamic quorum, specified with the same options as in Apache Kafka's storage
+ * tool (KIP-853). At most one of the two options may be set.
  */
 export interface InitialControllers {
   /** Whether this node is the only voter. */
@@ -21,8 +21,8 @@ const VOTERS = "controller.quorum.voters";
 const MAX_NODE_ID = 2147483647;
 
 /**
- * Returns the voters to record when formatting, or null for a static quorum and for nodes that join
- * one. Throws a StartFailure if the options are invalid.
+ * Returns the voters to record when formatting, or null if the quorum is static or the node joins
+ * an existing quorum. Throws a StartFailure if the options are invalid.
  */
 export function resolveInitialVoters(config: NodeConfig, options: InitialControllers): InitialVoters | null {
   const { standalone, initialControllers } = options;

@@ -3,20 +3,20 @@ import { block } from "../time/block.js";
 import { clearTimeout, setTimeout } from "../time/real-time.js";
 
 /**
- * Maximum length of the buffered lines, in characters. Further lines are dropped, and their number
- * is logged.
+ * Maximum total length of the buffered lines, in characters. Further lines are dropped, and the
+ * number of dropped lines is logged.
  */
 const MAX_WAITING_CHARS = 1024 * 1024;
 const RETRY_MS = 20;
 /**
- * Time that a process waits for the reader of its log when it must stop immediately, in ms. A paused
- * reader would otherwise keep it running forever.
+ * Maximum time to wait for the log's reader when the process must stop immediately, in ms. A paused
+ * reader would otherwise keep the process running forever.
  */
 const MAX_BLOCK_MS = 1_000;
 
 /**
- * Writes log lines to a descriptor without blocking, so that a slow reader of the log does not slow
- * down the broker.
+ * Writes log lines to a descriptor without blocking, so that a slow reader does not slow down the
+ * broker.
  */
 export class LogSink {
   private readonly fd: number;
@@ -116,8 +116,8 @@ export class LogSink {
         setTimeout(() => this.continueWrite(), RETRY_MS).unref();
         return;
       }
-      // Any other error, such as EPIPE, means that nothing reads the log any more. The broker
-      // continues.
+      // Any other error, such as EPIPE, means that the log no longer has a reader. The broker keeps
+      // running.
       this.writtenBytes += error === null ? count : bytes.length;
       if (this.writtenBytes < bytes.length) this.continueWrite();
       else {

@@ -55,7 +55,7 @@ test("on a terminal, lines are human-readable", async () => {
   assert.match((await lines("Here."))[0], /Here\..* topic=orders why="two words" none=null/);
 });
 
-test("lines stay in order when the buffer is full, and the number of dropped lines is logged", async () => {
+test("when the buffer is full, the log stays in order and reports the number of dropped lines", async () => {
   const { log, lines } = logger("json", "info");
   for (let i = 0; i < 40_000; i++) log.info("line", { i });
   log.error("the end");

@@ -6,19 +6,21 @@ import type { ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
-// Entry point of a broker's process. It imports almost nothing itself, because Node compiles this
-// file at each start but caches the compiled program.
+// Entry point of a broker process. This file imports almost nothing, because it is compiled on
+// every start, whereas the main program runs from cached code.
 
 type Program = typeof import("./serve-node.js");
 
-/** The bundled program, which is next to the bundled version of this module. */
+/** The bundled program, located next to the bundled version of this module. */
 const BUNDLE = new URL("serve-node.cjs", import.meta.url);
 
-/** Runs one node until it is stopped. Reports failures on standard error and by exit code. */
+/**
+ * Runs one node until it is stopped. Reports failures on standard error and through the exit code.
+ */
 export async function serve(options: ServeOptions): Promise<void> {
   await reportFailures(async () => {
-    // A supervisor starts brokers with the path of its own Node, which may have been replaced by
-    // another version since.
+    // A supervisor starts brokers using the path of its own Node executable, which may since have
+    // been replaced by another version.
     const problem = nodeProblem();
     if (problem !== null) throw new StartFailure(problem, ExitCode.failure);
     const program = await load();
@@ -65,5 +67,5 @@ function isProgram(): boolean {
   }
 }
 
-// The bundle of this module is CommonJS, which has no top-level await.
+// This module is bundled as CommonJS, which has no top-level await.
 if (isProgram()) void reportFailures(async () => serve(serveOptionsFrom(process.argv.slice(2))));

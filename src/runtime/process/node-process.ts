@@ -34,14 +34,14 @@ export interface ServeOptions extends ConfigOptions {
 
 /** Timeout for a controlled shutdown, in ms. */
 const STOP_LIMIT_MS = 10_000;
-/** Maximum time by which a slow reader of the log may delay the exit of the process, in ms. */
+/** Maximum time that a slow log reader may delay process exit, in ms. */
 const LOG_DRAIN_TIMEOUT_MS = 500;
 const LOG_DESCRIPTOR = 2;
 
 /**
- * Runs one node as a process: handles signals, shutdown and the exit code. Any uncaught error
- * terminates the process, because the state of the core can no longer be trusted and the other
- * replicas have the data.
+ * Runs one node as a process, handling signals, shutdown and the exit code. Any uncaught error
+ * terminates the process, because the core's state can no longer be trusted and the other replicas
+ * have the data.
  */
 export class NodeProcess {
   private readonly ports: NodePorts;
@@ -70,7 +70,7 @@ export class NodeProcess {
     this.permit = takeFaultPermit(process.env);
     const network = usableNetworkSettings(this.config);
     this.ports = createNodePorts({
-      // The node filters log lines itself, because its levels can change while it runs.
+      // The node filters log lines itself, because its log levels can change at runtime.
       logLevel: "debug",
       logFormat: isatty(LOG_DESCRIPTOR) ? "text" : "json",
       logDescriptor: LOG_DESCRIPTOR,
@@ -112,7 +112,7 @@ export class NodeProcess {
       // Ctrl-C also reaches the supervisor, which stops its brokers one after the other.
       if (!isSupervised) this.stop("SIGINT");
     });
-    // A closed terminal or a pipe without a reader is no reason to stop serving.
+    // Keep serving even if the terminal closes or a pipe loses its reader.
     process.on("SIGHUP", () => {});
     process.on("SIGPIPE", () => {});
     this.ports.loop.startProbe(new LongTurnLog(this.ports.logger));
@@ -126,8 +126,8 @@ export class NodeProcess {
   }
 
   /**
-   * Whether acknowledgements wait for fsync, according to the cluster's setting once this node
-   * knows it.
+   * Whether acknowledgements wait for fsync. Follows the cluster's setting once this node has
+   * learned it.
    */
   private get acksAfterSync(): boolean {
     const node: HoldfastNode | undefined = this.node;

@@ -27,15 +27,15 @@ export interface NodePortsOptions {
   /** File descriptor for log lines. */
   readonly logDescriptor: number;
   readonly network?: NetworkSettings;
-  /** Clock for the ports. Default: the machine's clock. */
+  /** Clock for the ports. Defaults to the machine's clock. */
   readonly clock?: NodeClock;
   /** See `NodeDisk`. */
   readonly needsSync?: () => boolean;
 }
 
 /**
- * Creates ports that use the real system. The caller must call `loop.startProbe()` when it is about
- * to serve.
+ * Creates ports backed by the real system. The caller must call `loop.startProbe()` just before it
+ * starts serving.
  */
 export function createNodePorts(options: NodePortsOptions): NodePorts {
   const { clock = new NodeClock() } = options;

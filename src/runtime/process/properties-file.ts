@@ -28,8 +28,8 @@ export interface LoadedConfig {
 }
 
 /**
- * Reads the configuration from file, environment and command line. Throws a StartFailure that lists
- * all errors.
+ * Reads the configuration from the file, the environment and the command line. If the configuration
+ * is invalid, throws a StartFailure that lists all errors.
  */
 export function loadConfig(options: ConfigOptions): LoadedConfig {
   const overrides = parseOverrides(options.set);
@@ -66,8 +66,8 @@ function readProperties(path: string): ReadonlyMap<string, Property> {
 }
 
 /**
- * Returns the defaults that the apache/kafka image uses for a node without a properties file: a
- * broker listens on the ports that it advertises.
+ * Returns the defaults that the apache/kafka image uses for a node without a properties file. By
+ * default, a broker listens on the ports that it advertises.
  */
 function propertiesWithoutFile(environment: ReadonlyMap<string, EnvironmentProperty>): ReadonlyMap<string, Property> {
   const properties = new Map<string, Property>();

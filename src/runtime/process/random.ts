@@ -21,8 +21,8 @@ export class NodeRandom implements Random {
 
   below(bound: number): number {
     assert(Number.isInteger(bound) && bound > 0 && bound <= RANGE, "the bound of a random number must be in [1, 2^48]");
-    // Reject numbers from the last, incomplete multiple of the bound, because they would favour low
-    // results.
+    // Reject numbers at or above the last multiple of the bound, because they would bias the result
+    // towards low values.
     const limit = RANGE - (RANGE % bound);
     for (;;) {
       const number = this.pool.readUIntBE(this.take(6), 6);
@@ -38,7 +38,7 @@ export class NodeRandom implements Random {
     }
   }
 
-  /** Takes `count` unused bytes from the pool and returns their offset in it. */
+  /** Takes `count` unused bytes from the pool and returns their offset in the pool. */
   private take(count: number): number {
     if (this.at + count > POOL_BYTES) {
       randomFillSync(this.pool);

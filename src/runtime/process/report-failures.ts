@@ -2,8 +2,8 @@ import { reportEnd } from "./end-report.js";
 import { StartFailure } from "./start-failure.js";
 
 /**
- * Runs `run`. If it throws a StartFailure, reports the failure on standard error, to the supervisor
- * and through the exit code.
+ * Calls `run`. If it throws a StartFailure, prints the failure to standard error, notifies the
+ * supervisor and sets the exit code.
  */
 export async function reportFailures(run: () => Promise<void>): Promise<void> {
   try {

@@ -29,7 +29,7 @@ test("--add-scram accepts a salted password", () => {
   });
 });
 
-test("a malformed --add-scram is rejected without revealing its password", () => {
+test("a malformed --add-scram argument is rejected without revealing the password", () => {
   const wrong: readonly [string, RegExp][] = [
     ["", /mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512/],
     ["PLAIN=[name=a,password=canary]", /mechanism/],

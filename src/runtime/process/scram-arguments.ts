@@ -18,9 +18,9 @@ const KEY_BYTES = { sha256: 32, sha512: 64 };
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /**
- * Returns the metadata records for the users in the arguments of `--add-scram`, which have the same
- * format as in Apache Kafka's storage tool. If an argument is invalid, throws a StartFailure that
- * does not quote the argument, because it may contain a password.
+ * Returns the metadata records for the users given with `--add-scram`. The arguments have the same
+ * format as in Apache Kafka's storage tool. Throws a StartFailure if an argument is invalid. The
+ * message does not quote the argument, because it may contain a password.
  */
 export function parseScramArguments(texts: readonly string[]): MetadataRecord[] {
   const seen = new Set<string>();

@@ -21,7 +21,7 @@ export class NodeSecrets implements Secrets {
   }
 }
 
-/** Returns a plain Uint8Array, because some methods of a Buffer behave differently. */
+/** Converts a Buffer to a plain Uint8Array, because some Buffer methods behave differently. */
 function toPlainBytes({ buffer, byteOffset, length }: Buffer): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length);
 }

@@ -5,15 +5,15 @@ import { NodeProcess, type ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
 
 /**
- * Time to wait after the node is ready before doing work that would slow down the startup of other
- * brokers, in ms.
+ * Delay, in ms, between the node becoming ready and any work that would slow down the startup of
+ * other brokers.
  */
 const FINISH_START_DELAY_MS = 1000;
 
 /**
- * Percentage by which V8's old space may grow before it is collected. V8 counts record buffers
- * towards that space, which is small in a broker, so by default it would run a full collection for
- * every 6 MB of received records.
+ * Percentage by which V8's old space may grow before it is collected. A broker's old space is small
+ * and record buffers count towards it, so by default V8 would run a full collection for every 6 MB
+ * of received records.
  */
 const HEAP_GROWTH_PERCENT = 300;
 
@@ -33,8 +33,8 @@ export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: E
 }
 
 /**
- * Changes V8's flags after everything is loaded, because V8 rejects compiled code, including that
- * of Node's own modules, if its flags differ from when the code was saved.
+ * Changes V8's flags once everything is loaded, because V8 rejects cached code that was saved with
+ * different flags, including the code of Node's own modules.
  */
 function finishStart(saveCode: () => void): void {
   saveCode();

@@ -7,7 +7,7 @@ const POSITION = /((?:file:\/\/)?\/?[^\s()]+\.[cm]?js):(\d+):(\d+)/;
 
 /**
  * Returns a stack trace with source positions. `--enable-source-maps` would have the same effect,
- * but would slow down every start, because it reads the source map of each module when loading it.
+ * but it would slow down every start by reading each module's source map at load time.
  */
 export function mapStackTrace(stack: string): string {
   const maps = new Map<string, SourceMap | null>();

@@ -2,10 +2,7 @@
 export const ExitCode = { done: 0, failure: 1, usage: 2, portTaken: 4 } as const;
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
-/**
- * An error that prevents a node from starting and that its operator can fix. Each line is a
- * sentence.
- */
+/** A startup error that the node's operator can fix. Each line of the message is a sentence. */
 export class StartFailure extends Error {
   readonly exitCode: ExitCode;
 

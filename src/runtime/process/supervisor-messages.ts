@@ -1,18 +1,21 @@
 import { readSync } from "node:fs";
 
 /**
- * Messages from a broker's supervisor on Windows, in place of SIGTERM and SIGSTOP. They arrive on
- * Node's IPC channel.
+ * Messages that a supervisor sends to a broker on Windows in place of SIGTERM and SIGSTOP. They
+ * arrive on Node's IPC channel.
  */
 export type SupervisorMessage = "stop" | "pause";
 
 /**
- * Environment variable with the descriptor that resumes a paused broker. It is set only if the
- * supervisor sends messages.
+ * Environment variable that holds the descriptor used to resume a paused broker. It is set only if
+ * the supervisor sends messages.
  */
 export const RESUME_VARIABLE = "HOLDFAST_RESUME";
 
-/** Handles the supervisor's messages. Returns false if this process has no such supervisor. */
+/**
+ * Handles the supervisor's messages. Returns false if this process has no supervisor that sends
+ * messages.
+ */
 export function followSupervisor(stop: () => void): boolean {
   const descriptor = Number(process.env[RESUME_VARIABLE] ?? -1);
   if (!(descriptor > 2)) return false;

@@ -1,6 +1,6 @@
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
-/** Blocks the thread for `ms` milliseconds, between retries of a synchronous operation. */
+/** Blocks the thread for `ms` milliseconds. Used between retries of a synchronous operation. */
 export function block(ms: number): void {
   Atomics.wait(sleeper, 0, 0, ms);
 }

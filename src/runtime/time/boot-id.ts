@@ -3,16 +3,16 @@ import { hostname, uptime } from "node:os";
 import { wallMs } from "./real-time.js";
 
 /**
- * Precision of the computed boot time, in seconds. The result varies slightly, because uptime and
- * wall clock are read one after the other and the wall clock gets adjusted.
+ * Precision of the computed boot time, in seconds. The computed value varies slightly, because the
+ * uptime and the wall clock are not read at the same instant, and the wall clock may be adjusted.
  */
 const BOOT_TIME_PRECISION_S = 60;
 
 let known: string | null = null;
 
 /**
- * Returns an id of the machine's current boot: Linux's random boot id, or the host name and boot
- * time on other systems.
+ * Returns an id for the machine's current boot: the random boot id on Linux, or the host name and
+ * boot time on other systems.
  */
 export function bootId(): string {
   known ??= readBootId();

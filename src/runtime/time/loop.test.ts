@@ -6,7 +6,7 @@ function turnEnd(loop: NodeLoop): Promise<void> {
   return new Promise((resolve) => loop.atTurnEnd({ onTurnEnd: resolve }));
 }
 
-test("a task runs once, after the current call, and flushes run after all tasks", async () => {
+test("tasks run once after the current call returns, followed by flushes", async () => {
   const loop = new NodeLoop({ monotonicMs: () => 0 });
   const ran: string[] = [];
   loop.atFlush({ onTurnEnd: () => ran.push("flush") });
@@ -24,7 +24,7 @@ test("a task runs once, after the current call, and flushes run after all tasks"
   assert.equal(loop.turns, 1);
 });
 
-test("a task that keeps adding itself does not block the event loop", async () => {
+test("a task that keeps rescheduling itself does not block the event loop", async () => {
   const loop = new NodeLoop({ monotonicMs: () => 0 });
   let repeats = true;
   const again = {
@@ -67,7 +67,8 @@ test("`longStallsMs` counts a long stall, but not many short ones", async () => 
   assert.ok(loop.stalledMs() > 1000);
   assert.equal(loop.longStallsMs(), 0);
   now += 5000;
-  // The stall is measured from the time at which the next probe was due, up to 200 ms later.
+  // The stall is measured from when the next probe was due, which may be up to 200 ms after the
+  // stall began.
   assert.ok(loop.longStallsMs() > 4700);
   await probed();
   assert.ok(loop.longStallsMs() > 4700 && loop.longStallsMs() <= 5000);

@@ -4,27 +4,27 @@ import { ThreadUsage } from "./thread-usage.js";
 import { type LongTurnObserver, type LoopUsage, TurnWatch } from "./turn-watch.js";
 
 /**
- * Maximum number of rounds of tasks at the end of an event loop turn. Tasks in one round may add
- * tasks to the next. After these rounds, the remaining tasks wait for the next turn, so that
- * sockets are processed.
+ * Maximum number of task rounds at the end of an event loop turn. Tasks in one round may add tasks
+ * to the next. Any tasks left after the last round wait for the next turn, so that sockets are not
+ * starved.
  */
 const MAX_ROUNDS = 4;
 /**
- * Interval between probes after a late probe, in ms. Each probe that is on time doubles the
- * interval, up to the maximum, so that an idle process can sleep.
+ * Interval between probes after a late probe, in ms. Each on-time probe doubles the interval, up to
+ * the maximum, so that an idle process can sleep.
  */
 const PROBE_MS = 50;
 const PROBE_MAX_MS = 200;
 /**
- * Maximum lateness of a probe that does not count as a stall, in ms. A normal event loop turn can
- * take this long.
+ * Maximum time that a probe can be late without counting as a stall, in ms. A normal event loop
+ * turn can take this long.
  */
 const TOLERANCE_MS = 10;
 
 /**
  * Node's event loop. A turn ends in the check phase, after the callbacks of all readable sockets.
- * Tasks run first (logs write), then flushes (sockets send), so that responses produced by tasks
- * are sent in the same turn.
+ * Tasks such as log writes run first, followed by flushes such as socket sends, so that responses
+ * produced by tasks are sent in the same turn.
  */
 export class NodeLoop implements Loop {
   readonly watch: TurnWatch;

@@ -1,7 +1,7 @@
 /**
- * The timers and clocks that existed when this module was loaded. Tests may replace the global ones
- * (fake timers of Vitest, Jest and `node:test`), but a cluster within the test's process must
- * continue in real time. All code outside the core must import timers and clocks from here.
+ * The timers and clocks that existed when this module was loaded. Tests may replace the globals
+ * with fake timers from Vitest, Jest or `node:test`, but a cluster in the test's process must keep
+ * running in real time. All code outside the core must import timers and clocks from here.
  */
 export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = globalThis;
 

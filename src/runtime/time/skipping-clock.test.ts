@@ -14,7 +14,7 @@ test("skipped time advances the wall clock, but not the monotonic clock", () => 
   assert.ok(clock.monotonicMs() - monotonic < DAY_MS);
 });
 
-test("the age of a client's timestamp includes the time skipped after it was created", () => {
+test("a client timestamp's age includes any time skipped since its creation", () => {
   const clock = new SkippingClock();
   const now = clock.wallMs();
   clock.skips = [

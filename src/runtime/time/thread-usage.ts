@@ -3,7 +3,8 @@ import { performance } from "./real-time.js";
 import type { LoopUsage } from "./turn-watch.js";
 
 /**
- * Linux file that reports this thread's run time, followed by its time waiting for a core, in ns.
+ * Linux file that reports this thread's run time and then the time spent waiting for a core, both
+ * in ns.
  */
 const SCHEDSTAT = "/proc/thread-self/schedstat";
 const MAX_SCHEDSTAT_BYTES = 128;
@@ -17,8 +18,8 @@ interface ThreadCpu {
 export class ThreadUsage implements LoopUsage {
   private readonly text: Buffer;
   /**
-   * Descriptor of the file, which stays open because it is read several times a second; −1 if it is
-   * closed or does not exist.
+   * Descriptor for `SCHEDSTAT`, kept open because the file is read several times a second; −1 if
+   * the file is closed or does not exist.
    */
   private descriptor: number;
 

@@ -43,8 +43,7 @@ test("a task never runs early or within the call that schedules it", async () =>
 });
 
 test("a cancelled task does not run and is removed immediately", async () => {
-  // The clock does not advance while tasks are scheduled, so that their order depends only on their
-  // delays.
+  // Freeze the clock while scheduling the tasks, so that their order depends only on their delays.
   const timers = new NodeTimers({ monotonicMs: () => now });
   let now = 0;
   const ran: number[] = [];

@@ -9,10 +9,10 @@ import { clearTimeout, setImmediate, setTimeout } from "./real-time.js";
 const MAX_SLEEP_MS = 1_000_000_000;
 
 /**
- * Runs all timers with a single Node timer, using an indexed binary heap. Cancelling a timer, which
- * happens to most timeouts, leaves nothing behind. Due tasks run in a separate event loop turn
- * after the sockets are polled, so that data that a peer sent in time is seen before its timeout,
- * however late this process is.
+ * Multiplexes all timers onto a single Node timer using an indexed binary heap. Most timeouts are
+ * cancelled, and cancelling leaves nothing in the heap. Due tasks run in a separate event loop turn
+ * after the sockets are polled, so data that a peer sent in time is processed before the timeout
+ * fires, even if this process is running late.
  */
 export class NodeTimers implements Timers {
   private readonly clock: MonotonicClock;
@@ -70,8 +70,8 @@ export class NodeTimers implements Timers {
   private arm(): void {
     if (this.isRunScheduled || this.heap.length === 0) return;
     const { deadlineMs } = this.heap[0];
-    // The scheduled wake-up is earlier, so leave it unchanged. It will simply find that nothing is
-    // due yet.
+    // Keep the scheduled wake-up, because it is earlier. It will simply find that nothing is due
+    // yet.
     if (deadlineMs >= this.wakeMs) return;
     if (this.timeout !== null) clearTimeout(this.timeout);
     this.wakeMs = deadlineMs;
@@ -98,7 +98,7 @@ export class NodeTimers implements Timers {
     const watch = this.loop?.watch;
     // If the loop has work for the end of this turn, it ends the turn itself.
     const isLast = this.loop?.isEndDue === false;
-    // Tasks scheduled by these tasks run in a later turn, even if they are due immediately.
+    // Tasks scheduled by the current tasks run in a later turn, even if they are due immediately.
     const before = this.sequence;
     while (this.heap.length > 0) {
       const entry = this.heap[0];
@@ -167,7 +167,10 @@ class TimerEntry implements Timer {
     if (this.index >= 0) this.timers.remove(this);
   }
 
-  /** Entries with equal deadlines run in the order in which they were scheduled. */
+  /**
+   * Returns whether this entry runs before `other`. Entries with equal deadlines run in the order
+   * in which they were scheduled.
+   */
   isBefore(other: TimerEntry): boolean {
     return this.deadlineMs !== other.deadlineMs ? this.deadlineMs < other.deadlineMs : this.sequence < other.sequence;
   }

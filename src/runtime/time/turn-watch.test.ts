@@ -34,7 +34,7 @@ class ManualTime implements LoopUsage {
 
   close(): void {}
 
-  /** Keeps the loop busy for `ms`, while its thread runs for `cpuMs`. */
+  /** Keeps the loop busy for `ms`, of which `cpuMs` is CPU time. */
   spend(ms: number, cpuMs = ms): void {
     this.nowMs += ms;
     this.busy += ms;
@@ -78,7 +78,7 @@ function startWatch(): { time: ManualTime; watch: TurnWatch; lines: RecordingLog
   return { time, watch, lines, metrics };
 }
 
-test("a long event loop turn is logged with its longest piece of work and the client, and counted in the metrics", () => {
+test("a long event loop turn is counted in the metrics and logged with its longest piece of work and the client", () => {
   const { time, watch, lines, metrics } = startWatch();
   watch.beginWork("request", "Fetch", "reader");
   time.spend(40);
@@ -116,7 +116,7 @@ test("a long event loop turn with little CPU time is reported as a pause", () =>
   assert.match(metrics(), /^holdfast_eventloop_turn_cpu_max_seconds 0\.03$/m);
 });
 
-test("a pause of an idle process is reported, and a long turn of a busy process is reported only once", () => {
+test("pauses of an idle process and long turns of a busy process are each reported once", () => {
   const { time, watch, lines } = startWatch();
   time.nowMs += 5000;
   watch.onProbe(4800);
@@ -130,7 +130,7 @@ test("a pause of an idle process is reported, and a long turn of a busy process 
   assert.equal(lines.warnings.length, 2);
 });
 
-test("short turns are not logged, and the cause is unknown without CPU time", () => {
+test("only long turns are logged, with an unknown cause if CPU time is unavailable", () => {
   const { time, watch, lines, metrics } = startWatch();
   for (let i = 0; i < 10; i++) {
     time.spend(150);

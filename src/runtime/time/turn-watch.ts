@@ -1,12 +1,12 @@
 import type { MonotonicClock } from "../../core/ports/index.js";
 
 /**
- * Duration above which an event loop turn is reported, in ms. A broker whose loop stalls for little
- * more than a second is fenced.
+ * Duration above which an event loop turn is reported, in ms. A stall of just over a second is
+ * enough to get a broker fenced.
  */
 export const LONG_TURN_MS = 200;
 /**
- * Turn duration from which CPU time is measured, in ms. Shorter turns are skipped, because
+ * Minimum turn duration for which CPU time is measured, in ms. Shorter turns are skipped, because
  * measuring takes a system call.
  */
 const NOTABLE_TURN_MS = 20;
@@ -22,14 +22,14 @@ export interface LoopUsage {
    * it.
    */
   cpuMs(): number | null;
-  /** Called before the first `cpuMs`. */
+  /** Called before the first call to `cpuMs`. */
   open(): void;
   close(): void;
 }
 
 /**
- * Cause of a long turn: `work` of this process, a `pause` in which its thread did not run because
- * it was stopped or had no free core, or `unknown` if the system does not report CPU time.
+ * Cause of a long turn: `work` if this process was busy, `pause` if its thread was stopped or had
+ * no free core, or `unknown` if the system does not report CPU time.
  */
 export type TurnCause = "work" | "pause" | "unknown";
 
@@ -40,7 +40,9 @@ export interface LongTurn {
   readonly cpuMs: number | null;
   /** The longest piece of work in the turn, such as "request Metadata"; null if none was named. */
   readonly work: string | null;
-  /** Client id of the request that this work belongs to; null if it does not belong to a client. */
+  /**
+   * Client id of the request that this work belongs to; null if the work was not done for a client.
+   */
   readonly clientId: string | null;
   /** Duration of the longest piece of work, in ms. */
   readonly workMs: number;
@@ -60,7 +62,7 @@ export interface LongTurnObserver {
 export class TurnWatch {
   /** Duration of the longest turn so far, in ms. */
   longestMs: number;
-  /** Highest CPU time of one turn, in ms. Turns below 20 ms are not measured. */
+  /** Highest CPU time of any turn, in ms. Turns shorter than 20 ms are not measured. */
   longestCpuMs: number;
   /** Number of turns longer than `LONG_TURN_MS`, by cause. */
   readonly longTurns: Record<TurnCause, number>;
@@ -73,7 +75,7 @@ export class TurnWatch {
   /** Busy time at the last probe. */
   private busyMsAtProbe: number;
   private cpuMsAtProbe: number | null;
-  /** The current piece of work. Objects are named by their class. Null between turns. */
+  /** The current piece of work; null between turns. An object is reported by its class name. */
   private subject: string | object | null;
   private kind: string;
   private clientId: string | null;
@@ -151,7 +153,10 @@ export class TurnWatch {
     this.pieces = 0;
   }
 
-  /** Must be called regularly, outside of any turn. `latenessMs` is how late the call is. */
+  /**
+   * Detects pauses between turns. Must be called regularly, outside of any turn. `latenessMs` is
+   * how late the call is.
+   */
   onProbe(latenessMs: number): void {
     if (this.state !== "on") return;
     const busyMs = this.usage.busyMs();
@@ -205,7 +210,7 @@ export class TurnWatch {
   }
 }
 
-/** Matches the number that bundlers append to classes with the same name. */
+/** Matches the number that bundlers append to duplicate class names. */
 const BUNDLER_SUFFIX = /\$\d+$/;
 
 function describe(kind: string, subject: string | object): string {

@@ -19,16 +19,16 @@ import type { ShadowBatch } from "./shadow-log.js";
 import { Violation } from "./violation.js";
 
 /**
- * Topics that no scenario lists: the internal topics of the coordinators, and the topic to which
- * transactional producers write. Their min.insync.replicas is 2.
+ * Topics that no scenario lists: the coordinators' internal topics and the topic to which
+ * transactional producers write. All of them have min.insync.replicas=2.
  */
 const UNLISTED_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
 const METADATA_TOPIC = "__cluster_metadata";
 const DATA_DIRECTORY = "/data";
 
 /**
- * Checks all brokers from outside. After each event, it inspects the node that processed the event.
- * The hooks in `hooks.ts` report appends and truncations as they happen.
+ * Checks all brokers from the outside. After each event, the checker inspects the node that
+ * processed it. The hooks in `hooks.ts` report appends and truncations as they happen.
  */
 export class ClusterChecker {
   private readonly world: World;
@@ -72,8 +72,8 @@ export class ClusterChecker {
   }
 
   /**
-   * Resets the partitions to a copy from `copyPartitions`, because the cluster is being restored to
-   * the time of that copy.
+   * Resets the partition checkers to a copy from `copyPartitions`. Called when the cluster is
+   * restored to the time of that copy.
    */
   restorePartitions(partitions: ReadonlyMap<string, PartitionChecker>): void {
     for (const [key, checker] of partitions) this.partitions.set(key, checker);
@@ -121,7 +121,7 @@ export class ClusterChecker {
   }
 
   /**
-   * Flips a bit of a durable record on the node's disk. Returns false if the node has no such
+   * Flips a bit in a durable record on the node's disk. Returns false if the node has no such
    * record.
    */
   corruptRecord(node: SimNode, random: SeededRandom): boolean {
@@ -213,8 +213,8 @@ export class ClusterChecker {
   }
 
   /**
-   * Inspects the partition as soon as its high watermark moves. Later in the turn, the leader may
-   * step down or the follower may truncate, but until then the high watermark must have been valid.
+   * Inspects the partition as soon as its high watermark moves. The high watermark must be valid at
+   * this point, even if the leader steps down or the follower truncates later in the turn.
    */
   onHighWatermarkMoved(log: LogProbe): void {
     const state = this.currentState();
@@ -245,8 +245,8 @@ export class ClusterChecker {
   }
 
   /**
-   * Compares a log that was just loaded with the checker's copy. The log must contain all durable
-   * records and none that were never written.
+   * Compares a log that was just loaded with the checker's copy. The log must contain every durable
+   * record, and no record that was never written.
    */
   private reconcileLoadedLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
     const { node } = state;
@@ -397,8 +397,8 @@ export class ClusterChecker {
       checker.fail(14, `node ${id} leads epoch ${partition.leaderEpoch} with a damaged log`);
     }
     this.images.onBecameLeader(partition, checker.shadow(id).end);
-    // A broker may learn of its election after the controller has elected another leader. The
-    // deposed broker cannot commit anything, so its log need not be complete.
+    // A broker may learn of its own election only after the controller has elected another leader.
+    // The deposed broker cannot commit anything, so its log need not be complete.
     const now = this.images.committedPartition(partition);
     if (now !== null && now.leader === id && now.leaderEpoch === partition.leaderEpoch) {
       checker.onLeader(id, partition.leaderEpoch);
@@ -429,7 +429,7 @@ export class ClusterChecker {
     if (to <= checker.trueHighWatermark) return;
     const counted = new Set(partition.maximalIsr);
     // Count the ISR in the committed metadata, because the controller may elect any of its members,
-    // even if the leader does not know that ISR yet.
+    // even if the leader has not seen that ISR yet.
     const now = this.images.committedPartition(partition);
     if (now?.leaderEpoch === partition.leaderEpoch && now.partitionEpoch >= partition.partitionEpoch) {
       for (const member of now.isr) counted.add(member);
@@ -477,7 +477,7 @@ export class ClusterChecker {
   }
 
   /**
-   * Checks invariant 24 for producer states, which must be equal on all replicas of a partition.
+   * Checks invariant 24 for producer state, which must be identical on all replicas of a partition.
    */
   private compareProducers(): void {
     const logs = new Map<PartitionChecker, { nodeId: number; log: LogProbe }[]>();
@@ -505,7 +505,7 @@ export class ClusterChecker {
     }
   }
 
-  // ---- Queries by the fault injector
+  // ---- Queries from the fault injector
 
   survivesWithout(node: SimNode): boolean {
     return this.metadata.survivesWithout(node) && this.images.survivesWithout(node);

@@ -10,8 +10,8 @@ interface ConsumingMember {
 }
 
 /**
- * Checks invariants 22 and 23 for groups on the consumer protocol, in which partitions move one by
- * one while the members keep their other partitions.
+ * Checks invariants 22 and 23 for groups that use the consumer protocol, in which partitions are
+ * reassigned one by one while the members keep their other partitions.
  */
 export class ConsumerGroupChecker {
   private readonly world: World;
@@ -80,7 +80,7 @@ export class ConsumerGroupChecker {
 
   /**
    * Called when a response assigns partitions to a member. The assignment must be committed, and no
-   * other member of the group may still consume one of the partitions.
+   * other member of the group may still be consuming any of the partitions.
    */
   onAssigned(
     name: string,
@@ -131,7 +131,7 @@ export class ConsumerGroupChecker {
 
   /**
    * Checks a committed offset record. The member that committed the offset must have owned the
-   * partition at the epoch in its request.
+   * partition at the epoch given in its request.
    */
   checkCommit(name: string, group: LoggedConsumerGroup, topicPartition: string, sent: SentCommit, what: string): void {
     const member = group.members.get(sent.memberId);

@@ -19,8 +19,8 @@ export interface LoggedAssignment {
 const NO_ASSIGNMENT: LoggedAssignment = { epoch: 0, assigned: new Map(), revoking: new Map() };
 
 /**
- * Decodes a record of `__consumer_offsets`. Returns null if it does not belong to a group on the
- * consumer protocol.
+ * Decodes a `__consumer_offsets` record. Returns null unless the record belongs to a group that
+ * uses the consumer protocol.
  */
 export function readConsumerChange(
   key: Uint8Array,
@@ -91,8 +91,8 @@ export class LoggedConsumerGroup {
   }
 
   /**
-   * Returns a static member's instance id, which its replacement shares, or a dynamic member's
-   * member id.
+   * Returns the instance id of a static member, or the member id of a dynamic member. A static
+   * member's replacement has the same instance id.
    */
   identityOf(memberId: string): string {
     return this.instanceIds.get(memberId) ?? memberId;
@@ -100,8 +100,9 @@ export class LoggedConsumerGroup {
 
   /**
    * Describes why the group has not settled, or returns null if it has. In a settled group, all
-   * epochs are equal, and `memberCount` members own `partitions` in shares that differ by at most
-   * one. The uniform assignor guarantees this if all members subscribe to the same topics.
+   * epochs are equal, and `partitions` are divided among `memberCount` members so that their
+   * partition counts differ by at most one. The uniform assignor guarantees this if all members
+   * subscribe to the same topics.
    */
   describeUnsettled(memberCount: number, partitions: readonly string[]): string | null {
     const { epoch, assignmentEpoch, members } = this;
@@ -129,8 +130,8 @@ export class LoggedConsumerGroup {
   }
 
   /**
-   * Describes the first difference between this log and the coordinator's memory. Returns null if
-   * they agree.
+   * Describes the first difference between this log and the coordinator's in-memory state. Returns
+   * null if they agree.
    */
   describeDifference(group: ConsumerGroupProbe): string | null {
     if (group.epoch !== this.epoch) return `at epoch ${group.epoch}, but the log has ${this.epoch}`;

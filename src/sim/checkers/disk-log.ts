@@ -4,7 +4,7 @@ import type { ShadowBatch } from "./shadow-log.js";
 
 const HEADER_BYTES = 61;
 
-/** Adds all complete batches in `bytes` to `into`. `bytes` must start with a batch. */
+/** Appends all complete batches in `bytes` to `into`. `bytes` must start at a batch boundary. */
 export function readBatches(bytes: Uint8Array, into: ShadowBatch[]): ShadowBatch[] {
   let at = 0;
   while (at + HEADER_BYTES <= bytes.length) {
@@ -22,7 +22,10 @@ export function readBatches(bytes: Uint8Array, into: ShadowBatch[]): ShadowBatch
   return into;
 }
 
-/** Returns the batches below `endOffset` in a partition's files, read without the broker's code. */
+/**
+ * Returns the batches below `endOffset` in a partition's files. Does not use the broker's code to
+ * read them.
+ */
 export function readLogDirectory(disk: SimDisk, path: string, endOffset: number): ShadowBatch[] {
   const batches: ShadowBatch[] = [];
   for (const [name, inode] of disk.filesBelow(path)) {

@@ -51,7 +51,10 @@ test("a member may commit with an older epoch if it has owned the partition sinc
   );
 });
 
-/** Applies the records of a group at epoch 5, in which members get partitions one after another. */
+/**
+ * Applies the records of a group at epoch 5, in which members are assigned partitions one after
+ * another.
+ */
 function assignAll(
   ...steps: readonly { memberId: string; since: number; partitions: string[]; epoch?: number; instanceId?: string }[]
 ): LoggedConsumerGroup {
@@ -73,7 +76,7 @@ function assignAll(
   return group;
 }
 
-test("the epoch of a partition must rise from owner to owner, except for the replacement of a static member", () => {
+test("a partition's epoch must increase with each new owner unless a static member is replaced", () => {
   const first = { memberId: "a", since: 4, partitions: ["t:0"], instanceId: "one" };
   const released = { ...first, partitions: [] };
   assignAll(first, released, { memberId: "b", since: 5, partitions: ["t:0"] });

@@ -20,8 +20,8 @@ import { Violation } from "./violation.js";
 export const OFFSETS_PARTITIONS = 2;
 
 /**
- * An offset commit as a member sent it. `stamp` is stored as the commit's metadata and identifies
- * it in the log.
+ * An offset commit as sent by a member. `stamp` is stored as the commit's metadata and identifies
+ * the commit in the log.
  */
 export interface SentCommit {
   readonly group: string;
@@ -47,7 +47,7 @@ export interface FetchTicket {
  */
 class OffsetsLog {
   readonly index: number;
-  /** Records of each batch, by its base offset and leader epoch. */
+  /** Records of each batch, keyed by base offset and leader epoch. */
   readonly batches: Map<string, readonly GroupLogRecord[]>;
   readonly committed: GroupReplay;
   /** End offset of the committed records that were applied to `committed`. */
@@ -67,7 +67,7 @@ class OffsetsLog {
     return this.batches.get(`${batch.base}/${batch.epoch}`) ?? [];
   }
 
-  /** Continues the replay of a node's log. A log that was truncated is replayed from its start. */
+  /** Continues replaying a node's log. A truncated log is replayed from the start. */
   replayLog(shadow: ShadowLog): GroupReplay {
     let known = this.replays.get(shadow.node);
     if (known === undefined || known.truncationCount !== shadow.truncationCount) {
@@ -88,7 +88,7 @@ interface NodeReplay {
 }
 
 /**
- * The true state of a group: the offset commits that its members sent, and the contents of the
+ * The true state of a group: the offset commits that its members sent and the contents of the
  * committed log.
  */
 class ExpectedGroupState {
@@ -113,8 +113,9 @@ class ExpectedGroupState {
 }
 
 /**
- * Checks invariants 22, 23 and 24 for groups. It replays the committed log of `__consumer_offsets`
- * independently of the coordinators, and compares the result with their responses and their memory.
+ * Checks invariants 22, 23 and 24 for groups. Replays the committed log of `__consumer_offsets`
+ * independently of the coordinators, and compares the result with their responses and in-memory
+ * state.
  */
 export class GroupChecker {
   private readonly world: World;
@@ -198,8 +199,8 @@ export class GroupChecker {
   }
 
   /**
-   * Checks invariant 23: a fetched offset must be the last accepted one. `offset` is −1 if there is
-   * none.
+   * Checks invariant 23: a fetched offset must be the last one accepted. `offset` is −1 if the
+   * group has no committed offset.
    */
   onFetched(ticket: FetchTicket, broker: number, partition: string, offset: number, stamp: string): void {
     const group = this.upToDateGroup(ticket.group);
@@ -212,8 +213,8 @@ export class GroupChecker {
     if (offset >= 0 && group.sent.get(`${partition}/${stamp}`)?.offset !== offset) {
       throw new Violation(23, `${response}, which no member has committed`);
     }
-    // A deposed leader may return old offsets until it learns of the new leader. This is harmless,
-    // because it can no longer commit offsets.
+    // A deposed leader may return stale offsets until it learns of the new leader. This is
+    // harmless, because the deposed leader can no longer commit offsets.
     const { leader, leaderEpoch } = this.cluster.leaderOf(GROUP_COORDINATOR.topic, group.log.index);
     const isLeader = leader === broker && ticket.leader === broker && ticket.leaderEpoch === leaderEpoch;
     const commitCount = ticket.commitCounts.get(partition) ?? 0;
@@ -223,8 +224,8 @@ export class GroupChecker {
   }
 
   /**
-   * Checks invariant 22 when a member receives its assignment for a generation. `owner` is its
-   * instance id or member id.
+   * Checks invariant 22 when a member receives its assignment for a generation. `owner` is the
+   * member's instance id or member id.
    */
   onAssigned(
     name: string,
@@ -262,8 +263,8 @@ export class GroupChecker {
   }
 
   /**
-   * Checks invariant 22 when a member on the consumer protocol receives its partitions, given as
-   * "topic id:partition".
+   * Checks invariant 22 when a member that uses the consumer protocol receives its partitions,
+   * given as "topic id:partition".
    */
   onConsumerAssigned(name: string, memberId: string, epoch: number, partitions: readonly string[]): void {
     const group = this.upToDateGroup(name);
@@ -272,10 +273,7 @@ export class GroupChecker {
     this.consumers.onAssigned(name, logged, memberId, epoch, partitions);
   }
 
-  /**
-   * Checks invariant 22 when a member on the classic protocol receives its partitions in a mixed
-   * group.
-   */
+  /** Checks invariant 22 when a classic member of a mixed group receives its partitions. */
   onMixedAssigned(name: string, memberId: string, partitions: readonly string[]): void {
     const group = this.upToDateGroup(name);
     if (this.isTainted(name)) return;
@@ -285,8 +283,8 @@ export class GroupChecker {
   }
 
   /**
-   * Describes why a group on the consumer protocol has not settled according to its committed log.
-   * Returns null if it has (see `LoggedConsumerGroup.describeUnsettled`).
+   * Describes why a group that uses the consumer protocol has not settled, based on its committed
+   * log. Returns null if the group has settled (see `LoggedConsumerGroup.describeUnsettled`).
    */
   describeUnsettled(name: string, memberCount: number, partitions: readonly string[]): string | null {
     const logged = this.upToDateGroup(name).log.committed.groups.get(name)?.consumer ?? null;
@@ -297,7 +295,7 @@ export class GroupChecker {
     );
   }
 
-  /** Returns the committed offset of the group for a partition, or −1 if there is none. */
+  /** Returns the group's committed offset for a partition, or −1 if there is none. */
   committedOffset(name: string, partition: string): number {
     const group = this.upToDateGroup(name);
     return group.log.committed.groups.get(name)?.offsets.get(partition)?.offset ?? -1;

@@ -9,7 +9,7 @@ import { SIM_COMPRESSION } from "../ports.js";
 import { type ConsumerChange, LoggedConsumerGroup, readConsumerChange } from "./consumer-group-log.js";
 
 /**
- * A record of `__consumer_offsets` as the checkers read it: a committed offset, the generation of a
+ * A `__consumer_offsets` record as the checkers read it: a committed offset, the generation of a
  * classic group, a change to a consumer group, or the end of a producer's transaction. A null value
  * represents a tombstone.
  */
@@ -35,7 +35,7 @@ export type GroupLogRecord =
 /** A record that belongs to a group, that is, any record except a transaction marker. */
 export type GroupRecord = Exclude<GroupLogRecord, { readonly kind: "end" }>;
 
-/** Calls `found` for each batch in `bytes`, with its base offset, leader epoch and records. */
+/** Calls `found` with the base offset, leader epoch and records of each batch in `bytes`. */
 export function readGroupBatches(
   bytes: Uint8Array,
   found: (base: number, epoch: number, records: GroupLogRecord[]) => void,
@@ -103,7 +103,7 @@ export class GroupReplay {
   /** Offset commits in open transactions, by producer id. */
   private readonly pending: Map<number, (GroupRecord & { readonly kind: "offset" })[]>;
   /**
-   * Groups for which a transaction has committed offsets at any time. A coordinator may know such a
+   * Groups for which a transaction has ever committed offsets. A coordinator may know about such a
    * group even if the log has no other records for it.
    */
   readonly groupsOfTransactions: Set<string>;
@@ -143,8 +143,8 @@ export class GroupReplay {
 }
 
 /**
- * Applies a change to a group on the consumer protocol. The tombstone for the group epoch is always
- * a group's last record, so it removes the group.
+ * Applies a change to a group that uses the consumer protocol. The tombstone for the group epoch is
+ * always a group's last record, so it removes the group.
  */
 function applyConsumer(group: LoggedGroup, change: ConsumerChange): void {
   if (change.what === "epoch" && change.epoch === null) {

@@ -66,13 +66,13 @@ export class ImageChecker {
     if (state.node.damaged && !returned) return; // The controller does not know of the restart yet.
     if (!this.isLoaded(state, checker)) return;
     // A replica with a damaged log neither becomes leader nor counts as caught up, because its
-    // fetches show the damage to the leader.
+    // fetches reveal the damage to the leader.
     if (this.isDamaged(state, checker)) return;
     checker.onMember(member, state.node.damaged ? 15 : 2, what);
   }
 
   /**
-   * Returns whether the node's current process has loaded its log of the partition. Until then, the
+   * Returns whether the node's current process has loaded the partition's log. Until it has, the
    * checker's copy may differ from the log on disk.
    */
   private isLoaded(state: NodeState, checker: PartitionChecker): boolean {
@@ -175,7 +175,7 @@ export class ImageChecker {
     }
   }
 
-  /** Marks damaged nodes as recovered when they are in the ISR of all their partitions. */
+  /** Marks a damaged node as recovered once it is in the ISR of all its partitions. */
   private clearDamage(): void {
     const image = this.committed as MetadataImage;
     for (const state of this.owner.states) {

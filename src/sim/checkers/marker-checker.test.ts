@@ -35,7 +35,7 @@ class TransactionHistory {
 
   mark(producerEpoch: number, commit = true): void {
     const marker = markerOf({ producerEpoch, commit });
-    // Set the leader epoch of the batch, as the partition's leader would.
+    // Set the batch's leader epoch, as the partition leader would.
     new DataView(marker.buffer, marker.byteOffset).setInt32(12, 0);
     this.append("ledger", marker);
   }
@@ -56,7 +56,7 @@ test("a marker without a matching decision breaks invariant 18", () => {
   assert.throws(() => history.mark(1, false), breaksInvariant18);
 });
 
-test("an isolated leader may write a marker long after later transactions were decided", () => {
+test("an isolated leader may write a marker long after later transactions are decided", () => {
   const history = new TransactionHistory();
   for (const epoch of [1, 2, 3]) {
     history.decide("PrepareCommit", epoch);

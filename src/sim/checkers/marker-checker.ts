@@ -35,7 +35,9 @@ interface Decision {
   readonly markers: Map<string, BatchPosition[]>;
 }
 
-/** A transaction marker that the current event appended. It is checked after the event. */
+/**
+ * A transaction marker appended during the current event. The marker is checked after the event.
+ */
 interface WrittenMarker {
   readonly at: BatchPosition;
   readonly name: string;
@@ -51,7 +53,7 @@ interface WrittenMarker {
  */
 export class MarkerChecker {
   private readonly cluster: ClusterChecker;
-  /** Decisions of each transactional id, in the order in which they were appended. */
+  /** Decisions for each transactional id, in the order in which they were appended. */
   private readonly decisions: Map<string, Decision[]>;
   private readonly transactionalIdByProducerId: Map<number, string>;
   private writtenMarkers: WrittenMarker[];

@@ -7,7 +7,7 @@ import type { RaftProbe } from "./probes.js";
 import { Violation } from "./violation.js";
 
 /**
- * Checks the metadata quorum: votes, leaders, the log, and the images that are built from it
+ * Checks the metadata quorum: votes, leaders, the log, and the images built from the log
  * (invariants 25 to 28).
  */
 export class MetadataChecker {
@@ -70,8 +70,8 @@ export class MetadataChecker {
   }
 
   /**
-   * Checks invariant 27: records missing from the log must be in a snapshot that ends at the log's
-   * start or later.
+   * Checks invariant 27: records missing from the log must be in a snapshot that ends at or after
+   * the log start offset.
    */
   private checkSnapshot(node: SimNode, start: number): void {
     for (const [path] of node.disk.filesBelow("/data/__cluster_metadata-0")) {
@@ -131,7 +131,7 @@ export class MetadataChecker {
     this.log.commit(shadow, to);
   }
 
-  /** Runs a check of the metadata log, and reports any violation as a violation of invariant 26. */
+  /** Runs a check on the metadata log and attributes any violation to invariant 26. */
   private runLogCheck(check: () => void): void {
     try {
       check();
@@ -142,8 +142,8 @@ export class MetadataChecker {
   }
 
   /**
-   * Checks the quorum-state file. The stored epoch must never decrease, and the vote of an epoch
-   * must never change.
+   * Checks the quorum-state file. The stored epoch must never decrease, and the vote within an
+   * epoch must never change.
    */
   private checkQuorumStateFile(node: SimNode): void {
     this.lastRenameCounts[node.index] = node.disk.renames;
@@ -230,9 +230,10 @@ export class MetadataChecker {
   }
 
   /**
-   * Returns whether the quorum survives if the node loses its disk. All other voters must have all
-   * committed records and agree on the leader, so that the node's lost vote does not matter. The
-   * node's own synced records count as committed, because it may already have reported them.
+   * Returns whether the quorum would survive the loss of the node's disk. All other voters must
+   * have all committed records and agree on the leader, so that the node's lost vote does not
+   * matter. The node's own synced records count as committed, because the node may already have
+   * reported them.
    */
   survivesWithout(node: SimNode): boolean {
     const needed = Math.max(this.log.trueHighWatermark, this.log.shadow(node.id).flushed);

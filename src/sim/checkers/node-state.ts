@@ -21,7 +21,7 @@ export interface NodeState {
   partitions: readonly PartitionProbe[];
   tracked: TrackedReplica[];
   /**
-   * Logs that the current process has loaded and that were already compared with the checker's
+   * Logs that the current process has loaded and that have already been compared with the checker's
    * copies.
    */
   readonly known: WeakMap<object, PartitionChecker>;

@@ -12,8 +12,8 @@ const batch = (base: number, epoch: number, crc = base * 100 + epoch): ShadowBat
 });
 
 /**
- * Returns the checker of a partition with three replicas. Each replica has offsets 0 and 1 of epoch
- * 1, which leader 1 appended.
+ * Returns the checker for a partition with three replicas. Each replica has offsets 0 and 1, which
+ * leader 1 appended in epoch 1.
  */
 function replicatedPartition(): PartitionChecker {
   const checker = new PartitionChecker("t-0");
@@ -96,7 +96,7 @@ test("two leaders that append in the same epoch break invariant 6", () => {
   assertBreaks(6, () => checker.onAppend(2, batch(2, 1), true));
 });
 
-test("decreasing epochs break invariant 7, and gaps between offsets break invariant 12", () => {
+test("decreasing epochs break invariant 7 and offset gaps break invariant 12", () => {
   assertBreaks(7, () => replicatedPartition().onAppend(1, batch(2, 0), true));
   assertBreaks(12, () => replicatedPartition().onAppend(1, batch(3, 1), true));
 });

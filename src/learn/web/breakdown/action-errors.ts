@@ -1,4 +1,4 @@
-/** Errors of the last actions, by the part of the page that shows them. */
+/** Errors from the most recent actions, keyed by the part of the page that shows them. */
 export interface ActionErrors {
   readonly read: unknown;
   readonly run: unknown;

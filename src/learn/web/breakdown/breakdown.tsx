@@ -29,8 +29,8 @@ import { usePredictions } from "./predictions";
 import { type PartitionLocation, StoryStore } from "./store";
 
 /**
- * Loads the code of the panels when the first one is opened, because most visitors see only the
- * stage at first.
+ * Loads the panels' code when the first panel is opened, because most visitors initially see only
+ * the stage.
  */
 const loadDetail = (): Promise<typeof import("./detail")> => import("./detail");
 const Detail = lazy(() =>
@@ -42,7 +42,8 @@ const Detail = lazy(() =>
 
 const NO_ERRORS: ActionErrors = { read: null, run: null, fault: null, all: null };
 /**
- * Selector of the fields in which a letter key types text instead of acting as a keyboard shortcut.
+ * Selector for the fields in which a letter key types text instead of acting as a keyboard
+ * shortcut.
  */
 const TEXT_FIELDS = "input:not([type=radio], [type=checkbox]), textarea, select";
 const FIRST_VALUE = "Dear future me";
@@ -164,7 +165,10 @@ export function Breakdown() {
     if (problem !== null) setErrors({ ...NO_ERRORS, run: problem });
   };
 
-  /** Waits for a button's action. If the action fails in a chapter, the stage shows the error. */
+  /**
+   * Waits for a button's action to finish. If the action fails in a chapter, the stage shows the
+   * error.
+   */
   const runAndReport = async (doing: Promise<unknown>): Promise<void> => {
     setErrors(NO_ERRORS);
     await doing.catch((problem: unknown) => setErrors({ ...NO_ERRORS, run: problem }));
@@ -338,7 +342,7 @@ export function Breakdown() {
 }
 
 /**
- * Tracks which panel is open in place of the stage, and the element to scroll to. If `isLab` is
+ * Tracks the panel that is open in place of the stage and the element to scroll to. If `isLab` is
  * true, the panel with all controls is initially open.
  */
 function usePanel(isLab: boolean) {

@@ -11,13 +11,13 @@ import { Stepper } from "./stepper";
 interface DetailProps extends LabProps {
   readonly panel: Panel;
   onPanel(panel: Panel | null): void;
-  /** Element to scroll to, from the page's URL or a clicked link; null if there is none. */
+  /** Element to scroll to, taken from the page's URL or a clicked link; null if there is none. */
   readonly part: string | null;
   /** Opens the panel that contains the element, and scrolls to it. */
   onPart(part: string): void;
 }
 
-/** A panel that is shown instead of the stage. */
+/** Renders a panel in place of the stage. */
 function DetailPanel(props: DetailProps) {
   const { store, panel, onPanel, part, onPart } = props;
   const heading = useRef<HTMLHeadingElement>(null);
@@ -25,7 +25,7 @@ function DetailPanel(props: DetailProps) {
   const isLoaded = story !== null && base !== null;
   const isLab = panel === "lab";
   const last = story?.transcript.at(-1)?.text ?? "";
-  // Keyboard users continue at the top of what they opened.
+  // Move the focus to the heading, so that keyboard users start at the top of the panel.
   // biome-ignore lint/correctness/useExhaustiveDependencies: only when the panel opens
   useEffect(() => {
     if (part === null) heading.current?.focus({ preventScroll: true });

@@ -12,13 +12,13 @@ interface Props {
   base: StoryBase;
   onFault(verb: string, broker: number | null): void;
   onPlace(place: PartitionLocation): void;
-  /** Error of the last experiment; null if it succeeded. */
+  /** Error from the last experiment; null if the experiment succeeded. */
   error: unknown;
 }
 
 /**
- * An experiment that kills all brokers at the same time. On the scratch cluster, it can also wipe
- * their disks.
+ * Renders an experiment that kills all brokers at the same time. On the scratch cluster, the
+ * experiment can also wipe their disks.
  */
 export function KillAllExperiment({ store, story, base, onFault, onPlace, error }: Props) {
   const [guess, setGuess] = useState<string | null>(null);

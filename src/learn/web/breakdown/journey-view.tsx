@@ -73,9 +73,9 @@ function isLater({ key }: JourneyStop): boolean {
 }
 
 /**
- * Returns the position and width of an event's bar, as a percentage of the write's duration. If the
- * event's time is exact, the bar starts at the previous event with an exact time. Otherwise it
- * covers the time in which the event may have occurred.
+ * Returns the position and width of an event's bar, as percentages of the write's duration. If the
+ * event's time is exact, the bar starts at the previous event with an exact time. Otherwise the bar
+ * spans the interval in which the event may have occurred.
  */
 function barGeometry(stop: JourneyStop, before: readonly JourneyStop[], end: number): { left: number; width: number } {
   if (isLater(stop)) return { left: 99, width: 0 };

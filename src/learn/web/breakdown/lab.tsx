@@ -19,7 +19,7 @@ export interface LabProps {
   readonly acks: Acks;
   onAcks(acks: Acks): void;
   readonly sending: boolean;
-  /** Text about the result of the last send. */
+  /** Description of the result of the last send. */
   readonly answer: string;
   readonly errors: ActionErrors;
   onRun(): void;
@@ -37,7 +37,7 @@ export interface LabProps {
 }
 
 /**
- * The panel with all controls: the producer and its settings, faults, experiments, and the
+ * Renders the panel with all controls: the producer and its settings, faults, experiments, and the
  * timeline.
  */
 export function Lab(props: LabProps & { readonly highlighted: number | null }) {

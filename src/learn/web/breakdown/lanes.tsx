@@ -15,7 +15,7 @@ interface LanesProps {
   onSelect(broker: number): void;
   onFault(verb: string, broker: number): void;
   predictions: Predictions;
-  /** Error of the last fault injection; null if it succeeded. */
+  /** Error from the last fault injection; null if the injection succeeded. */
   error: unknown;
 }
 
@@ -236,7 +236,7 @@ type Role = "leader" | "follower" | "eligible" | "out of sync" | "no replica" | 
 
 function replicaRole(lane: Lane, story: Story): Role {
   if (lane.id === story.leader) return "leader";
-  // Either the topic does not exist, or no broker is running that could return its metadata.
+  // Either the topic does not exist, or no broker is running to return its metadata.
   if (story.replicas.length === 0) return story.isUp(lane) ? "no replica yet" : "not known";
   if (!story.replicas.includes(lane.id)) return "no replica";
   if (story.isr.includes(lane.id)) return "follower";

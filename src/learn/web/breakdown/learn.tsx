@@ -16,7 +16,10 @@ function RowLink({ step }: { step: number }) {
   );
 }
 
-/** Example code that sends the message. Its comments contain data from the cluster's events. */
+/**
+ * Renders example code that sends the message. The code's comments contain data from the cluster's
+ * events.
+ */
 export function Sample({ story }: LearnProps) {
   const { run, topic, holders } = story;
   const [row] = story.rows.slice(3, 4);
@@ -115,7 +118,7 @@ export function Snapshot({ story }: LearnProps) {
   );
 }
 
-/** A transcript that describes each event in a sentence. */
+/** Renders a transcript that describes each event in a sentence. */
 export function Transcript({ story, highlighted }: LearnProps & { readonly highlighted: string | null }) {
   const lines = story.transcript.slice(-300);
   return (

@@ -10,8 +10,8 @@ const GAP = 4;
 const HEIGHT = 34;
 
 /**
- * Draws the last offsets of a replica's log, with its log end offset and high watermark. Screen
- * readers find the same data in the table.
+ * Draws the last offsets of a replica's log, with its log end offset and high watermark. The table
+ * provides the same data for screen readers.
  */
 export function OffsetStrip({ lane, story }: { lane: Lane; story: Story }) {
   const isNarrow = useMedia("(max-width: 640px)");

@@ -11,8 +11,8 @@ export const TABS: readonly { readonly id: Panel; readonly name: string }[] = [
 ];
 
 /**
- * Names of elements, with the panels that contain them. If several panels contain an element, the
- * first one is preferred.
+ * Maps element name patterns to the panels that contain those elements. If several panels contain
+ * an element, the first is preferred.
  */
 const ELEMENT_PANELS: readonly (readonly [RegExp, readonly Panel[]])[] = [
   [/^row-/, ["steps", "lab"]],

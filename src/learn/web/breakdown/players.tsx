@@ -8,7 +8,7 @@ import { Guess, type Predictions } from "./predictions";
 import type { PartitionLocation, StoryStore } from "./store";
 import { TopicPicker } from "./topic-picker";
 
-/** Maximum size of a message's value that the console's server accepts, in bytes. */
+/** Size of the largest message value that the console's server accepts, in bytes. */
 const MAX_VALUE_BYTES = 1_000_000;
 
 interface ProducerProps {
@@ -25,11 +25,11 @@ interface ProducerProps {
   onPlace(place: PartitionLocation): void;
   onMinInsync(value: number): void;
   predictions: Predictions;
-  /** Error of the last send; null if it succeeded. */
+  /** Error from the last send; null if the send succeeded. */
   error: unknown;
 }
 
-/** The example producer, whose settings the learner can change before sending a message. */
+/** Renders the example producer, whose settings the learner can change before sending a message. */
 export function Producer(props: ProducerProps) {
   const { value, acks, story, store } = props;
   const { topic, minInsync } = story;

@@ -10,13 +10,13 @@ interface Prediction {
   readonly kind: PredictionKind;
   readonly guess: string;
   /**
-   * Text of the question when the learner answered it. The current text may differ, because it
-   * names the leader.
+   * Text of the question at the time the learner answered it. The text names the leader, so it may
+   * have changed since.
    */
   readonly question: string;
   /**
-   * Sequence number of the last event before the prediction. The first later event of the matching
-   * kind decides whether the prediction was right.
+   * Sequence number of the last event before the prediction. The next event of the matching kind
+   * determines whether the prediction was right.
    */
   readonly after: number;
 }
@@ -39,8 +39,8 @@ export interface Predictions {
 }
 
 /**
- * Keeps the learner's predictions about the displayed partition, and decides from events whether
- * they were right.
+ * Stores the learner's predictions about the displayed partition and checks them against the
+ * events.
  */
 export function usePredictions(store: StoryStore, story: Story | null, isOn: boolean): Predictions {
   const [made, setMade] = useState<{ place: string; all: readonly Prediction[] }>({ place: "", all: [] });
@@ -75,7 +75,7 @@ interface GuessProps {
   readonly predictions: Predictions;
   readonly kind: PredictionKind;
   readonly question: string;
-  /** Action that decides the prediction, as an imperative. */
+  /** Action that tests the prediction, phrased as an imperative. */
   readonly act: string;
   readonly options: readonly { readonly guess: string; readonly label: string }[];
 }

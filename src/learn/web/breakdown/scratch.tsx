@@ -13,8 +13,8 @@ interface Props {
 }
 
 /**
- * Returns a function that starts or deletes the scratch cluster and then shows the cluster that is
- * now in use. `done` is called afterwards.
+ * Returns a function that starts or deletes the scratch cluster, shows the cluster now in use, and
+ * then calls `done`.
  */
 function useScratch(onPlace: Props["onPlace"], done: () => void = () => undefined) {
   const { busy, error, act } = useAct();
@@ -32,7 +32,7 @@ function startText({ scratch }: StoryBase, busy: boolean): string {
   return scratch === "running" ? "Open the scratch cluster" : "Start a scratch cluster";
 }
 
-/** A button that opens the scratch cluster, for experiments that are possible only there. */
+/** Renders a button that opens the scratch cluster, for experiments that can run only there. */
 export function ScratchButton({ base, onPlace }: Props) {
   const { busy, error, turn } = useScratch(onPlace);
   return (
@@ -46,8 +46,8 @@ export function ScratchButton({ base, onPlace }: Props) {
 }
 
 /**
- * Explains the scratch cluster while it is displayed. Offers to start one if the main cluster keeps
- * its data.
+ * Explains the scratch cluster while it is displayed. Offers to start one if the main cluster's
+ * data is persistent.
  */
 export function ScratchNote({ base, onPlace }: Props) {
   const note = useRef<HTMLDivElement>(null);

@@ -12,7 +12,7 @@ const FIRST_MESSAGE = "Both replicas have this.";
 const SECOND_MESSAGE = "Only one replica has this.";
 
 interface Roles {
-  /** Id of the first leader, which has both messages at the end. */
+  /** Id of the original leader, which ends up with both messages. */
   readonly holder: number;
   readonly stale: number;
 }
@@ -26,7 +26,7 @@ interface Props {
 }
 
 /**
- * An experiment in which all replicas are down and the replica that restarts first has missed an
+ * Renders an experiment in which all replicas are down and the first replica to restart lacks an
  * acknowledged record. Each step is complete when its events have arrived.
  */
 export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
@@ -145,7 +145,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
 
 /**
  * Moves the keyboard focus to the next step's button once that button is enabled. The previous
- * button loses the focus, because pressing a button disables it.
+ * button is disabled when pressed, so it loses the focus.
  */
 function useFocusOnNext(whole: RefObject<HTMLDivElement | null>, done: number, busy: boolean): () => void {
   const pressedAt = useRef<number | null>(null);

@@ -7,7 +7,7 @@ import { Play } from "../../story/play";
 import type { SavedRun } from "../../story/run-file";
 import { Story } from "../../story/story";
 
-/** A partition that the page shows. It is either in the main cluster or in the scratch cluster. */
+/** A partition that the page shows, in either the main cluster or the scratch cluster. */
 export interface PartitionLocation {
   readonly topic: string;
   readonly partition: number;
@@ -27,8 +27,8 @@ const MAX_EVENTS = 6000;
 const UNDONE_AFTER_LESSON: ReadonlySet<string> = new Set(["/api/fault", "/api/chapter"]);
 
 /**
- * Holds the events that the page has received and the state that results from them. Components that
- * subscribe are notified when `version` changes.
+ * Holds the events that the page has received and the state derived from them. Subscribed
+ * components are notified when `version` changes.
  */
 export class StoryStore {
   place: PartitionLocation = { topic: "", partition: 0, isScratch: false };
@@ -36,15 +36,15 @@ export class StoryStore {
   story: Story | null = null;
   /** Chapter that is being played; null if the page shows its own story. */
   chapter: ChapterRun | null = null;
-  /** Lesson on whose behalf the page changes the cluster; null if the user does so directly. */
+  /** Lesson on whose behalf the page changes the cluster; null outside a lesson. */
   lesson: { readonly id: string; usesScratch: boolean } | null = null;
   /** The messages and faults that the page shows. */
   play = new Play(-1);
   events: ConsoleEvent[] = [];
   feed: FeedState = "connecting";
   /**
-   * Sequence number of the last event that is included in the displayed state; null for the current
-   * state.
+   * Sequence number of the last event included in the displayed state; null if the current state is
+   * displayed.
    */
   cursor: number | null = null;
   isPaused = false;
@@ -67,7 +67,7 @@ export class StoryStore {
    */
   private waitingSinceMs: number | null = null;
   private timer: ReturnType<typeof setTimeout> | null = null;
-  /** Closes the event stream; null if there is none. */
+  /** Closes the event stream; null if no stream is open. */
   private closeStream: (() => void) | null = null;
   private openCount = 0;
   private frame = 0;
@@ -112,7 +112,7 @@ export class StoryStore {
 
   /**
    * Shows a partition. Loads its current state through the Kafka protocol, and then applies each
-   * event to it.
+   * event to that state.
    */
   async open(place: PartitionLocation): Promise<void> {
     this.close();
@@ -162,14 +162,14 @@ export class StoryStore {
   save(): SavedRun | null {
     const { base, topic, partition } = this;
     if (base === null) return null;
-    // Omit the paths of log directories, because people who receive the file should not see them.
+    // Omit the log directory paths, because recipients of the file should not see them.
     const processes = base.processes.map(({ broker, pid, state }) => ({ broker, pid, state }));
     return { format: "holdfast-run", version: 1, topic, partition, base: { ...base, processes }, events: this.events };
   }
 
   /**
-   * Resolves with true when the event stream is connected, or with false if that takes longer than
-   * three seconds.
+   * Resolves to true once the event stream is connected, or to false if connecting takes longer
+   * than three seconds.
    */
   async waitUntilLive(): Promise<boolean> {
     for (let waited = 0; waited < 3000 && this.feed !== "live"; waited += 20)
@@ -247,7 +247,7 @@ export class StoryStore {
     else if (this.timer === null) this.showDueEvents();
   }
 
-  /** Ends the slow motion and shows all events that have arrived. */
+  /** Ends slow motion and shows all events that have arrived. */
   skip(): void {
     if (this.timer !== null) clearTimeout(this.timer);
     this.timer = null;
@@ -296,12 +296,12 @@ export class StoryStore {
     if (isEnd === null) return 0;
     const end = this.pendingEvents.find(isEnd);
     this.waitingSinceMs ??= now;
-    // Wait a moment for the event that ends the scene. If it does not arrive, the scene is shown
-    // live.
+    // Wait briefly for the event that ends the scene. If that event does not arrive, the scene is
+    // shown live.
     if (end === undefined && now - this.waitingSinceMs < UNTIL_LIVE_MS) return RETRY_MS;
     this.waitingSinceMs = null;
-    // Do not slow down a rejected message, because a producer that retries may be rejected many
-    // times in a row.
+    // Do not use slow motion for a rejected message, because a retrying producer may be rejected
+    // many times in a row.
     if (end === undefined || end.kind === "refused") return 0;
     const factor = slowdownFactor((end.tNs - next.tNs) / 1e6);
     if (factor > 1) this.scene = { factor, beginNs: next.tNs, endNs: end.tNs, beginMs: now };
@@ -335,7 +335,7 @@ export class StoryStore {
     this.scrub(null);
   }
 
-  /** Resolves when `holds` returns true, which is checked after each change. */
+  /** Resolves once `holds` returns true. `holds` is called after each change. */
   async waitUntil(holds: () => boolean): Promise<void> {
     if (holds()) return;
     await new Promise<void>((resolve) => {
@@ -363,7 +363,7 @@ export class StoryStore {
     this.notifyListeners();
   }
 
-  /** Text that says how much the current scene is slowed down; "" if it is not. */
+  /** Text that says how much the current scene is slowed down; "" at normal speed. */
   get slowdownText(): string {
     return this.scene === null ? "" : `shown ${this.scene.factor.toLocaleString("en")} times slower`;
   }

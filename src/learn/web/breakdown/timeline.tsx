@@ -8,8 +8,8 @@ const MAX_EVENTS_SHOWN = 400;
 const WIDTH = 1000;
 
 /**
- * A timeline of all events. The learner can move along it to see earlier states of the page, which
- * changes nothing in the cluster.
+ * Renders a timeline of all events. The learner can scrub through it to see earlier states of the
+ * page without affecting the cluster.
  */
 export function Timeline({ store, story }: { store: StoryStore; story: Story }) {
   const from = story.run?.seq ?? 0;

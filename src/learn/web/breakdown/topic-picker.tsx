@@ -3,10 +3,7 @@ import type { Topic } from "../../../console/shapes";
 import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "./actions";
 import type { PartitionLocation, StoryStore } from "./store";
 
-/**
- * Lets the learner choose the partition to show, either in one of the page's own topics or in any
- * other topic.
- */
+/** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
 export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(place: PartitionLocation): void }) {
   const { place } = store;
   const topics = useQuery({

@@ -4,13 +4,13 @@ interface AskProps<Id extends string> {
   readonly question: Question<Id>;
   readonly guess: Id | null;
   onGuess(id: Id): void;
-  /** Explanation of the learner's answer, once the result is known. */
+  /** Feedback on the learner's answer, shown once the result is known. */
   readonly reply?: string;
 }
 
 /**
- * A question that the learner may answer. All buttons also work without an answer. The answer stays
- * visible next to the result.
+ * Renders an optional question. The page's buttons work whether or not it is answered. The answer
+ * stays visible next to the result.
  */
 export function Ask<Id extends string>({ question: { ask, answers }, guess, onGuess, reply = "" }: AskProps<Id>) {
   return (

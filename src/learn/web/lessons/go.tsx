@@ -19,8 +19,8 @@ interface PrimaryButtonProps {
 let wasPressed = false;
 
 /**
- * The button that leads to the next step. It gets the keyboard focus if the previous step's button
- * was pressed, so that the learner can go through a lesson with the Enter key alone.
+ * Renders the button that leads to the next step. It takes the keyboard focus if the previous
+ * step's button was pressed, so that the learner can complete a lesson using only the Enter key.
  */
 export function PrimaryButton({ isWaiting = false, isDanger = false, button, onPress, children }: PrimaryButtonProps) {
   const own = useRef<HTMLButtonElement>(null);

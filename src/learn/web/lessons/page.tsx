@@ -7,7 +7,7 @@ import { WayList } from "../lessons/way-list";
 import { findLearningPath, simulatedPageUrl } from "../lessons/ways";
 import "../styles/lessons.css";
 
-/** Shows the lesson that the URL names, or the list of all lessons. */
+/** Shows the lesson named in the URL, or the list of all lessons. */
 export function Page() {
   const { way: id } = useSearch({ from: "/learn" });
   const way = id === undefined ? null : findLearningPath(id);

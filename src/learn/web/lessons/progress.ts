@@ -1,8 +1,8 @@
 /** The learner's progress in a lesson, as stored in this browser. */
 export interface StoredProgress {
-  /** Text that was stored; null if there is none. */
+  /** The stored text; null if there is none. */
   readonly text: string | null;
-  /** Sentence that explains why progress cannot be stored; "" if it can. */
+  /** Sentence that explains why progress cannot be stored; "" if it can be stored. */
   readonly problem: string;
 }
 
@@ -15,7 +15,8 @@ export function readProgress(name: string): StoredProgress {
 }
 
 /**
- * Stores the progress in a lesson. Returns "" on success, or a sentence that explains the error.
+ * Stores the learner's progress in a lesson. Returns "" on success, or a sentence that explains the
+ * error.
  */
 export function storeProgress(name: string, text: string): string {
   try {

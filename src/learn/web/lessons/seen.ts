@@ -1,7 +1,7 @@
 import { loadPreference, savePreference } from "../../../console/web/ui/keep";
 
 /**
- * Ids of the scenes that were completed since the page was opened, in case the browser cannot store
+ * Ids of the scenes completed since the page was opened, kept in case the browser cannot store
  * them.
  */
 const seen = new Set<string>();

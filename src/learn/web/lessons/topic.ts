@@ -15,16 +15,17 @@ export function useStoryStore(): StoryStore {
 }
 
 /**
- * Returns a store that shows the topic of a lesson, and starts brokers that are down. When the
- * learner leaves the lesson, its topic is deleted, unless it existed before. The lesson must not
- * use the topic until the store's `base` has loaded.
+ * Starts any brokers that are down, and returns a store that shows a lesson's topic. The topic is
+ * deleted when the learner leaves, unless it existed before the lesson. The lesson must not use the
+ * topic until the store's `base` has loaded.
  */
 export function useTopic(topic: string): StoryStore {
   const store = useStoryStore();
   useEffect(() => {
     const endLesson = beginLesson(store);
     let hasLeft = false;
-    // After a reload, the server responds only when it has deleted the topic of the previous visit.
+    // After a reload, the server responds only once it has deleted the topic from the previous
+    // visit.
     void reserveTopic(store, topic).then(async () => {
       if (hasLeft) return;
       await store.open({ topic, partition: 0, isScratch: false });

@@ -16,8 +16,8 @@ interface Steps {
 }
 
 /**
- * Manages the steps of a lesson. With `countsOnlyNewEvents`, a step ignores events from before it
- * began.
+ * Manages the steps of a lesson. With `countsOnlyNewEvents`, each step ignores events that occurred
+ * before it began.
  */
 export function useSteps(
   store: StoryStore,

@@ -4,10 +4,10 @@ import { CLUSTER_PATH } from "../../../console/web/ui/chosen-cluster";
 import type { StoryStore } from "../breakdown/store";
 
 /**
- * Begins a lesson, to which the server attributes the faults and chapter topics of this store.
- * Returns a function that ends the lesson: the server then ends these faults and deletes these
- * topics. Closing or reloading the tab also ends the lesson. Does nothing with simulated brokers,
- * because the cleanup would become part of the run that a link replays.
+ * Begins a lesson, to which the server attributes this store's faults and chapter topics. Returns a
+ * function that ends the lesson, which makes the server end those faults and delete those topics.
+ * Closing or reloading the tab also ends the lesson. Does nothing with simulated brokers, because
+ * the cleanup would become part of the run that a link replays.
  */
 export function beginLesson(store: StoryStore): () => void {
   if (backend.isInPage) return () => undefined;
@@ -23,7 +23,7 @@ export function beginLesson(store: StoryStore): () => void {
   };
   const onHide = (): void => {
     end();
-    // The Back button may restore this page from the browser's cache, but its lesson has ended.
+    // The Back button may restore this page from the browser's cache after the lesson has ended.
     addEventListener("pageshow", () => location.reload(), { once: true });
   };
   addEventListener("pagehide", onHide);
@@ -33,12 +33,12 @@ export function beginLesson(store: StoryStore): () => void {
 /** Reserves a topic for the store's lesson, unless the user already has a topic with this name. */
 export async function reserveTopic({ lesson }: StoryStore, topic: string): Promise<void> {
   if (lesson === null) return;
-  // The server rejects the request if it is read-only or its cluster keeps its data. The lesson
-  // works anyway, and its topic is not deleted.
+  // The server rejects the request if the console is read-only or the cluster's data is persistent.
+  // The lesson still works, but its topic is not deleted.
   await command("/api/lesson/begin", { lesson: lesson.id, topics: [topic] }).catch(() => undefined);
 }
 
-/** Starts all brokers that are down. Otherwise, a lesson would wait for them forever. */
+/** Starts all brokers that are down, so that a lesson does not wait for them forever. */
 export async function startBrokers({ base }: StoryStore): Promise<void> {
   if (base === null || base.readOnly || base.noFaults !== null) return;
   if (base.processes.some(({ state }) => state !== "running"))

@@ -3,7 +3,7 @@ import type { ReactNode } from "react";
 import { type LearningPath, simulatedPageUrl, WAYS } from "./ways";
 
 /**
- * Lists the ways to learn, each with the goal that it suits. `except` is the id of the entry that
+ * Lists the learning paths and the goal that each one suits. `except` is the id of the path that
  * the page already shows.
  */
 export function WayList({ except }: { except?: string }) {

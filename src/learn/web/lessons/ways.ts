@@ -3,9 +3,9 @@ import type { ComponentType } from "react";
 import { backend } from "../../../console/web/ui/backend";
 import { PROTOCOLS_WAY } from "./protocols/way";
 
-/** A way to learn what the first page shows, such as a lesson or a chapter. */
+/** A lesson, chapter or other way to learn the concepts shown on the first page. */
 export interface LearningPath {
-  /** Id in the page's URL. */
+  /** Id used in the page's URL. */
   readonly id: string;
   readonly name: string;
   readonly minutes: number;
@@ -14,13 +14,13 @@ export interface LearningPath {
   /** Whether this lesson needs simulated brokers. */
   readonly isTabOnly?: true;
   /**
-   * Page to open, which `lazyRouteComponent` loads on demand, or chapter to play on the first
-   * page's stage.
+   * Either a page to open, which `lazyRouteComponent` loads on demand, or a chapter to play on the
+   * first page's stage.
    */
   readonly opens: ComponentType | { readonly chapter: string };
 }
 
-/** All ways to learn, in the order in which they are offered. */
+/** All learning paths, in the order in which they are offered. */
 export const WAYS: readonly LearningPath[] = [
   {
     id: "see",

@@ -39,14 +39,14 @@ interface CastProps {
   readonly frame: string;
   /** Whether the last message was copied to another topic, and therefore outlives this topic. */
   readonly isMoved: boolean;
-  /** Whether animations are off. Numbers then show the order of the events. */
+  /** Whether animations are off. If so, numbers indicate the order of the events. */
   readonly isStill: boolean;
   onAct(act: PageAction): void;
 }
 
 /**
- * Draws the learner, the brokers with their logs, and the consumer. Each offset has its own column
- * in all logs. Screen readers get a table instead.
+ * Draws the learner, the brokers with their logs, and the consumer. Each offset occupies the same
+ * column in every log. Screen readers get a table instead.
  */
 export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: CastProps) {
   const lanes = story.allBrokers;
@@ -151,7 +151,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
 }
 
 /**
- * Describes a log for screen readers, with the messages that it contains and those that it has
+ * Describes a log for screen readers, listing the messages that it contains and those that it has
  * lost.
  */
 function describeLog({ cells }: LogView): string {
@@ -169,7 +169,7 @@ function describeLog({ cells }: LogView): string {
   return texts.length === 0 ? "empty" : texts.join(", ");
 }
 
-/** Label of the high watermark's line, above the logs. */
+/** Renders the label for the high watermark line above the logs. */
 function HighWatermarkLabel({ watermark: { offset, after }, columns }: { watermark: Watermark; columns: number }) {
   return (
     <p className={`flag ${after === columns ? "is-last" : ""}`} aria-hidden="true" data-thing="watermark">
@@ -323,10 +323,7 @@ const STATE_TEXTS = {
   free: "empty",
 } as const;
 
-/**
- * Draws an offset in a broker's log. A message that the log has lost stays visible there, struck
- * through.
- */
+/** Draws an offset in a broker's log. A lost message remains visible but is struck through. */
 function Cell({ cell: { message, state, replaced }, at, offset, isDead, isFirst }: CellProps) {
   const lost = state === "lost" ? [...replaced, message] : replaced;
   const { value } = message;

@@ -15,9 +15,9 @@ import { makeMove } from "../../chapters/moves";
 import type { StoryStore } from "../breakdown/store";
 
 /**
- * Recreates the topic of a chapter and shows it. If the main cluster keeps its data, the chapter
- * runs on the scratch cluster. With `isAside`, it runs on the scratch cluster whenever one can be
- * started. Returns null if the page is read-only or the topic could not be loaded.
+ * Recreates a chapter's topic and shows it. The chapter runs on the scratch cluster if the main
+ * cluster's data is persistent, or if `isAside` is set and a scratch cluster can be started.
+ * Returns null if the page is read-only or the topic could not be loaded.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
   const topic = topicOf(chapter.id);
@@ -33,7 +33,7 @@ export async function openChapter(store: StoryStore, chapter: Chapter, isAside =
   if (isScratch && lesson !== null) lesson.usesScratch = true;
   const prefix = isScratch ? "/scratch" : "";
   const { processes } = isScratch ? await ask<StoryBase>(`${prefix}/api/story?topic=${topic}&partition=0`) : here;
-  // Brokers may still be down from a chapter that was not played to its end.
+  // Brokers may still be down from an unfinished chapter.
   if (processes.some(({ state }) => state !== "running"))
     await command(`${prefix}/api/fault`, { verb: "heal", broker: null });
   const { copies, configs = {} } = chapter;
@@ -52,7 +52,8 @@ export async function playMove(store: StoryStore, move: Move): Promise<unknown> 
   if (run === null) return null;
   if (store.cursor !== null) store.scrub(null);
   const made = makeMove(run, move, {
-    // If the learner leaves during a move, its remaining actions must not break the next lesson.
+    // If the learner leaves during a move, the move's remaining actions must not disrupt the next
+    // lesson.
     command: async (path, body) => (store.lesson === lesson ? store.command(path, body) : null),
     waitUntil: (holds) => store.waitUntil(holds),
     nameRun: () => backend.nameRun(),

@@ -47,8 +47,8 @@ interface ClockProps {
 }
 
 /**
- * A number in large type, usually a duration. While a duration is still being measured, the
- * slow-motion factor is also shown.
+ * Renders a number, usually a duration, in large type. While a duration is still being measured,
+ * also shows the slow-motion factor.
  */
 export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
   useFrames(isRunning);
@@ -142,8 +142,8 @@ export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: bo
 }
 
 /**
- * Returns the points on the time bar. Only the first point, the last point, and points with enough
- * space around them get a label.
+ * Returns the points on the time bar. A point gets a label only if it is the first, is the last, or
+ * has enough space around it.
  */
 function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
   const has = new Set(marks.filter(({ kind }) => kind === "has").map(({ broker }) => broker));
@@ -159,7 +159,8 @@ function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
   const last = points.at(-1);
   let taken = 0;
   return points.map((point, index) => {
-    // While the period is not over, its last event may be too close to the first one for a label.
+    // While the period is in progress, its latest event may be too close to the first one to get a
+    // label.
     const isEnd = index === 0 || (point === last && point.at >= MIN_LABEL_GAP);
     const gapMin = taken === 0 && marks[0].kind !== "sent" ? MIN_END_LABEL_GAP : MIN_LABEL_GAP;
     const hasRoom = isEnd || (point.at - taken >= gapMin && (last?.at ?? 100) - point.at >= MIN_END_LABEL_GAP);

@@ -17,8 +17,8 @@ interface EndingProps {
 }
 
 /**
- * The end of the story: a receipt that the learner can save, eight Kafka terms that explain the
- * story, and links to lessons.
+ * Renders the end of the story: a receipt that the learner can save, eight Kafka terms that explain
+ * the story, and links to lessons.
  */
 export function Ending({ play, story }: EndingProps) {
   useEffect(() => markSceneSeen(FIRST_SCENE), []);

@@ -3,16 +3,16 @@ import { ELEMENT_HINTS, type ExplainedElement, hintForAction } from "../../story
 import type { PageAction } from "../../story/telling";
 import type { TermNote } from "../../story/words";
 
-/** Time without any input after which the page explains the button, in ms. */
+/** Idle time after which the page explains the button, in ms. */
 const IDLE_MS = 20_000;
 const INPUT_EVENTS = ["keydown", "pointerdown", "scroll"] as const;
 
 const CONTROLS = "button, a, input, select, summary, label";
 
 /**
- * The line above the next button. It explains the scene's Kafka term. If the learner does nothing
- * for a while, it explains the button instead. A click on another part of the page shows the
- * explanation of that part.
+ * Renders the hint above the next button. The hint normally explains the scene's Kafka term, but
+ * switches to the button if the learner is idle for a while. Clicking another part of the page
+ * shows an explanation of that part.
  */
 export function Hint({ act, word }: { act: PageAction | null; word: TermNote | null }) {
   const hint = act === null ? "" : hintForAction(act);

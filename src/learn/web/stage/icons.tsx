@@ -27,15 +27,12 @@ export function Icon({ name }: { name: IconName }) {
 
 const SHAPES = ["triangle", "square", "circle"] as const;
 
-/**
- * Returns the shape of a broker's symbol. Together with its colour and id, the symbol identifies
- * the broker.
- */
+/** Returns the shape of a broker's icon. The shape, colour and id together identify the broker. */
 export function brokerShape(broker: number): IconName {
   return SHAPES[broker % SHAPES.length];
 }
 
-/** The symbol of a broker, with a cross if the broker is down. */
+/** Renders a broker's icon, with a cross if the broker is down. */
 export function BrokerMark({ id, isUp = true }: { id: number; isUp?: boolean }) {
   return (
     <span className={isUp ? `${colourClass(id)} k` : "bad"}>

@@ -7,15 +7,12 @@ const ROW = 28;
 const TOOTH = 10;
 /** Width and height of the QR code that contains the link. */
 const QR_SIZE = 320;
-/**
- * Number of pixels per unit of the drawing. It is higher than 1, so that the picture stays sharp
- * when enlarged.
- */
+/** Pixels per drawing unit. The ratio is above 1 so that the picture stays sharp when enlarged. */
 const PIXEL_RATIO = 2;
 
 /**
- * Draws the receipt as a picture, with the colours and fonts of `slip`, the receipt on the page.
- * `link` replays the run; null if there is none.
+ * Draws the receipt as a picture, using the colours and fonts of `slip`, the receipt element on the
+ * page. `link` is a URL that replays the run, or null if there is none.
  */
 export async function drawReceipt(slip: Element, receipt: Receipt, link: string | null): Promise<Blob> {
   const { value, lines, isSame } = receipt;
@@ -103,7 +100,7 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
   });
 }
 
-/** Breaks text into lines of at most `width` pixels, between words if possible. */
+/** Breaks text into lines at most `width` pixels wide, between words if possible. */
 function wrapText(draw: CanvasRenderingContext2D, text: string, width: number): string[] {
   const lines: string[] = [];
   for (const paragraph of text.split("\n")) {

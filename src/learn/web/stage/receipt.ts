@@ -12,7 +12,7 @@ export interface Line {
 export interface Receipt {
   /** Text of the message. */
   readonly value: string;
-  /** Facts that the events of this run have proved, one per line. */
+  /** Facts established by this run's events, one per line. */
   readonly lines: readonly Line[];
   /** Whether the message that was read has the same bytes as the one that was sent. */
   readonly isSame: boolean;
@@ -73,7 +73,8 @@ export async function receiptText(receipt: Receipt): Promise<string> {
 }
 
 /**
- * Draws the receipt as a picture, with the colours and fonts of `slip`, the receipt on the page.
+ * Draws the receipt as a picture, using the colours and fonts of `slip`, the receipt element on the
+ * page.
  */
 export async function receiptPicture(slip: Element, receipt: Receipt): Promise<Blob> {
   const [{ drawReceipt }, link] = await Promise.all([import("./receipt-picture"), linkToRun()]);

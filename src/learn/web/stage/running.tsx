@@ -2,7 +2,7 @@ import { createPortal } from "react-dom";
 import type { Story } from "../../story/story";
 import { BrokerMark } from "./icons";
 
-/** Shows in the page's header which brokers are running. */
+/** Shows the running brokers in the page header. */
 export function RunningBrokers({ story }: { story: Story }) {
   const place = document.getElementById("running");
   if (place === null) return null;

@@ -5,7 +5,7 @@ import { saveFile } from "../../../console/web/ui/save-file";
 import { brokerShape, Icon } from "./icons";
 import { HEADING, type Receipt, receiptPicture, receiptText, summarizeReceipt } from "./receipt";
 
-/** The receipt, with buttons to save it as a picture or copy it as text. */
+/** Renders the receipt, with buttons to save it as a picture or copy it as text. */
 export function ReceiptCard({ receipt }: { receipt: Receipt }) {
   const [copied, setCopied] = useState(false);
   const slip = useRef<HTMLDivElement>(null);

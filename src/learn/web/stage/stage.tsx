@@ -22,16 +22,16 @@ interface StageProps {
   readonly base: StoryBase;
   readonly message: string;
   onMessage(value: string): void;
-  /** Action that is in progress after a button was pressed; null if there is none. */
+  /** Button action in progress; null if there is none. */
   readonly busy: PageAction["do"] | null;
-  /** Error of the last action; "" if it succeeded. */
+  /** Error from the last action; "" if the action succeeded. */
   readonly problem: string;
   onAct(act: PageAction): void;
 }
 
 /**
- * The main part of the first page. It explains what is happening and why, offers the next action,
- * and draws the cluster below.
+ * Renders the main part of the first page, which explains what is happening and why, offers the
+ * next action, and shows the cluster below.
  */
 export function Stage(props: StageProps) {
   const { store, story, base, message, onMessage, busy, problem, onAct } = props;
@@ -256,8 +256,8 @@ interface GuessProps {
 }
 
 /**
- * A question that the learner may answer. The explanation of a wrong answer says in which case it
- * would be right.
+ * Renders an optional question. The feedback on a wrong answer explains when that answer would be
+ * right.
  */
 function Guess({ question: { ask, answers, guess }, onAnswer, onSee }: GuessProps) {
   return (

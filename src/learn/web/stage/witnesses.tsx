@@ -11,11 +11,11 @@ interface Indicator {
   readonly isGreen: boolean;
 }
 
-/** Shows four indicators of the cluster's state, each of which answers only one question. */
+/** Shows four indicators of the cluster's state, each of which answers a single question. */
 export function Indicators({ store, story }: { store: StoryStore; story: Story }) {
   const [copies, setCopies] = useState<readonly ReplicaReadResult[]>([]);
   useEffect(() => {
-    // If a broker cannot be read, its replica is not shown.
+    // If reading from a broker fails, its replica is not shown.
     void readFromEach(store).then(
       (found) => setCopies(found.copies),
       () => undefined,

@@ -2,9 +2,9 @@ import { backend } from "../../../console/web/ui/backend";
 import { saveFile } from "../../../console/web/ui/save-file";
 
 /**
- * Handles clicks on links that need special treatment on this page. Links to a section scroll there
- * without changing the URL, because the URL fragment contains the route. Files that a console's
- * server would provide are requested from the simulated brokers.
+ * Handles clicks on links that need special treatment on this page. A link to a section scrolls to
+ * it without changing the URL, because the URL fragment contains the route. Files that the
+ * console's server would normally provide are requested from the simulated brokers.
  */
 export function handleLinkClicks(): void {
   document.addEventListener("click", (event) => {

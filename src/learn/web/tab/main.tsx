@@ -17,7 +17,8 @@ import { TimeTools } from "./time-tools";
 const MAX_SEED = 2 ** 32;
 
 /**
- * Opens the pages with simulated brokers. Either replays the run of a link or starts a new cluster.
+ * Opens the pages with simulated brokers. Replays the run in `link`, or starts a new cluster if
+ * `link` is null.
  */
 function openPages(link: Link | null): void {
   let worker: Worker;
@@ -72,8 +73,8 @@ function Tab({ backend, link, history }: TabProps) {
 }
 
 /**
- * Opens the page's link, if there is one. A link needs the brokers of its own release, which the
- * site may still have in a folder.
+ * Opens the link in the page's URL, if there is one. A link needs the brokers from the release that
+ * created it, which the site may still keep in a folder.
  */
 async function start(): Promise<void> {
   const text = location.hash.slice(1);
@@ -86,8 +87,8 @@ async function start(): Promise<void> {
     if (release !== RELEASE) {
       const folder = releaseFolderUrl(release);
       const brokers = await fetch(new URL("tab-worker.js", folder), { method: "HEAD" }).catch(() => null);
-      // Check the type, because some hosts return their home page instead of an error for a missing
-      // file.
+      // Check the content type, because some hosts return their home page instead of an error for a
+      // missing file.
       const hasRelease = brokers?.ok === true && (brokers.headers.get("Content-Type") ?? "").includes("javascript");
       if (!hasRelease) {
         const why = `It was created with Holdfast ${release}, which is not available here. This page has Holdfast ${RELEASE}.`;
@@ -108,21 +109,21 @@ async function start(): Promise<void> {
 }
 
 /**
- * Registers the service worker, so that the site also works offline after the first visit. Browsers
- * allow service workers only on secure origins.
+ * Registers the service worker so that the site works offline after the first visit. Browsers allow
+ * service workers only on secure origins.
  */
 function registerServiceWorker(): void {
-  // Do not cache the files of a cluster's console, because they must not outlive the cluster.
+  // Do not cache files served by a cluster's console, because they must not outlive the cluster.
   if (document.documentElement.dataset.cluster !== undefined) return;
   navigator.serviceWorker?.register(new URL("service-worker.js", SITE)).catch((problem: unknown) => {
-    // The page also works without a service worker, which private windows may not allow.
+    // Private windows may not allow service workers, but the page works without one.
     console.info(`Holdfast will not open offline: ${String(problem)}`);
   });
 }
 
 restoreTheme();
-// If a link is pasted into the address bar of the open page, only the fragment changes. The browser
-// does not load the page again, so reload it here.
+// Pasting a link into the address bar of the open page changes only the fragment. The browser does
+// not reload the page in that case, so reload it here.
 addEventListener("hashchange", () => {
   if (/^#[^/]/.test(location.hash)) location.reload();
 });

@@ -3,8 +3,8 @@ import type { WorkerBackend } from "../../tab/worker-backend";
 import { RELEASE } from "./place";
 
 /**
- * Returns a link to this page that replays the run up to now. `chapter` is the id of the chapter
- * being played; null for the first page's own story.
+ * Returns a link to this page that replays the run so far. `chapter` is the id of the chapter being
+ * played, or null for the first page's own story.
  */
 export async function linkTo(backend: WorkerBackend, chapter: string | null): Promise<string> {
   const { us, hash } = await backend.hashNow();

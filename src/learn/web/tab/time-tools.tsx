@@ -21,8 +21,8 @@ interface TimeToolsProps {
 }
 
 /**
- * Controls for the time of the simulated brokers. The learner can start and stop time, continue to
- * the next event, and look at earlier states.
+ * Renders the controls for virtual time. The learner can start and stop time, continue to the next
+ * event, and look at earlier states.
  */
 export function TimeTools({ backend, link, store }: TimeToolsProps) {
   const run = useSyncExternalStore(backend.subscribe, backend.getRun);
@@ -117,7 +117,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
   );
 }
 
-/** Shows whether the replay of a link had the same result as the original run. */
+/** Shows whether replaying a link produced the same result as the original run. */
 function ReplayResult({ link, hash }: { link: Link; hash: WorkerBackend["run"]["hash"] }) {
   const [shownHash, setShownHash] = useState<string | null>(null);
   useEffect(() => {
@@ -142,7 +142,7 @@ function shownEventIndex({ events, cursor }: StoryStore): number {
 }
 
 /**
- * A slider with which the learner can look at the state after any event that the page has received.
+ * Renders a slider that lets the learner view the state after any event that the page has received.
  */
 function LookBack({ backend, store }: { backend: WorkerBackend; store: StoryStore }) {
   const { events } = store;
@@ -166,15 +166,15 @@ function LookBack({ backend, store }: { backend: WorkerBackend; store: StoryStor
 }
 
 /**
- * Buttons for continuing from the earlier state that the page shows. They replay the run up to that
- * time.
+ * Renders buttons for continuing from the earlier state that the page shows. The buttons replay the
+ * run up to that time.
  */
 function PastActions({ backend, store }: { backend: WorkerBackend; store: StoryStore }) {
   const event = store.events[shownEventIndex(store)];
   if (event === undefined) return null;
   const moment = backend.momentOf(event);
   const { seed, script } = backend.run;
-  // Go back one microsecond if an action was executed at this time, to get the state before the
+  // If an action was executed at this time, go back one microsecond to get the state before the
   // action.
   const done = script.find(({ at }) => at === moment);
   const to = done === undefined ? moment : moment - 1;
@@ -201,7 +201,8 @@ function PastActions({ backend, store }: { backend: WorkerBackend; store: StoryS
 }
 
 /**
- * Lists all actions of the run. For each fault, the learner can replay the run with another broker.
+ * Lists all actions in the run. For each fault, the learner can replay the run with the fault
+ * applied to a different broker.
  */
 function ActionList({ backend, onClose }: { backend: WorkerBackend; onClose(): void }) {
   const { seed, script, us } = backend.run;

@@ -6,15 +6,15 @@ import { useTopic } from "../topic";
 import { useSteps } from "../use-steps";
 import { Lines } from "./lines";
 
-/** Code that a step offers to insert, by the number of the step. */
+/** Code that each step offers to insert, by step number. */
 const OFFERED_CODE: Readonly<Record<number, { readonly label: string; readonly code: string }>> = {
   2: { label: "Write the loop for me", code: SEND_MANY },
   3: { label: "Add a reader", code: READ },
 };
 
 /**
- * A lesson in which the learner writes programs for this cluster. Each step is complete when the
- * cluster's events prove it.
+ * Renders the lesson in which the learner writes programs for this cluster. The cluster's events
+ * determine when a step is complete.
  */
 export function Page() {
   const store = useTopic(TOPIC);

@@ -7,7 +7,7 @@ interface EditorProps {
   readonly program: ProgramState;
 }
 
-/** A code editor that shows the last output or the error of each line next to it. */
+/** Renders a code editor that shows each line's latest output or error next to that line. */
 export function Editor({ code, onCode, onRun, program: { printed, problem } }: EditorProps) {
   const count = code.split("\n").length;
   const last = new Map<number, { text: string; times: number }>();

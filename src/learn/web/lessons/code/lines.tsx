@@ -22,7 +22,7 @@ interface LinesProps {
 }
 
 /**
- * A code editor with buttons to run and stop the program, the result of checking the step, and a
+ * Renders a code editor, buttons to run and stop the program, the result of the step's check, and a
  * button for the next step.
  */
 export function Lines({ store, code, onCode, checked, onNext, offered, continues }: LinesProps) {

@@ -1,10 +1,10 @@
 import { CODE_FILE, errorText, findSyntaxError, lineInStack } from "../../../lessons/code-lines";
 
-// Runs the learner's code in a worker, which the page can terminate. The content security policy
-// allows only this file to run code from strings, and denies it network access. The page therefore
-// sends the code's requests to the cluster.
+// Runs the learner's code in a worker, which the page can terminate. Under the content security
+// policy, only this file may evaluate strings as code, and it has no network access. The page
+// therefore forwards the code's requests to the cluster.
 
-/** A request from the learner's code to the cluster. The page executes it. */
+/** A request from the learner's code to the cluster. The page executes the request. */
 export type ClusterRequest =
   | {
       readonly do: "send";
@@ -30,8 +30,8 @@ export type FromProgram =
   | { readonly type: "print"; readonly line: number; readonly text: string }
   | { readonly type: "failed"; readonly line: number; readonly text: string }
   /**
-   * The code has run to its end, and no promise is pending. If `isReading` is true, consumers still
-   * wait for messages.
+   * The code has run to completion and no promise is pending. If `isReading` is true, consumers are
+   * still waiting for messages.
    */
   | { readonly type: "ended"; readonly isReading: boolean };
 
@@ -44,7 +44,7 @@ const AsyncFunction = (async () => undefined).constructor as new (
   ...words: string[]
 ) => (...given: unknown[]) => Promise<void>;
 
-/** An error in the learner's code, with the line in which it occurred. */
+/** An error in the learner's code, with the line on which it occurred. */
 class CodeError extends Error {
   readonly line: number;
 
@@ -60,13 +60,13 @@ let lastLine = 1;
 let printed = 0;
 let sent = 0;
 let lines: readonly string[] = [];
-/** Whether the code has run to its end. */
+/** Whether the code has run to completion. */
 let isOver = false;
 let readers = 0;
 
 const post = (message: FromProgram): void => postMessage(message);
 
-/** Number of lines that this JavaScript engine adds before the code. */
+/** Number of lines that this JavaScript engine inserts before the learner's code. */
 const linesBefore = ((): number => {
   try {
     new Function(`throw new Error();\n//# sourceURL=${CODE_FILE}`)();
@@ -247,7 +247,7 @@ addEventListener("message", ({ data }: MessageEvent<ToProgram>) => {
   }
 });
 
-// Report errors in promises that the code did not await.
+// Report rejections of promises that the code did not await.
 addEventListener("unhandledrejection", (event) => {
   event.preventDefault();
   reportError(event.reason);

@@ -6,8 +6,8 @@ import type { ClusterRequest, FromProgram, ToProgram } from "./program-worker";
 
 export interface ProgramState {
   /**
-   * State of the program. `reading` means that the code has run to its end and its consumers wait
-   * for more messages.
+   * State of the program. `reading` means that the code has run to completion and its consumers are
+   * waiting for more messages.
    */
   readonly status: "new" | "running" | "reading" | "ended";
   readonly printed: readonly Remark[];
@@ -20,18 +20,18 @@ export interface LessonTopic {
   readonly topic: string;
   /** Returns the log start offset and the log end offset. */
   bounds(): { readonly start: number; readonly end: number };
-  /** Returns the producer run that sent the message at this offset, if it is known. */
+  /** Returns the producer run that sent the message at this offset, if known. */
   sender(offset: number): { readonly run: string; readonly sentCrc: number | null };
 }
 
 const NEW_PROGRAM: ProgramState = { status: "new", printed: [], problem: null };
 const PING_MS = 500;
-/** Number of unanswered pings after which the program is considered stuck in an endless loop. */
+/** Number of unanswered pings after which the program is considered stuck in an infinite loop. */
 const MAX_UNANSWERED_PINGS = 4;
 
 /**
- * Runs the learner's code in a worker. Executes its requests to the cluster through the console's
- * routes.
+ * Runs the learner's code in a worker and forwards the code's requests to the cluster through the
+ * console's routes.
  */
 export class Program {
   state = NEW_PROGRAM;
@@ -97,7 +97,7 @@ export class Program {
     this.change({ status: "ended", ...(problem === null ? {} : { problem }) });
   }
 
-  /** Stops the program and removes its output. */
+  /** Stops the program and clears its output. */
   clear(): void {
     this.close();
     this.change(NEW_PROGRAM);

@@ -15,14 +15,14 @@ import { killAndPauseLeaders, sendAlternately, sendToEach, sendWithSlowFollower 
 
 const REPLICATION_FACTORS = [1, 2, 3] as const;
 /**
- * Returns a topic name whose prefix marks its data as temporary. Without this prefix, the topic
- * with a single replica would prevent chapters from wiping the disk of the broker that stores it.
+ * Returns a topic name with the prefix that marks data as temporary. Without this prefix, the
+ * single-replica topic would prevent chapters from wiping the disk that stores it.
  */
 const topicFor = (copies: number): string => `breakdown-cost-${copies}`;
 
 /**
- * A lesson about the cost of acknowledgements. The learner first guesses the cost. The lesson then
- * counts the brokers' work and measures the times.
+ * Renders the lesson on the cost of acknowledgements. The learner guesses the cost, and the lesson
+ * then measures the brokers' work and latency.
  */
 export function Page() {
   const stores = [useTopic(topicFor(1)), useTopic(topicFor(2)), useTopic(topicFor(3))];
@@ -32,8 +32,8 @@ export function Page() {
   isSlow.current = delay !== DEFAULT_DELAY;
   useEffect(
     () => () => {
-      // Reset the delays when the learner leaves, because other pages do not explain why the
-      // cluster is slow. The request may fail if the cluster no longer exists.
+      // Reset the delays when the learner leaves, because the cluster would seem inexplicably slow
+      // on other pages. The request may fail if the cluster no longer exists.
       if (isSlow.current) command("/api/delays", DEFAULT_DELAY).catch(() => undefined);
     },
     [],

@@ -8,7 +8,7 @@ interface WorkProps {
   readonly rows: readonly { readonly copies: number; readonly work: WorkDone }[];
 }
 
-/** A table of the bytes that the brokers wrote and replicated per message. */
+/** Renders a table of the bytes that the brokers wrote and replicated per message. */
 export function Work({ rows }: WorkProps) {
   return (
     <table className="costs">
@@ -47,7 +47,10 @@ const ACKS_LABELS = [
   [-1, "all in sync"],
 ] as const;
 
-/** A table of the times between a message's arrival at the leader and its acknowledgement. */
+/**
+ * Renders a table of latencies, measured from a message's arrival at the leader to its
+ * acknowledgement.
+ */
 export function Times({ times }: { times: ReadonlyMap<number, readonly number[]> }) {
   return (
     <table className="costs">
@@ -80,7 +83,7 @@ export function Times({ times }: { times: ReadonlyMap<number, readonly number[]>
   );
 }
 
-/** A table of the times without a leader, after the leader was killed and after it was paused. */
+/** Renders a table that compares the time without a leader after a kill and after a pause. */
 export function Leaders({ elections }: { elections: readonly Election[] }) {
   return (
     <table className="costs">

@@ -7,7 +7,7 @@ const WORK_SENDS = 10;
 const ACK_SENDS = 10;
 const SLOW_SENDS = 3;
 
-/** Sends a message to the store's topic with the console's own producer. */
+/** Sends a message to the store's topic using the console's own producer. */
 async function sendTo(store: StoryStore, acks: -1 | 1): Promise<void> {
   const { topic } = store;
   await store.command("/api/run", { run: backend.nameRun(), topic, partition: 0, value: VALUE, key: null, acks });
@@ -19,8 +19,8 @@ export async function sendToEach(stores: readonly StoryStore[]): Promise<void> {
 }
 
 /**
- * Sends messages alternately with acks=1 and acks=all, so that other load on the machine affects
- * both equally.
+ * Sends messages, alternating between acks=1 and acks=all so that other load on the machine affects
+ * both settings equally.
  */
 export async function sendAlternately(store: StoryStore, count = ACK_SENDS): Promise<void> {
   for (let n = 0; n < count; n++) for (const acks of [1, -1] as const) await sendTo(store, acks);

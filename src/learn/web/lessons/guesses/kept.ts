@@ -5,8 +5,8 @@ import { readProgress, storeProgress } from "../progress";
 const STORAGE_KEY = "guesses";
 
 /**
- * Answers given since the page was opened, in case the browser cannot store them; null if there are
- * none.
+ * Answers given since the page was opened, kept in case the browser cannot store them; null if
+ * there are none.
  */
 let sessionGuesses: readonly StoredGuess[] | null = null;
 

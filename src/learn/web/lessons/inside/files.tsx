@@ -53,7 +53,7 @@ export function Files({ store, onNext }: StepProps) {
   );
 }
 
-/** Shows commands with which the learner can find the message in the files on this machine. */
+/** Shows commands that the learner can run to find the message in the files on this machine. */
 function GrepCommand({ text }: { text: string }) {
   const status = useStatus();
   const folder = status.data?.processes[0]?.dataDir.replace(/[^/\\]+$/, "");

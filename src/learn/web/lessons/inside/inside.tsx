@@ -38,7 +38,9 @@ const SCENES: readonly SceneStep[] = [
   },
 ];
 
-/** A lesson that shows the state inside each broker while messages are sent and brokers fail. */
+/**
+ * Renders the lesson that shows each broker's internal state as messages are sent and brokers fail.
+ */
 export function Page() {
   const store = useTopic(TOPIC);
   const [at, setAt] = useState(0);

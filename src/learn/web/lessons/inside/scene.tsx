@@ -126,7 +126,7 @@ function BrokerLogs({ logs, store: { story } }: { logs: Logs; store: StoryStore 
   );
 }
 
-/** A line between two messages, which marks the high watermark as known to a broker. */
+/** Draws a line between two messages to mark a broker's view of the high watermark. */
 function HighWatermarkLine({ offset }: { offset: number }) {
   return <li className="is-line">high watermark {offset}</li>;
 }

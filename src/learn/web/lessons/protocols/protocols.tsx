@@ -18,7 +18,8 @@ import "../../styles/protocols.css";
 const TICK_MS = 250;
 
 /**
- * A lesson that kills a consumer in a group of each protocol (classic and consumer), side by side.
+ * Renders the lesson that compares the classic and consumer protocols side by side by killing one
+ * consumer in a group of each kind.
  */
 export function Page() {
   const store = useTopic(PROTOCOLS_TOPIC);

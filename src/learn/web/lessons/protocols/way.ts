@@ -1,7 +1,7 @@
 import { lazyRouteComponent } from "@tanstack/react-router";
 import type { LearningPath } from "../ways";
 
-/** The lesson about the group protocols. It is listed with the chapters, but has its own page. */
+/** The lesson on group protocols. It is listed with the chapters but has its own page. */
 export const PROTOCOLS_WAY: LearningPath = {
   id: "protocols",
   name: "One death, two protocols",

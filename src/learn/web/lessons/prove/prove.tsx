@@ -13,8 +13,9 @@ import { useSteps } from "../use-steps";
 const STEPS = proofSteps(backend.isInPage);
 
 /**
- * A lesson in which the learner proves in four steps that no acknowledged message is lost. Each
- * step is complete when the cluster's events prove it, no matter which program caused them.
+ * Renders the lesson in which the learner proves in four steps that no acknowledged message is
+ * lost. The cluster's events determine when a step is complete, regardless of which program caused
+ * them.
  */
 export function Page() {
   const store = useTopic(PROOF_TOPIC);

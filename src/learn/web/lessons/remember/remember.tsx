@@ -18,8 +18,7 @@ function loadDeck() {
 }
 
 /**
- * Flash cards with questions. The better the learner knows a card, the longer it takes to come up
- * again.
+ * Renders flash cards. The better the learner knows a card, the longer it takes to come up again.
  */
 export function Page() {
   const [opened] = useState(loadDeck);
@@ -91,7 +90,7 @@ interface NothingProps {
   readonly score: { readonly known: number; readonly all: number };
 }
 
-/** Shows a message that no card is due today, or that there are no cards yet. */
+/** Tells the learner that no cards are due today, or that there are no cards yet. */
 function NoCardsDue({ cards, days, score }: NothingProps) {
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => {

@@ -23,8 +23,8 @@ const STEPS: Readonly<Record<string, (at: number, last: number) => number>> = {
 };
 
 /**
- * A slider along the events on a message's path, for touch and arrow keys. Each event can also be
- * clicked.
+ * Renders a slider over the events on a message's path. The learner can use touch or the arrow
+ * keys, or click an event.
  */
 export function Bar({ name, says, way, deaths, chosen, textOf, onChoose, onPress }: BarProps) {
   const group = useRef<HTMLFieldSetElement>(null);

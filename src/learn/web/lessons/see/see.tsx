@@ -11,8 +11,8 @@ import { type TrialResults, Trials } from "./trials";
 import "../../styles/see.css";
 
 /**
- * Seed of the first simulated cluster. It is fixed, so that every learner sees the same message
- * path first.
+ * Seed of the first simulated cluster. It is fixed so that every learner starts with the same
+ * message path.
  */
 const SEED = 1;
 /** Time for which each event is highlighted while the path is played, in ms. */
@@ -20,7 +20,7 @@ const PLAY_MS = 600;
 
 export function Page() {
   const { moments } = backend;
-  // Without simulated brokers, the lesson cannot run here. The enclosing page says where to find
+  // The lesson needs simulated brokers. If there are none, the enclosing page says where to find
   // them.
   return moments === null ? null : <See moments={moments} />;
 }
@@ -30,7 +30,7 @@ interface SelectedEvent {
   readonly index: number;
 }
 
-/** A lesson in which the learner kills the leader at each event on a message's path. */
+/** Renders the lesson in which the learner kills the leader at each event on a message's path. */
 function See({ moments }: { moments: MomentRuns }) {
   const [trials] = useState(() => new Trials(moments, SEED));
   const results = useSyncExternalStore(trials.subscribe, trials.getResults);
@@ -275,7 +275,7 @@ interface TableProps {
   readonly results: TrialResults;
 }
 
-/** A table with the same contents as the bars, for screen readers. */
+/** Renders the contents of the bars as a table for screen readers. */
 function OutcomeTable({ way, rows, withLeader, results: { deaths } }: TableProps) {
   return (
     <div className="visually-hidden">

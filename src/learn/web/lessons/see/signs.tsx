@@ -2,7 +2,7 @@ import type { Fate } from "../../../../console/moments";
 import { Icon } from "../../stage/icons";
 
 /**
- * Signs for the possible outcomes. They differ in shape, so that they can be distinguished without
+ * Symbols for the possible outcomes. They differ in shape so that they can be distinguished without
  * colour.
  */
 const SIGNS: Readonly<Record<Fate, { readonly colour: string; readonly says: string }>> = {

@@ -15,7 +15,7 @@ export interface TrialResults {
   readonly runs: number;
   /** Total real time of all runs, in ms. */
   readonly ms: number;
-  /** Error of the last run; "" if it succeeded. */
+  /** Error from the last run; "" if the run succeeded. */
   readonly problem: string;
 }
 
@@ -29,12 +29,12 @@ const NOTHING: TrialResults = {
 };
 
 /**
- * Number of runs to request at the same time. Between two requests, the worker can run the cluster
- * that other pages show.
+ * Number of runs to request in parallel. Between requests, the worker can run the cluster that
+ * other pages show.
  */
 const PARALLEL_RUNS = 3;
 
-/** Simulates the path of a message, and the result of killing the leader at each of its events. */
+/** Simulates a message's path and the result of killing the leader at each event on that path. */
 export class Trials {
   results: TrialResults = NOTHING;
   private readonly moments: MomentRuns;
