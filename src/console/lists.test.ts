@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MAX_GROUPS_PER_ROUND, HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, nextRound } from "./lag-rounds.js";
+import { HIDDEN_LAG_REFRESH_MS, LAG_REFRESH_MS, MAX_GROUPS_PER_ROUND, nextRound } from "./lag-rounds.js";
 import { nextSort, sortRows } from "./sort.js";
 
 function groups(from: number, to: number): { group: string }[] {

@@ -180,7 +180,9 @@ test("a killed process leaves no stale lock behind", { skip }, async () => {
   assert.equal((await second.ended).code, EXIT_CODE_AFTER_SIGNAL);
 });
 
-test("without a cluster id, `serve` on an empty directory exits with code 1 and suggests a remedy", { skip }, async () => {
+test("without a cluster id, `serve` on an empty directory exits with code 1 and suggests a remedy", {
+  skip,
+}, async () => {
   const { code, stderr } = await holdfast(["serve", "--config", config]);
   assert.equal(code, 1);
   assert.match(stderr, /is not formatted.*holdfast format/);

@@ -50,7 +50,9 @@ class Terminal {
   }
 }
 
-test("in a terminal, `up` shows a banner and accepts keys to kill a broker, restart it and quit", { skip }, async () => {
+test("in a terminal, `up` shows a banner and accepts keys to kill a broker, restart it and quit", {
+  skip,
+}, async () => {
   const terminal = new Terminal(`${process.execPath} ${MAIN} up --any-port`);
   await terminal.untilShown(/Brokers .*127\.0\.0\.1:\d+,127\.0\.0\.1:\d+,127\.0\.0\.1:\d+/);
   await terminal.untilShown(/temporary, deleted at exit/);

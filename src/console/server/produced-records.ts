@@ -2,7 +2,7 @@ import { Failure } from "../../admin/failure.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { CODEC_NAMES } from "../../core/protocol/records/compression.js";
-import { type InputFormat, type ProduceRequest, MAX_SEND_RECORDS } from "../shapes.js";
+import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../shapes.js";
 import { NO_REGISTRY } from "./records.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import { EncodingError } from "./registry/typed-value.js";

@@ -100,7 +100,7 @@ export const last: Chapter = {
       ],
     },
     {
-      ask: "The brokers compact the log. What is left for the key tea?",
+      ask: "The brokers compact the log. What is left for the key “tea”?",
       answers: [
         { say: "All three", reply: "Without compaction, you would be right.", see: "learn" },
         { say: "The last one", right: true, reply: "Compaction keeps the last value of each key." },

@@ -4,7 +4,7 @@ import { type DiskCompletion, DiskError, type DiskFile, type DiskReadCompletion 
 import { setImmediate } from "../time/real-time.js";
 import type { Descriptors } from "./descriptors.js";
 import { captureDiskError, diskError, withDiskErrors } from "./disk-error.js";
-import type { PromptWrites } from "./prompt-writes.js";
+import type { InlineWrites } from "./inline-writes.js";
 
 /**
  * Number of unsynced bytes that triggers a flush even if no sync is required, because a full page
@@ -16,7 +16,7 @@ const FLUSH_BYTES = 256 * 1024;
 export class NodeFile implements DiskFile {
   readonly path: string;
   readonly fd: number;
-  private readonly promptWrites: PromptWrites | null;
+  private readonly inlineWrites: InlineWrites | null;
   private readonly descriptors: Descriptors;
   private readonly needsSync: () => boolean;
   private pending: number;
@@ -27,13 +27,13 @@ export class NodeFile implements DiskFile {
   constructor(
     path: string,
     fd: number,
-    promptWrites: PromptWrites | null,
+    inlineWrites: InlineWrites | null,
     descriptors: Descriptors,
     needsSync: () => boolean,
   ) {
     this.path = path;
     this.fd = fd;
-    this.promptWrites = promptWrites;
+    this.inlineWrites = inlineWrites;
     this.descriptors = descriptors;
     this.needsSync = needsSync;
     descriptors.onOpened();
@@ -127,7 +127,7 @@ export class NodeFile implements DiskFile {
       this.writeSynchronously(position, chunks, completion);
       return;
     }
-    if (this.promptWrites?.write(this.fd, position, chunks, completion)) return;
+    if (this.inlineWrites?.write(this.fd, position, chunks, completion)) return;
     this.startOperation();
     if (writeOperations.length === 0) writeOperations.push(new WriteOperation());
     (writeOperations.pop() as WriteOperation).start(this, position, chunks, completion);

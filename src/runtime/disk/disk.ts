@@ -10,15 +10,15 @@ import { parentOf, SYNCS_DIRECTORIES, syncDirectory, syncDirectorySync } from ".
 import { diskError, withDiskErrors } from "./disk-error.js";
 import { NodeFile } from "./disk-file.js";
 import { renameWithOpenFiles, retryWhileHeld } from "./held-files.js";
+import { InlineWrites } from "./inline-writes.js";
 import { makeDirectories } from "./make-directories.js";
-import { PromptWrites } from "./prompt-writes.js";
 import { TreeRemover } from "./tree-remover.js";
 import { unlinkNow } from "./unlink-now.js";
 
 /** Implements the Disk port using the machine's file system. */
 export class NodeDisk implements Disk {
   private readonly atomicWrites: Map<string, AtomicWrite>;
-  private readonly promptWrites: PromptWrites | null;
+  private readonly inlineWrites: InlineWrites | null;
   private readonly descriptors: Descriptors;
   private readonly shortageHandlers: (() => boolean)[];
   private readonly closeAnother: () => boolean;
@@ -31,7 +31,7 @@ export class NodeDisk implements Disk {
    */
   constructor(loop: NodeLoop | null = null, needsSync: () => boolean = () => true) {
     this.atomicWrites = new Map();
-    this.promptWrites = loop === null ? null : new PromptWrites(loop);
+    this.inlineWrites = loop === null ? null : new InlineWrites(loop);
     this.descriptors = processDescriptors();
     this.shortageHandlers = [];
     this.needsSync = needsSync;
@@ -110,7 +110,7 @@ export class NodeDisk implements Disk {
       withDiskErrors(path, () =>
         this.descriptors.open(() => retryWhileHeld(() => fs.openSync(path, flags, 0o644)), this.closeAnother),
       ),
-      this.promptWrites,
+      this.inlineWrites,
       this.descriptors,
       this.needsSync,
     );

@@ -1,10 +1,10 @@
 import { useEffect, useRef, useState } from "react";
 import {
   MAX_MERGED_PARTITIONS,
+  MAX_SEARCH_RECORDS,
   type MergedRequest,
   type MergedSlice,
   type PartitionOffset,
-  MAX_SEARCH_RECORDS,
   type SearchRange,
 } from "../../shapes";
 import { command } from "../ui/api";

@@ -2,7 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useId, useState } from "react";
 import { produceCommand } from "../../command-line";
 import { zoneName } from "../../moment";
-import { type InputFormat, type ProduceRequest, MAX_SEND_RECORDS } from "../../shapes";
+import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes";
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { bytesText, count, ErrorNote, errorOf, FieldError } from "../ui/parts";

@@ -79,7 +79,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
                   onToggle={() => toggle(name)}
                 />
                 {opened.has(name) ? (
-                  <OpenRecord record={record} topic={topic} onResend={readOnly ? null : () => setResent(record)} />
+                  <ExpandedRecord record={record} topic={topic} onResend={readOnly ? null : () => setResent(record)} />
                 ) : null}
               </li>
             );
@@ -130,7 +130,15 @@ function RecordLine({ record, hasRegistry, isMerged, isOpen, onToggle }: RecordL
   );
 }
 
-function OpenRecord({ record, topic, onResend }: { record: Message; topic: string; onResend: (() => void) | null }) {
+function ExpandedRecord({
+  record,
+  topic,
+  onResend,
+}: {
+  record: Message;
+  topic: string;
+  onResend: (() => void) | null;
+}) {
   const { key, value, headers, offset, partition } = record;
   const decoded = value?.decoded ?? null;
   const isDecoded = decoded !== null && decoded.json !== null;

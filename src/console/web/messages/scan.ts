@@ -1,5 +1,5 @@
 import { useRef, useState } from "react";
-import { type Message, MAX_SEARCH_RECORDS, type Shown, type Slice } from "../../shapes";
+import { MAX_SEARCH_RECORDS, type Message, type Shown, type Slice } from "../../shapes";
 import { ask } from "../ui/api";
 import { count } from "../ui/parts";
 import { type Filter, FilterRunner } from "./filter";

@@ -1,7 +1,7 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo } from "react";
 import type { ConsoleEvent } from "../../event";
-import { MAX_EVENTS, type KeyedEvent, useEvents } from "../events/stream";
+import { type KeyedEvent, MAX_EVENTS, useEvents } from "../events/stream";
 import { BrokerTag, clockTime, count, Empty, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 

@@ -223,7 +223,7 @@ export class BrokerLifecycle implements TimerTask {
   }
 
   private onRegistrationFailed(reason: string): void {
-    this.ports.logger.warn("Registering the broker failed; retrying.", { reason });
+    this.ports.logger.warn("Broker registration failed; retrying.", { reason });
     if (!this.hasRegistered && this.ports.clock.monotonicMs() > this.registrationDeadlineMs) {
       this.stop();
       this.host.onRegistrationTimeout(reason);

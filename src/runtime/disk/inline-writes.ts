@@ -7,7 +7,7 @@ import { performance } from "../time/real-time.js";
  * Maximum size of a synchronous write, in bytes. Larger writes use the thread pool, because its
  * overhead is small in comparison.
  */
-const MAX_PROMPT_BYTES = 256 * 1024;
+const MAX_INLINE_BYTES = 256 * 1024;
 /**
  * Duration at which a write counts as slow, in ms. A slow write has usually waited for the disk
  * because the page cache was full, although occasionally its thread was just preempted.
@@ -28,7 +28,7 @@ const POOL_ONLY_MS = 250;
  * arrives a turn later. After several slow writes, writes temporarily use the thread pool to avoid
  * blocking on the disk. Completions are reported at the end of the turn.
  */
-export class PromptWrites implements TurnTask {
+export class InlineWrites implements TurnTask {
   private readonly loop: NodeLoop;
   private completions: DiskCompletion[];
   private suspicion: number;
@@ -49,7 +49,7 @@ export class PromptWrites implements TurnTask {
   write(fd: number, position: number, chunks: readonly Uint8Array[], completion: DiskCompletion): boolean {
     let bytes = 0;
     for (let i = 0; i < chunks.length; i++) bytes += chunks[i].length;
-    if (bytes > MAX_PROMPT_BYTES) return false;
+    if (bytes > MAX_INLINE_BYTES) return false;
     const begin = performance.now();
     if (begin < this.poolOnlyUntilMs) return false;
     let written = 0;
