@@ -7,6 +7,7 @@ import { createTopic } from "../src/admin/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { Stage, scriptsOf } from "../test/browser/browser.js";
 import { until, untilInSync, withAdmin } from "../test/support/cluster.js";
+import { longestFrame, longestFreezeIn, watchFrames } from "./console-frames.js";
 import { noteTurnsOf } from "./longest-turns.js";
 import { median } from "./statistics.js";
 
@@ -14,8 +15,6 @@ const LOADS = 12;
 const TOPICS = 1000;
 const PARTITIONS_EACH = 5;
 const LONG_TOPIC = 5000;
-const MANY_TOPICS = 10_000;
-const CONCURRENT_CREATIONS = 20;
 const GROUPS = 1000;
 const TAIL_RATE = 21_000;
 const TAIL_SECONDS = 6;
@@ -46,13 +45,6 @@ export async function consoleFigures(engine: EngineName): Promise<Record<string,
       "groups",
       "group-77",
     );
-    await createTopics(stage, "many", MANY_TOPICS);
-    figures["console: 10,000 topics found and scrolled, longest freeze"] = await longestFreezeIn(
-      stage,
-      "topics",
-      "many-7777",
-    );
-    figures["console: messages opened among 10,000 topics, longest freeze"] = await longestFreezeOfMessages(stage);
     await noteTurnsOf(stage.cluster);
     return figures;
   } finally {
@@ -127,53 +119,6 @@ async function createTopicsAndGroups(stage: Stage): Promise<void> {
   });
 }
 
-/** Creates topics with one partition each, several at the same time. */
-async function createTopics(stage: Stage, name: string, count: number): Promise<void> {
-  await withAdmin(stage.cluster, async (admin) => {
-    const numbers = Array.from({ length: count }, (_, index) => index).values();
-    const create = async (): Promise<void> => {
-      for (const each of numbers)
-        await createTopic(admin, { name: `${name}-${each}`, partitions: 1, replicationFactor: 1 }, {}, false);
-    };
-    await Promise.all(Array.from({ length: CONCURRENT_CREATIONS }, create));
-  });
-}
-
-/**
- * Returns the longest time between two frames while a topic's messages are opened from its page.
- */
-async function longestFreezeOfMessages(stage: Stage): Promise<number> {
-  const page = await stage.page("topics?topic=busy");
-  await page.waitForSelector("[data-partition='0']");
-  await watchFrames(page);
-  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
-  await page.locator(".record").first().waitFor();
-  await page.waitForTimeout(4000);
-  const longest = await longestFrame(page);
-  await page.context().close();
-  return longest;
-}
-
-/** Returns the longest time between two frames while a list is searched and scrolled, in ms. */
-async function longestFreezeIn(stage: Stage, path: string, find: string | null): Promise<number> {
-  const page = await stage.page(path);
-  await page.locator("section[aria-label] tbody tr").first().waitFor();
-  await watchFrames(page);
-  if (find !== null) {
-    await page.getByRole("searchbox").pressSequentially(find, { delay: 60 });
-    await page.getByRole("link", { name: find, exact: true }).waitFor();
-    await page.getByRole("searchbox").fill("");
-  }
-  const section = page.locator("section.tall").first();
-  await section.hover();
-  for (let turn = 0; turn < 40; turn++) await page.mouse.wheel(0, 2000);
-  // This is long enough for two refreshes of the page's data.
-  await page.waitForTimeout(8000);
-  const longest = await longestFrame(page);
-  await page.context().close();
-  return longest;
-}
-
 /**
  * Measures a page that follows a partition live while the partition receives 20,000 records per
  * second.
@@ -200,7 +145,7 @@ async function liveTail(stage: Stage): Promise<Record<string, number>> {
   const longest = await longestFrame(page);
   const countSeen = async (): Promise<number> => {
     const text = (await page.locator(".read-line [role=status]").textContent()) ?? "";
-    return Number((/Live: ([\d,]+) seen/.exec(text)?.[1] ?? "0").replaceAll(",", ""));
+    return Number((/Live: (?:about )?([\d,]+) records/.exec(text)?.[1] ?? "0").replaceAll(",", ""));
   };
   await until("all records are shown or counted as skipped", 20_000, async () => (await countSeen()) >= sent);
   const counted = await countSeen();
@@ -228,21 +173,4 @@ async function bigRecord(stage: Stage): Promise<Record<string, number>> {
   const ms = performance.now() - begin;
   await page.context().close();
   return { "console: a record of 20 MB opens": ms };
-}
-
-async function watchFrames(page: Page): Promise<void> {
-  await page.evaluate(`{
-    let last = performance.now();
-    globalThis.longestFrame = 0;
-    const onFrame = (now) => {
-      globalThis.longestFrame = Math.max(globalThis.longestFrame, now - last);
-      last = now;
-      requestAnimationFrame(onFrame);
-    };
-    requestAnimationFrame(onFrame);
-  }`);
-}
-
-function longestFrame(page: Page): Promise<number> {
-  return page.evaluate<number>("globalThis.longestFrame");
 }
