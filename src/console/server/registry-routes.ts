@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { NewSchema } from "../shapes.js";
-import { type Subjects, schemaFrom } from "./registry/subjects.js";
+import { type Subjects, schemaFrom, UncheckedSchema } from "./registry/subjects.js";
 import { expectTyped } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
@@ -23,7 +23,13 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
   app.post(`${path}/versions`, async (context) => {
     const name = context.req.param("name");
     const schema = schemaFrom(await context.req.json<Partial<NewSchema>>());
-    const { isCompatible, messages } = await subjects().check(name, schema);
+    const { isCompatible, messages } = await subjects()
+      .check(name, schema)
+      .catch((error: unknown) => {
+        // The registry itself rejects an incompatible schema when it is registered.
+        if (error instanceof UncheckedSchema) return { isCompatible: true, messages: [] };
+        throw error;
+      });
     if (!isCompatible) throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));
     const id = await subjects().register(name, schema);
     audit(feed, `registered schema ${id} for ${name}`);

@@ -13,7 +13,7 @@ import {
   unknownField,
 } from "./typed-value.js";
 
-/** Avro's logical type `decimal`. The library leaves logical types to its users. */
+/** Avro's logical type `decimal`, which the Avro library does not implement. */
 interface DecimalType extends types.LogicalType {
   readonly precision: number;
   readonly scale: number;
@@ -24,7 +24,7 @@ const LONG_MAX = 2n ** 63n;
 
 /**
  * Returns an encoder for an Avro schema. The encoder accepts values as the console shows them, and
- * Avro's own JSON for members of a union. Throws an `EncodingError` if the schema is invalid.
+ * Avro's JSON encoding for members of a union. Throws an `EncodingError` if the schema is invalid.
  */
 export async function avroEncoder(text: string, references: readonly Reference[]): Promise<Encoder> {
   const avro = (await import("avsc")).default;
@@ -35,7 +35,7 @@ export async function avroEncoder(text: string, references: readonly Reference[]
       return bytes;
     },
     fromBuffer: (bytes: Buffer) => bytes.readBigInt64LE(),
-    // The library copies default values through this form, so it must keep all digits.
+    // The library copies default values through JSON, so a string must keep all digits.
     toJSON: String,
     fromJSON: BigInt,
     isValid: (value: unknown) => typeof value === "bigint",
@@ -181,7 +181,7 @@ function convertUnion(value: unknown, { types: members }: types.WrappedUnionType
   const [name, ...others] = isObject(value) ? Object.keys(value) : [];
   const chosen = others.length === 0 ? members.find(({ branchName }) => branchName === name) : undefined;
   if (chosen !== undefined && isObject(value)) return attempt(chosen, value[name]);
-  // If only one record is possible, its error names the field.
+  // If the union has only one record type, throw that type's error, which names the field.
   if (isObject(value) && errors.length === 1) throw errors[0];
   return undefined;
 }

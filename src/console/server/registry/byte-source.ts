@@ -2,7 +2,7 @@ import { DecodingError } from "./shown-value.js";
 
 const VARINT_BYTES = 10;
 
-/** Reads values from bytes one after the other. Reading beyond the end throws a `DecodingError`. */
+/** Reads consecutive values from bytes. Reading beyond the end throws a `DecodingError`. */
 export class ByteSource {
   private readonly bytes: Uint8Array;
   private readonly view: DataView;
@@ -26,7 +26,7 @@ export class ByteSource {
     return this.bytes[this.skip(1)];
   }
 
-  /** Reads a variable-length integer, which has seven bits per byte, the lowest ones first. */
+  /** Reads a variable-length integer, which has seven bits per byte, least significant first. */
   varint(): bigint {
     let value = 0n;
     for (let i = 0; i < VARINT_BYTES; i++) {

@@ -43,8 +43,8 @@ function parseSchema(text: string): Schema {
 }
 
 /**
- * Returns the error for the innermost value that is invalid. The validator also reports each value
- * that contains it.
+ * Returns the error for the innermost invalid value. The validator also reports all enclosing
+ * values.
  */
 function errorOf(errors: readonly OutputUnit[], value: unknown): EncodingError {
   const depth = ({ instanceLocation }: OutputUnit): number => instanceLocation.split("/").length;

@@ -23,7 +23,7 @@ export function avroRecord(...fields: string[]): string {
 
 /**
  * A registry of Avro records that follows Confluent's documented API, including its errors,
- * references and soft deletes. Its rule for compatibility is simple: a field keeps its type.
+ * references and soft deletes. Its only compatibility rule is that a field must keep its type.
  */
 export class MockRegistry {
   compatibility: "BACKWARD" | "BACKWARD_TRANSITIVE" = "BACKWARD";
@@ -106,7 +106,7 @@ export class MockRegistry {
   }
 }
 
-/** Returns the versions that a path selects: all of them if it names none. */
+/** Returns the version `wanted`, or all versions if it is undefined. */
 function choose(versions: Version[], wanted: string | undefined): Version[] {
   if (wanted === undefined) return versions;
   return wanted === "latest" ? versions.slice(-1) : versions.filter(({ version }) => version === Number(wanted));

@@ -4,7 +4,7 @@ import { basicAuthorization, serviceAddress } from "../service-address.js";
 import { exchange } from "./http-exchange.js";
 import type { OAuthClient } from "./registry-access.js";
 
-/** Share of a token's lifetime after which the token is replaced. */
+/** Fraction of a token's lifetime after which the token is replaced. */
 const RENEWAL_SHARE = 0.8;
 /** Lifetime of a token if the server states none, in seconds. */
 const DEFAULT_LIFETIME_S = 300;
@@ -13,7 +13,7 @@ const DEFAULT_LIFETIME_S = 300;
 export class OAuthTokens {
   private readonly client: OAuthClient;
   private token: Promise<string> | null = null;
-  /** Time from which a new token is requested, in ms since 1970. */
+  /** Time at which the token must be renewed, in ms since 1970. */
   private renewAt = 0;
 
   constructor(client: OAuthClient) {

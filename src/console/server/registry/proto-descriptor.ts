@@ -32,8 +32,8 @@ interface EnumDescriptor {
 }
 
 /**
- * Returns whether a schema is a base64 descriptor rather than the text of a .proto file, which
- * always has other characters.
+ * Returns whether a schema is a base64 descriptor rather than a .proto file, which always contains
+ * characters that base64 does not use.
  */
 export function isDescriptor(text: string): boolean {
   return /^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(text) && !/^\s*syntax\b/.test(text);

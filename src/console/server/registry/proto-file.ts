@@ -20,8 +20,8 @@ export interface ProtoField {
   readonly oneof: string;
   readonly isRequired: boolean;
   /**
-   * Whether the field's message is enclosed in tags, as in proto2's groups, instead of following
-   * its length.
+   * Whether the field's message is delimited by tags, as in proto2's groups, instead of being
+   * prefixed with its length.
    */
   readonly isGroup: boolean;
 }
@@ -35,8 +35,8 @@ export interface ProtoMessage {
    */
   readonly messages: ProtoMessage[];
   /**
-   * Indexes that the entries of maps have among the nested messages of the compiled file; omitted
-   * if `messages` includes these entries.
+   * Indexes of the map entry types among the nested messages of the compiled file; omitted if
+   * `messages` includes these entries.
    */
   readonly mapEntryIndexes?: readonly number[];
 }

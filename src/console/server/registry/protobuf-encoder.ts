@@ -25,7 +25,7 @@ import {
 const LIBRARY_TYPES = "google.protobuf.";
 const DECIMAL = "confluent.type.Decimal";
 
-/** Loads the Protobuf library. It is needed only if a page encodes a value. */
+/** Loads the Protobuf library. The library is needed only to encode values. */
 async function loadLibrary() {
   const [protobuf, known, { protoCamelCase }] = await Promise.all([
     import("@bufbuild/protobuf"),
@@ -87,7 +87,7 @@ export function protobufMessages(text: string): string[] {
 
 interface LocatedMessage {
   readonly message: ProtoMessage;
-  /** Position of the message in the file, after those of its enclosing messages. */
+  /** Indexes of the enclosing messages, outermost first, and then of this message. */
   readonly path: readonly number[];
 }
 
@@ -154,7 +154,7 @@ class Descriptors {
     return text.replace(/\bType(\d+)_\b/g, (number, index: string) => this.names[Number(index)] ?? number);
   }
 
-  /** Returns the library's name for a type. Describes the type to the library if it is new. */
+  /** Returns the library's name for a type. Adds a descriptor for the type if there is none yet. */
   private typeOf(scope: string, name: string): { readonly isEnum: boolean; readonly typeName: string } {
     const { messages, enums } = this.file.types;
     const message = resolveType(messages, scope, name);

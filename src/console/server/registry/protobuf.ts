@@ -63,6 +63,11 @@ export interface ProtobufFile {
 /** Well-known types, parsed when the first schema needs them. */
 let builtIn: ProtoTypes | undefined;
 
+function builtInTypes(): ProtoTypes {
+  builtIn ??= readAll(WELL_KNOWN_TYPES, { messages: new Map(), enums: new Map() });
+  return builtIn;
+}
+
 /** Parses a schema; see `protobufFile`. */
 export function protobufSchema(text: string, imports: readonly string[]): ProtobufSchema {
   const { types, topLevelMessages } = protobufFile(text, imports);
@@ -80,9 +85,9 @@ export function protobufSchema(text: string, imports: readonly string[]): Protob
  * contains the schemas that it imports. Throws a `DecodingError` if the schema is invalid.
  */
 export function protobufFile(text: string, imports: readonly string[]): ProtobufFile {
-  builtIn ??= readAll(WELL_KNOWN_TYPES, { messages: new Map(), enums: new Map() });
+  const { messages, enums } = builtInTypes();
   // A type from the registry replaces a built-in type with the same name.
-  const types = readAll(imports, { messages: new Map(builtIn.messages), enums: new Map(builtIn.enums) });
+  const types = readAll(imports, { messages: new Map(messages), enums: new Map(enums) });
   let topLevelMessages = readSchema(text, types);
   // If a file has no messages but a public import, the messages of the imported file are used.
   if (topLevelMessages.length === 0 && imports.length > 0)
@@ -97,16 +102,20 @@ function readAll(texts: readonly string[], types: ProtoTypes): ProtoTypes {
 }
 
 function readSchema(text: string, types: ProtoTypes): readonly ProtoMessage[] {
-  if (!isDescriptor(text)) return readProto(text, types);
-  const message = builtIn?.messages.get("google.protobuf.FileDescriptorProto");
-  if (message === undefined || builtIn === undefined) throw new DecodingError("the schema is not a .proto file");
+  return isDescriptor(text) ? readDescriptor(decodeDescriptor(text), types) : readProto(text, types);
+}
+
+/** Decodes a `FileDescriptorProto` in base64. Throws a `DecodingError` if it is invalid. */
+export function decodeDescriptor(text: string): ShownValue {
+  const types = builtInTypes();
+  const message = types.messages.get("google.protobuf.FileDescriptorProto") as ProtoMessage;
   const source = new ByteSource(Buffer.from(text, "base64"));
-  return readDescriptor(decodeMessage({ types: builtIn, source, message, group: null, depth: 0 }), types);
+  return decodeMessage({ types, source, message, group: null, depth: 0 });
 }
 
 /**
- * Converts fields that represent a map to maps. Registries that store descriptors return a map as a
- * repeated field of a nested message, sometimes without the option `map_entry`.
+ * Marks repeated fields that represent a map as map fields. Registries that store descriptors
+ * return a map as a repeated field of a nested message, sometimes without the option `map_entry`.
  */
 function recognizeMaps(message: ProtoMessage, types: ProtoTypes): void {
   for (const [number, field] of message.fields) {
@@ -264,7 +273,7 @@ function defaultOf({ type }: ProtoField, message: ProtoMessage, types: ProtoType
 }
 
 /**
- * Looks a type name up in the scope and then in each enclosing scope. Returns null if no scope has
+ * Looks up a type name in the scope and then in each enclosing scope. Returns null if no scope has
  * it.
  */
 export function resolveType<T>(types: ReadonlyMap<string, T>, scope: string, name: string): T | null {

@@ -47,7 +47,7 @@ test("a token from an OAuth server is used until it expires", async (t) => {
   await assert.rejects(subjectsOf(withSecret("wrong")), /issued no token for a: HTTP 401 \(invalid_client\)/);
 });
 
-test("a registry with a private CA that requires a client certificate is reached only with one", async (t) => {
+test("a registry with a private CA that requires a client certificate is reachable only with that certificate", async (t) => {
   const authority = new CertificateAuthority("Test CA");
   const [server, own] = ["registry", "console"].map((name) => authority.issue(name, ["127.0.0.1"]));
   const tls = { cert: server.certificate, key: server.key, ca: authority.certificate, requestCert: true };

@@ -38,9 +38,8 @@ class TlsValues extends PropertyValues implements NamedValues {
 }
 
 /**
- * Returns access to a registry with the login and TLS settings among a client's properties, which
- * have the names of Confluent's client. Throws a usage `Failure` that names `source` and the
- * invalid setting.
+ * Reads the registry's login and TLS settings from client properties, which are named as in
+ * Confluent's client. Throws a usage `Failure` that names `source` and the invalid setting.
  */
 export function registryAccess(
   urls: readonly URL[],
@@ -57,7 +56,7 @@ export function registryAccess(
     const value = setting(name);
     if (value !== undefined) headers[header] = value;
   }
-  // The error of `fetch` for an invalid header would contain the token, and pages would show it.
+  // If `fetch` rejected an invalid header, its error would reveal the token on a page.
   if (Object.values(headers).some((value) => /[^ -~]/.test(value)))
     throw invalid("the bearer.auth settings may contain only printable ASCII characters.");
   try {

@@ -55,30 +55,31 @@ export class RegistryHttp {
   }
 
   /**
-   * Sends a request and returns the response. If it fails, throws a `Failure` with `what`, the name
-   * of the requested item.
+   * Sends a request and returns the response. Throws a `Failure` that names the requested item,
+   * `what`, if the request fails.
    */
   async request<T>(what: string, path: string, method = "GET", body?: object): Promise<T> {
     const [{ shownUrl }, outcome] = await this.sendToAny(path, method, body);
     const where = `The schema registry at ${shownUrl}`;
     if ("reason" in outcome) throw new Failure(`${where} does not respond: ${outcome.reason}.`);
     const { status, json } = outcome;
+    const { error_code: code = 0, message } = (json ?? {}) as { error_code?: number; message?: string };
+    // The registry's own errors have codes with five digits, unlike those of its web server.
+    const advice = status === 404 && code < 10_000 ? "Check the path in its address." : "";
     if (json === undefined && status !== 401 && status !== 403) {
-      const advice = status === 404 ? "Check the path in its address." : "";
       const message = `${shownUrl} is not a schema registry: the response is HTTP ${status} without JSON.`;
       throw new RegistryFailure(message, advice, status);
     }
     if (status < 300) return json as T;
-    const { error_code: code = 0, message } = (json ?? {}) as { error_code?: number; message?: string };
     if (status === 404 && UNKNOWN_CODES.has(code))
       throw new RegistryFailure(`${where} has no ${what}.`, "", status, true);
     const reason = message === undefined ? "" : ` (${message})`;
-    throw new RegistryFailure(`${where} rejected the request for ${what}: HTTP ${status}${reason}.`, "", status);
+    throw new RegistryFailure(`${where} rejected the request for ${what}: HTTP ${status}${reason}.`, advice, status);
   }
 
   /**
-   * Sends a request to one server after the other, until one responds without an error of its own.
-   * Returns the last server that was tried, with the outcome.
+   * Tries each server in turn until one responds with a status below 500. Returns the last server
+   * that was tried, with the outcome.
    */
   private async sendToAny(path: string, method: string, body?: object): Promise<[ServiceAddress, HttpOutcome]> {
     const { servers, tokens, access } = this;

@@ -128,7 +128,8 @@ before(async () => {
       references: [{ name: "common/money.proto", subject: "money", version: 1 }],
     },
     [`/schemas/guids/${guidOf(3)}`]: { schemaType: "JSON", schema: "{}" },
-    // In the context of this GUID, the subject "money" has another schema than in the default context.
+    // In the context of this GUID, the subject "money" has another schema than in the default
+    // context.
     [`/schemas/guids/${guidOf(4)}`]: {
       schema: ORDER,
       references: [{ name: "com.acme.Line", subject: "money", version: 1 }],
@@ -293,7 +294,7 @@ test("a GUID in front of a value is used if the registry has it; other values th
   assert.ok(requests.length - before < 20, `${requests.length - before} requests`);
 });
 
-test("a schema with an encoding rule is reported as such, and nothing is sent unencrypted", async () => {
+test("a schema with an encoding rule is reported as unsupported, and nothing is sent unencrypted", async () => {
   const registry = new SchemaRegistry(url);
   const reason = /its rule seal \(ENCRYPT_PAYLOAD\) transforms the data/;
   assert.match((await decode(registry, withSchemaId(7, [2, 0x61]))).problem ?? "", reason);

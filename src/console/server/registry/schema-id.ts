@@ -33,8 +33,8 @@ export interface DataWithSchemaId {
 
 /**
  * Separates a key or value from the id of its schema. An id in a header takes precedence over the
- * first bytes of the data, and the last of several headers counts, as in Confluent's
- * deserializers. Returns null if no registry's serializer wrote the data.
+ * first bytes of the data, and the last of several headers counts, as in Confluent's deserializers.
+ * Returns null if the data has no schema id.
  */
 export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Headers): DataWithSchemaId | null {
   const name = SCHEMA_HEADERS[part];
@@ -54,8 +54,8 @@ export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Head
 }
 
 /**
- * Returns whether the data only seems to have a schema. Deserializers accept a GUID in front of the
- * data, but many other formats also begin with the byte 1.
+ * Returns whether the data's schema id may be a coincidence. Deserializers accept a GUID in front
+ * of the data, but many other formats also begin with the byte 1.
  */
 export function isGuess({ id, inHeader }: DataWithSchemaId): boolean {
   return typeof id === "string" && !inHeader;

@@ -58,8 +58,7 @@ interface Schema {
 export interface SchemaKey {
   readonly id: number | string;
   /**
-   * Subject of the schema by Confluent's default naming, which is the topic followed by "-key" or
-   * "-value".
+   * Subject under Confluent's default naming strategy: the topic followed by "-key" or "-value".
    */
   readonly subject: string;
 }
@@ -115,7 +114,7 @@ export class SchemaRegistry {
     return this.http.curlLogin;
   }
 
-  /** Loads those schemas that are not in memory yet. Never throws; `decode` reports the errors. */
+  /** Loads the schemas that are not in memory yet. Never throws; `decode` reports the errors. */
   async load(keys: Iterable<SchemaKey>): Promise<void> {
     const missing = new Map<string, SchemaKey>();
     for (const key of keys) {
@@ -167,7 +166,11 @@ export class SchemaRegistry {
    */
   async encode({ subject, version, message = null }: SchemaChoice, json: string): Promise<Uint8Array> {
     try {
-      const stored = await this.request(`/subjects/${encodeURIComponent(subject)}/versions/${version}`, subject);
+      const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}`;
+      const stored = await this.request(
+        path,
+        version === "latest" ? `subject ${subject}` : `version ${version} of ${subject}`,
+      );
       const { id, schema, schemaType = "AVRO" } = stored;
       if (id === undefined || schema === undefined)
         throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);

@@ -1,4 +1,4 @@
-/** A decoded value as JSON for people. Numbers that JavaScript cannot represent are strings. */
+/** A decoded value as human-readable JSON. Numbers that JavaScript cannot represent are strings. */
 export type ShownValue =
   | null
   | boolean
@@ -11,7 +11,7 @@ export type ShownValue =
 export const DEPTH_MAX = 64;
 /**
  * Maximum number of array and map elements per record. It is limited because a few bytes can
- * announce any number of empty elements.
+ * declare any number of empty elements.
  */
 export const ELEMENTS_MAX = 1_000_000;
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type MockRequest, mockService } from "../mock-service.test.support.js";
+import { type MockRequest, mockService, ok } from "../mock-service.test.support.js";
 import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
 import { splitSchemaId } from "./schema-id.js";
 import { SchemaRegistry } from "./schema-registry.js";
-import { schemaFrom } from "./subjects.js";
+import { schemaFrom, UncheckedSchema } from "./subjects.js";
 
 async function open(t: TestContext, mock = new MockRegistry(), respond = mock.respond) {
   const service = await mockService(respond);
@@ -50,6 +50,55 @@ test("a registry that can only check against one version, like Karapace, is aske
     request.line.includes("/versions?") ? { status: 404, answer: { detail: "Not Found" } } : mock.respond(request),
   );
   assert.equal((await subjects.check("orders", NUMERIC_ID)).isCompatible, false);
+});
+
+test("a registry that gives a reason only for one version, like Apicurio, is asked for the latest", async (t) => {
+  const { subjects } = await open(t, undefined, ({ line }) =>
+    ok({ is_compatible: false, ...(line.includes("/latest") ? { reason: "INT is not STRING" } : {}) }),
+  );
+  assert.deepEqual(await subjects.check("orders", NUMERIC_ID), {
+    isCompatible: false,
+    messages: ["INT is not STRING"],
+  });
+});
+
+test("a failed check leaves a schema unchecked only if the schema has references", async (t) => {
+  const answer = { error_code: 42201, message: "Could not execute compatibility rule on invalid Avro schema" };
+  const { subjects } = await open(t, undefined, () => ({ status: 422, answer }));
+  const references = [{ name: "Line", subject: "line", version: 1 }];
+  await assert.rejects(subjects.check("orders", { ...NUMERIC_ID, references }), UncheckedSchema);
+  await assert.rejects(subjects.check("orders", NUMERIC_ID), (error) => !(error instanceof UncheckedSchema));
+});
+
+test("a subject whose level is NONE is reported with the registry's global level", async (t) => {
+  const { subjects } = await open(t, undefined, ({ line }) =>
+    ok(line.endsWith("/versions") ? [] : { compatibilityLevel: line === "GET /config" ? "FULL" : "NONE" }),
+  );
+  const { compatibility, globalCompatibility } = await subjects.versions("orders");
+  assert.deepEqual([compatibility, globalCompatibility], ["NONE", "FULL"]);
+});
+
+test("a Protobuf schema that is stored as a descriptor is shown as JSON", async (t) => {
+  const { mock, subjects } = await open(t);
+  // The FileDescriptorProto of: message M { string s = 1; }
+  const stored = { schemaType: "PROTOBUF", schema: "CgFhIg4KAU0SCQoBcxgBIAEoCWIGcHJvdG8z" };
+  mock.add("orders", stored);
+  const [{ descriptor = "" }] = (await subjects.versions("orders")).versions;
+  assert.deepEqual(JSON.parse(descriptor).message_type, [
+    { name: "M", field: [{ name: "s", number: 1, label: "LABEL_OPTIONAL", type: "TYPE_STRING" }] },
+  ]);
+});
+
+test("a wrong path in the registry's address is named as the likely cause of a 404 in JSON", async (t) => {
+  const answer = { error_code: 0, message: "Could not find resource" };
+  const { subjects } = await open(t, undefined, () => ({ status: 404, answer }));
+  await assert.rejects(subjects.list(), { advice: "Check the path in its address." });
+});
+
+test("encoding with an unknown version fails with the version and the subject", async (t) => {
+  const { mock, registry } = await open(t);
+  mock.add("orders", NUMERIC_ID);
+  await assert.rejects(registry.encode({ subject: "orders", version: 9 }, "{}"), /has no version 9 of orders/);
 });
 
 test("deleted versions and subjects are no longer listed, but their records are still decoded", async (t) => {

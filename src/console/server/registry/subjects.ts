@@ -1,6 +1,8 @@
 import { Failure } from "../../../admin/failure.js";
 import { indentedJson } from "../../json-text.js";
-import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes.js";
+import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "../../shapes.js";
+import { isDescriptor } from "./proto-descriptor.js";
+import { decodeDescriptor } from "./protobuf.js";
 import { protobufMessages } from "./protobuf-encoder.js";
 import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
 
@@ -19,6 +21,22 @@ interface StoredVersion {
   readonly schemaType?: string;
   readonly schema: string;
   readonly references?: SchemaVersion["references"];
+}
+
+interface CheckResponse {
+  readonly is_compatible: boolean;
+  readonly messages?: readonly string[];
+  /** Reason for the incompatibility, which Apicurio returns instead of `messages`. */
+  readonly reason?: string;
+}
+
+/**
+ * Thrown if the compatibility check fails for a schema with references, as it does in Apicurio 2.
+ */
+export class UncheckedSchema extends Failure {
+  constructor(message: string) {
+    super(message, "Some registries check a schema with references only when it is registered.");
+  }
 }
 
 /** Lists and changes the subjects of a schema registry. */
@@ -60,7 +78,7 @@ export class Subjects {
   }
 
   /** Returns all versions of a subject, oldest first, and its compatibility level. */
-  async versions(subject: string): Promise<{ compatibility: string; versions: SchemaVersion[] }> {
+  async versions(subject: string): Promise<SubjectDetail> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions`;
     const numbers = await this.http.request<number[]>(`subject ${subject}`, path);
     const versions: SchemaVersion[] = [];
@@ -73,40 +91,44 @@ export class Subjects {
         // Registries store JSON with different white space, which would show up as differences.
         schema: indentedJson(schema) ?? schema,
         references: references ?? [],
-        ...(schemaType === "PROTOBUF" ? { messages: protobufMessages(schema) } : {}),
+        ...(schemaType === "PROTOBUF" ? describeProtobuf(schema) : {}),
       });
     }
-    const level = await this.nullIfUnknown(
-      this.http.request<{ compatibilityLevel?: string }>(
-        `the compatibility level of ${subject}`,
-        `/config/${encodeURIComponent(subject)}?defaultToGlobal=true`,
-      ),
-    );
-    return { compatibility: level?.compatibilityLevel ?? "", versions };
+    const compatibility = await this.compatibilityLevel(`/config/${encodeURIComponent(subject)}?defaultToGlobal=true`);
+    // Apicurio reports NONE for a subject without a level of its own, but applies its global level.
+    const globalCompatibility = compatibility === "NONE" ? await this.compatibilityLevel("/config") : "";
+    return { compatibility, globalCompatibility, versions };
+  }
+
+  /** Returns the compatibility level at a path of the registry, or "" if there is none. */
+  private async compatibilityLevel(path: string): Promise<string> {
+    const request = this.http.request<{ compatibilityLevel?: string }>("the compatibility level", path);
+    return (await this.nullIfUnknown(request))?.compatibilityLevel ?? "";
   }
 
   /**
    * Returns whether a schema is compatible with the subject's existing versions, and the reasons if
-   * it is not.
+   * it is not. Throws an `UncheckedSchema` if the registry fails to check a schema with references.
    */
   async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck> {
     const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
     const request = (versions: string) =>
-      this.http.request<{ is_compatible: boolean; messages?: string[] }>(
-        `subject ${subject}`,
-        `${versions}?verbose=true`,
-        "POST",
-        requestBody(schema),
-      );
+      this.http.request<CheckResponse>(`subject ${subject}`, `${versions}?verbose=true`, "POST", requestBody(schema));
     // Without a version, the registry checks all versions that the subject's level requires.
     const checked = request(path).catch((error: unknown) => {
+      if (!(error instanceof RegistryFailure)) throw error;
       // Karapace has only the route with a version.
-      if (error instanceof RegistryFailure && [404, 405].includes(error.status)) return request(`${path}/latest`);
+      if ([404, 405].includes(error.status)) return request(`${path}/latest`);
+      if ([422, 500].includes(error.status) && schema.references.length > 0) throw new UncheckedSchema(error.message);
       throw error;
     });
     const found = await this.nullIfUnknown(checked);
     // If the subject has no versions, any schema is compatible.
-    return { isCompatible: found?.is_compatible ?? true, messages: found?.messages ?? [] };
+    if (found === null) return { isCompatible: true, messages: [] };
+    const messages = reasonsIn(found);
+    if (found.is_compatible || messages.length > 0) return { isCompatible: found.is_compatible, messages };
+    // Apicurio gives a reason only if the request names a version.
+    return { isCompatible: false, messages: reasonsIn(await request(`${path}/latest`)) };
   }
 
   /** Registers a schema as the subject's newest version. Returns its id. */
@@ -140,6 +162,21 @@ export class Subjects {
       throw error;
     }
   }
+}
+
+function reasonsIn({ messages, reason }: CheckResponse): readonly string[] {
+  return messages ?? (reason ? [reason] : []);
+}
+
+/**
+ * Returns the names of a Protobuf schema's messages, and its content if it is a valid descriptor.
+ */
+function describeProtobuf(schema: string): Pick<SchemaVersion, "messages" | "descriptor"> {
+  const messages = protobufMessages(schema);
+  if (messages.length === 0 || !isDescriptor(schema)) return { messages };
+  const omitEmptyLists = (_name: string, value: unknown) =>
+    Array.isArray(value) && value.length === 0 ? undefined : value;
+  return { messages, descriptor: JSON.stringify(decodeDescriptor(schema), omitEmptyLists, 2) };
 }
 
 function requestBody({ type, schema, references }: NewSchema): object {

@@ -1,5 +1,5 @@
 /**
- * An error in a value that a person entered, or in its schema. If the value is wrong, the message
+ * An error in a value that the user entered, or in its schema. If the value is wrong, the message
  * names the field and the allowed values.
  */
 export class EncodingError extends Error {}
@@ -64,8 +64,8 @@ export function decimalFrom(value: unknown): Decimal | null {
 }
 
 /**
- * Returns an integer in two's complement, highest byte first, with as few bytes as possible or with
- * `size` bytes. Returns null if the integer needs more than `size` bytes.
+ * Returns an integer in two's complement, big-endian, with as few bytes as possible or with `size`
+ * bytes. Returns null if the integer needs more than `size` bytes.
  */
 export function twosComplement(value: bigint, size: number | null = null): Buffer | null {
   let bits = 8;

@@ -72,7 +72,7 @@ message Variant { bytes metadata = 1; bytes value = 2; }`,
 ];
 
 /**
- * Formats a value of a built-in type for people, for example a time or a decimal. Returns other
+ * Formats a value of a built-in type, such as a time or a decimal, for display. Returns other
  * values unchanged.
  */
 export function formatWellKnown(name: string, found: Record<string, ShownValue>): ShownValue {

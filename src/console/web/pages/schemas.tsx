@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import { diffLines } from "../../line-diff";
-import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject } from "../../shapes";
+import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
 import { count, counted, DialogForm, Empty, ErrorNote, Finder, Loading } from "../ui/parts";
@@ -89,8 +89,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
   const [before, setBefore] = useState<number | null>(null);
   const subject = useQuery({
     queryKey: ["subject", name],
-    queryFn: () =>
-      ask<{ compatibility: string; versions: readonly SchemaVersion[] }>(`/api/subjects/${encodeURIComponent(name)}`),
+    queryFn: () => ask<SubjectDetail>(`/api/subjects/${encodeURIComponent(name)}`),
   });
   const versions = subject.data?.versions ?? [];
   const latest = versions.at(-1) ?? null;
@@ -113,6 +112,9 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
             <p className="lede">
               {count(versions.length)} {versions.length === 1 ? "version" : "versions"}
               {subject.data.compatibility === "" ? "" : ` · compatibility ${subject.data.compatibility}`}
+              {["", "NONE"].includes(subject.data.globalCompatibility)
+                ? ""
+                : ` (the registry's global level is ${subject.data.globalCompatibility})`}
             </p>
           )}
         </div>
@@ -164,6 +166,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
           </div>
           <p className="small muted">
             {TYPES[current.type] ?? current.type}, schema id {current.id}
+            {current.descriptor === undefined ? "" : ", registered as a binary descriptor"}
             {current.references.length === 0
               ? ""
               : `, references ${current.references.map((each) => `${each.name} (${each.subject} ${each.version})`).join(", ")}`}{" "}
@@ -174,9 +177,9 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
             )}
           </p>
           {old === null ? (
-            <pre className="wrapped">{current.schema}</pre>
+            <pre className="wrapped">{current.descriptor ?? current.schema}</pre>
           ) : (
-            <Difference before={old.schema} after={current.schema} />
+            <Difference before={old.descriptor ?? old.schema} after={current.descriptor ?? current.schema} />
           )}
         </section>
       )}
@@ -329,7 +332,7 @@ function referencesFrom(text: string) {
   return { references, problem: null };
 }
 
-/** Recognizes the type of a schema by its text. */
+/** Guesses the type of a schema from its text. */
 function typeFrom(schema: string): NewSchema["type"] {
   if (/^\s*(syntax|edition|package|import|option|message|enum|\/[/*])/.test(schema)) return "PROTOBUF";
   return /"\$schema"\s*:/.test(schema) || (/"properties"\s*:/.test(schema) && !/"fields"\s*:/.test(schema))
