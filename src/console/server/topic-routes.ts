@@ -1,4 +1,5 @@
 import type { Hono } from "hono";
+import type { Admin } from "../../admin/admin.js";
 import { alterConfigs } from "../../admin/configs.js";
 import { type DeletionTarget, deleteRecords, planDeletion } from "../../admin/delete-records.js";
 import { electLeaders, planElections } from "../../admin/elections.js";
@@ -6,6 +7,7 @@ import { Failure } from "../../admin/failure.js";
 import { groupsOfTopic, topicFigures } from "../../admin/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicForAll, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
 import { expectTyped, FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
@@ -36,7 +38,9 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.get("/api/topics/:name/groups", async (context) => {
     const name = context.req.param("name");
-    return context.json(await target.ask((admin) => groupsOfTopic(admin, name)));
+    const found = await target.ask((admin) => groupsOfTopic(admin, name));
+    if (context.req.query("problems") !== "1") return context.json(found.groups);
+    return context.json({ ...found, offlinePartitions: await target.ask(countOfflineOffsetsPartitions) });
   });
   app.post("/api/topics/:name/partitions", async (context) => {
     const name = context.req.param("name");
@@ -98,6 +102,15 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
       audit(feed, `${kind} election of ${topic}-${partition}: broker ${leader} leads`);
     return context.json(elected);
   });
+}
+
+/**
+ * Returns the number of partitions of `__consumer_offsets` without a leader. The groups in these
+ * partitions have no coordinator, so no broker lists them.
+ */
+async function countOfflineOffsetsPartitions(admin: Admin): Promise<number> {
+  const { topics } = await admin.metadata([GROUP_COORDINATOR.topic]);
+  return topics.flatMap(({ partitions }) => partitions).filter(({ leaderId }) => leaderId < 0).length;
 }
 
 /** Returns the partition from a page's request, or null for all partitions. */

@@ -29,7 +29,14 @@ const PARTITION_COLUMNS: readonly Column<PartitionRow>[] = [
   { title: "Partition", cell: ({ partition }) => partition },
   {
     title: "Leader",
-    cell: ({ leader }) => (leader === null ? <span className="bad">✕ none</span> : <BrokerTag id={leader} />),
+    cell: ({ leader }) =>
+      leader === null ? (
+        <span className="bad">✕ none</span>
+      ) : (
+        <Link to="/brokers" search={{ broker: String(leader) }} aria-label={`Configs of broker ${leader}`}>
+          <BrokerTag id={leader} />
+        </Link>
+      ),
   },
   { title: "Preferred", isWideOnly: true, cell: ({ replicas }) => replicas[0] },
   { title: "Replicas", isWideOnly: true, cell: ({ replicas }) => replicas.join(", ") },

@@ -10,7 +10,7 @@ import { CreateDialog } from "./create-dialog";
 
 interface Line extends Topic {
   readonly figures: TopicFigures | undefined;
-  /** Records per second that arrive in the topic; undefined if not measured yet. */
+  /** Rate of new records, per second; undefined if not measured yet. */
   readonly rate: number | undefined;
 }
 

@@ -1,8 +1,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import type { TopicGroup } from "../../shapes";
+import type { TopicGroups as Groups, TopicGroup } from "../../shapes";
 import { ask } from "../ui/api";
-import { count, ErrorNote, Loading } from "../ui/parts";
+import { count, counted, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
 const COLUMNS: readonly Column<TopicGroup>[] = [
@@ -20,13 +20,22 @@ const COLUMNS: readonly Column<TopicGroup>[] = [
   { title: "Lag", isNumber: true, cell: ({ lag }) => (lag < 0 ? "unknown" : count(lag)) },
 ];
 
+/** Maximum number of groups that a note names. */
+const NAMED_MAX = 3;
+
+interface Report extends Groups {
+  /** Number of partitions of `__consumer_offsets` without a leader. */
+  readonly offlinePartitions: number;
+}
+
 /** Lists the groups that consume a topic, with their lag in this topic. */
 export function TopicGroups({ topic }: { topic: string }) {
   const groups = useQuery({
     queryKey: ["topic-groups", topic],
-    queryFn: () => ask<readonly TopicGroup[]>(`/api/topics/${encodeURIComponent(topic)}/groups`),
+    queryFn: () => ask<Report>(`/api/topics/${encodeURIComponent(topic)}/groups?problems=1`),
     refetchInterval: 3000,
   });
+  const notes = groups.data === undefined ? [] : notesAboutMissingGroups(groups.data);
   return (
     <section className="card" aria-label="Consumer groups">
       <header>
@@ -34,11 +43,37 @@ export function TopicGroups({ topic }: { topic: string }) {
       </header>
       {groups.isPending ? <Loading what="groups" /> : null}
       <ErrorNote error={groups.error} />
-      {groups.data === undefined ? null : groups.data.length === 0 ? (
-        <p className="muted">No group has committed offsets in this topic.</p>
+      {notes.map((note) => (
+        <p key={note} className="note is-amber" role="status">
+          {note}
+        </p>
+      ))}
+      {groups.data === undefined ? null : groups.data.groups.length === 0 ? (
+        <p className="muted">No {notes.length === 0 ? "" : "other "}group has committed offsets in this topic.</p>
       ) : (
-        <Table label="Groups with their lag" columns={COLUMNS} rows={groups.data} rowKey={({ group }) => group} />
+        <Table
+          label="Groups with their lag"
+          columns={COLUMNS}
+          rows={groups.data.groups}
+          rowKey={({ group }) => group}
+        />
       )}
     </section>
   );
+}
+
+/** Returns one note for each reason why groups may be missing from the list. */
+function notesAboutMissingGroups({ unread, offlinePartitions }: Report): string[] {
+  const notes = [...new Set(unread.map(({ problem }) => problem))].map((problem) => {
+    const names = unread.filter((each) => each.problem === problem).map(({ group }) => group);
+    const more = names.length > NAMED_MAX ? ` and ${count(names.length - NAMED_MAX)} more` : "";
+    const named = `${names.slice(0, NAMED_MAX).join(", ")}${more}`;
+    return `Groups may be missing, because the offsets of ${named} cannot be read. ${problem}`;
+  });
+  if (offlinePartitions === 0) return notes;
+  const offline = `${counted(offlinePartitions, "partition")} of __consumer_offsets`;
+  return [
+    ...notes,
+    `Groups may be missing, because they have no coordinator: ${offline} ${offlinePartitions === 1 ? "is" : "are"} offline.`,
+  ];
 }
