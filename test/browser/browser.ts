@@ -3,7 +3,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { type Browser, chromium, type Locator, type Page } from "playwright-core";
+import { type Browser, type CDPSession, chromium, type Locator, type Page } from "playwright-core";
 import type { LocalCluster, LocalClusterOptions } from "../../src/cluster/local-cluster.js";
 import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
 import { startCluster } from "../support/cluster.js";
@@ -11,6 +11,47 @@ import { startCluster } from "../support/cluster.js";
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 /** Folder for screenshots, which CI keeps. */
 const SCREENSHOTS = process.env.HOLDFAST_SCREENSHOTS ?? join(tmpdir(), "holdfast-screenshots");
+
+/** Features of Chromium to turn off. This list replaces Playwright's, so it repeats that list. */
+const DISABLED_FEATURES = [
+  // Each new window would otherwise render two hidden pages for its address bar, which takes more
+  // CPU time than loading the console.
+  "WebUIOmniboxPopup",
+  "WebUIOmniboxAimPopup",
+  "WebUIOmniboxFullPopup",
+  "InitialWebUI",
+  "WebUIReloadButton",
+  "PreloadTopChromeWebUI",
+  "SpareRendererForSitePerProcess",
+  // Playwright's list:
+  "AimEnabled",
+  "AvoidCorsURLLoaderRestartOnRedirect",
+  "AvoidUnnecessaryBeforeUnloadCheckSync",
+  "DestroyProfileOnBrowserClose",
+  "HttpsFirstBalancedModeAutoEnable",
+  "HttpsUpgrades",
+  "LensOverlay",
+  "MediaRouter",
+  "NetworkTimeServiceQuerying",
+  "OptimizationHints",
+  "PaintHolding",
+  "PreconnectToSearch",
+  "TcpPortRandomizationWin",
+  "ThirdPartyStoragePartitioning",
+];
+
+/** Script that makes a page refresh its data four times as often. */
+const QUICK_REFRESH = `{
+  const original = setInterval;
+  globalThis.setInterval = (work, ms, ...rest) => original(work, ms >= 2000 ? ms / 4 : ms, ...rest);
+}`;
+
+export interface StageOptions extends Partial<LocalClusterOptions> {
+  /**
+   * Whether pages refresh their data more often, so that tests do not wait seconds for a change.
+   */
+  readonly refreshesQuickly?: boolean;
+}
 
 export interface PageOptions {
   readonly theme?: "dark" | "light";
@@ -21,23 +62,25 @@ export interface PageOptions {
   readonly server?: ConsoleServer;
 }
 
-/** A real cluster of three processes, its console, and a browser. */
+/** A cluster of real processes, its console, and a browser. */
 export class Stage {
   readonly cluster: LocalCluster;
   readonly server: ConsoleServer;
   readonly browser: Browser;
-  /** Errors that pages logged. Each one must fail a test. */
+  /** Errors that pages logged. Any entry fails a test. */
   readonly pageErrors: string[] = [];
+  private readonly refreshesQuickly: boolean;
 
-  private constructor(cluster: LocalCluster, server: ConsoleServer, browser: Browser) {
+  private constructor(cluster: LocalCluster, server: ConsoleServer, browser: Browser, refreshesQuickly: boolean) {
+    this.refreshesQuickly = refreshesQuickly;
     this.cluster = cluster;
     this.server = server;
     this.browser = browser;
   }
 
-  static async open(options: Partial<LocalClusterOptions> = {}): Promise<Stage> {
+  static async open({ refreshesQuickly = false, ...options }: StageOptions = {}): Promise<Stage> {
     const [cluster, browser] = await Promise.all([startCluster(options), launch()]);
-    return new Stage(cluster, await serveConsole(cluster, "127.0.0.1", 0), browser);
+    return new Stage(cluster, await serveConsole(cluster, "127.0.0.1", 0), browser, refreshesQuickly);
   }
 
   async close(): Promise<void> {
@@ -52,6 +95,7 @@ export class Stage {
       colorScheme: options.theme ?? "dark",
       reducedMotion: options.still === false ? "no-preference" : "reduce",
     });
+    if (this.refreshesQuickly) await context.addInitScript(QUICK_REFRESH);
     const page = await context.newPage();
     page.on("pageerror", (error) => this.pageErrors.push(String(error)));
     page.on("console", (message) => {
@@ -90,7 +134,14 @@ export async function shoot(page: Page, name: string): Promise<void> {
 
 export function launch(): Promise<Browser> {
   const executablePath = process.env.CHROMIUM_PATH ?? "/usr/bin/chromium";
-  return chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-dev-shm-usage"] });
+  // Without a graphics card, Chromium would emulate one, which is slower than drawing without it.
+  const args = [
+    "--no-sandbox",
+    "--disable-dev-shm-usage",
+    "--disable-gpu",
+    `--disable-features=${DISABLED_FEATURES.join()}`,
+  ];
+  return chromium.launch({ executablePath, args });
 }
 
 /** Shows the controls for experiments on the console's first page. */
@@ -105,6 +156,9 @@ export async function openTab(page: Page, name: "Steps" | "Evidence" | "Check yo
   await page.locator(".tabs label", { hasText: name }).click();
 }
 
+/** Sessions in which axe runs. They stay open, so that axe is loaded only once per document. */
+const axeSessions = new WeakMap<Page, CDPSession>();
+
 /**
  * Checks a page for accessibility problems with axe. Returns them as a string, or "" if there are
  * none.
@@ -112,13 +166,15 @@ export async function openTab(page: Page, name: "Steps" | "Evidence" | "Check yo
 export async function axe(page: Page): Promise<string> {
   // Runs axe in an isolated world, because the page's content security policy allows no foreign
   // scripts.
-  const session = await page.context().newCDPSession(page);
+  const session = axeSessions.get(page) ?? (await page.context().newCDPSession(page));
+  axeSessions.set(page, session);
   const { frameTree } = await session.send("Page.getFrameTree");
   const { executionContextId: contextId } = await session.send("Page.createIsolatedWorld", {
     frameId: frameTree.frame.id,
     worldName: "axe",
   });
-  await session.send("Runtime.evaluate", { expression: AXE, contextId });
+  const known = await session.send("Runtime.evaluate", { expression: "typeof axe", contextId });
+  if (known.result.value === "undefined") await session.send("Runtime.evaluate", { expression: AXE, contextId });
   // Waits until colour transitions have ended, because axe would measure intermediate colours.
   await session.send("Runtime.evaluate", { expression: SETTLED, contextId, awaitPromise: true });
   const { result } = await session.send("Runtime.evaluate", {
@@ -127,7 +183,6 @@ export async function axe(page: Page): Promise<string> {
     contextId,
     awaitPromise: true,
   });
-  await session.detach();
   return String(result.value);
 }
 

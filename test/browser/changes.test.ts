@@ -3,23 +3,31 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { Failure } from "../../src/admin/failure.js";
 import { commitOffsets } from "../../src/admin/groups.js";
 import { reassign } from "../../src/admin/reassignments.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { groupsOfTopic } from "../../src/admin/topic-figures.js";
 import { describeTopics } from "../../src/admin/topics.js";
 import type { Slice } from "../../src/console/shapes.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage } from "./browser.js";
-import { runShownCommand } from "./operations.js";
+import { Clicks } from "./clicks.js";
+import { checkLooks, runShownCommand } from "./operations.js";
 
 // Tests the changes that operators make to topics, records and brokers in the console.
 
 let stage: Stage;
 
 before(async () => {
-  stage = await Stage.open({ properties: { "offsets.topic.num.partitions": "3" } });
+  // Each broker has the only replica of one partition, so a stopped broker leaves groups without a
+  // coordinator.
+  stage = await Stage.open({
+    refreshesQuickly: true,
+    properties: { "offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": "1" },
+  });
 });
 after(() => stage.close());
 
@@ -43,7 +51,7 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   );
   const page = await stage.page(`topics?q=${name}`);
   const row = page.locator(`[data-topic='${name}']`);
-  // These cells show the number of partitions, the cleanup policy and the number of groups.
+  // These cells show the number of records, the cleanup policy, the number of groups and the size.
   await row.getByRole("cell", { name: "5", exact: true }).waitFor();
   await row.getByRole("cell", { name: "delete", exact: true }).waitFor();
   await row.getByRole("cell", { name: "1", exact: true }).last().waitFor();
@@ -52,8 +60,9 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
 
   const groups = page.getByRole("region", { name: "Consumer groups" });
   await groups.getByRole("row", { name: /^billing Empty 1 3$/ }).waitFor();
+  const clicks = await Clicks.on(page);
 
-  // This needs only the keyboard: the dialog's field has the focus, and then its button again.
+  // The focus moves to the dialog's field, and returns to the button when the dialog closes.
   await page.getByRole("button", { name: "Add partitions" }).press("Enter");
   await page.getByRole("dialog").waitFor();
   await page.keyboard.press("ControlOrMeta+A");
@@ -62,11 +71,11 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   await page.keyboard.press("Enter");
   await page.waitForSelector("[data-partition='2']");
   await page.locator("button:focus", { hasText: "Add partitions" }).waitFor();
+  await clicks.end("Adding partitions");
 
   await page.getByRole("button", { name: "Delete records" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByText("offsets 0 to 4").waitFor();
-  // With the two buttons of this deletion, this is the only click.
   await dialog.getByRole("radio", { name: "records below an offset" }).check();
   await dialog.getByLabel("First offset to keep").fill("3");
   await dialog.getByLabel("Partition").fill("7");
@@ -80,23 +89,28 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   await dialog.getByRole("button", { name: "Delete records" }).click();
   await dialog.waitFor({ state: "detached" });
   await page.locator("[data-partition='0']").getByRole("cell", { name: "3", exact: true }).first().waitFor();
+  await clicks.end("Deleting records up to an offset");
   await page.context().close();
 });
 
 test("Topics: a topic is created with configs; records are deleted by time, and never more than the preview showed", async () => {
   const page = await stage.page("topics");
+  const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Create a topic" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Name").fill("dated");
   await dialog.getByLabel("Partitions").fill("1");
   await dialog.getByLabel("Keep records").selectOption("forever");
-  await dialog.getByLabel("Other configs").fill("segment.ms=soon");
-  await dialog.getByRole("button", { name: "Create", exact: true }).click();
-  await dialog.getByRole("alert").getByText("segment.ms").waitFor();
+  await clicks.detour(async () => {
+    await dialog.getByLabel("Other configs").fill("segment.ms=soon");
+    await dialog.getByRole("button", { name: "Create", exact: true }).click();
+    await dialog.getByRole("alert").getByText("segment.ms").waitFor();
+  });
   await dialog.getByLabel("Other configs").fill("segment.ms=7200000");
   await dialog.getByRole("button", { name: "Create", exact: true }).click();
   await page.locator(".config-line", { hasText: "retention.ms-1" }).waitFor();
   await page.locator(".config-line", { hasText: "segment.ms7200000" }).waitFor();
+  await clicks.end("Creating a topic with configs");
 
   await untilInSync(stage.cluster, "dated");
   await produce("dated", ["2020-01-01", "2020-02-01", "2020-03-01"].map(Date.parse));
@@ -106,6 +120,7 @@ test("Topics: a topic is created with configs; records are deleted by time, and 
     await dialog.getByLabel("Type the topic's name to confirm").fill("dated");
     await dialog.getByRole("button", { name: "Delete records" }).click();
     await dialog.waitFor({ state: "detached" });
+    await clicks.end("Deleting records");
     return (await sliceOf("dated")).records.map(({ offset }) => offset);
   };
   const afterTime = await remove(async () => {
@@ -137,20 +152,27 @@ test("Topics: the list shows the rate at which a topic grows", async () => {
   await page.context().close();
 });
 
-test("Topics: replicas are moved to other brokers after a preview", async () => {
-  const name = await makeTopic(stage.cluster, "moved:2:1");
+test("Topics: replicas are moved off a broker after a preview", async () => {
+  const name = await makeTopic(stage.cluster, "moved:2:2");
   const page = await stage.page(`topics?topic=${name}`);
+  const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Move replicas" }).click();
   const dialog = page.getByRole("dialog");
-  for (const id of [1, 3]) await dialog.getByRole("checkbox", { name: String(id) }).uncheck();
+  const [{ partitions: before }] = await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name]));
+  const [emptied] = before[0].replicas;
+  await dialog.getByRole("checkbox", { name: String(emptied) }).uncheck();
   await dialog.getByText("Records stay available meanwhile").waitFor();
   assert.equal(await axe(page), "");
   await stage.shot(page, "move-replicas");
   await dialog.getByRole("button", { name: "Move", exact: true }).click();
   await dialog.waitFor({ state: "detached" });
-  await until("both partitions are on broker 2", 20_000, async () => {
+  await clicks.end("Moving replicas off a broker");
+  await until("both partitions are on the other brokers", 20_000, async () => {
     const [{ partitions }] = await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name]));
-    return partitions.every(({ replicas, leader }) => replicas.join() === "2" && leader === 2);
+    return partitions.every(
+      ({ replicas, leader }) =>
+        replicas.length === 2 && !replicas.includes(emptied) && leader !== null && replicas.includes(leader),
+    );
   });
   await page.context().close();
 });
@@ -170,24 +192,26 @@ test("Topics: a move to too few brokers is explained", async () => {
 
 test("Messages: a record is sent several times with headers and compression; an invalid header is reported next to its field", async () => {
   const name = await makeTopic(stage.cluster, "produced:2:3");
-  const page = await stage.page(`messages?topic=${name}`);
-  // The form is below all records, so this button leads a keyboard there.
-  await page.getByRole("button", { name: "Produce" }).press("Enter");
+  const page = await stage.page(`topics?topic=${name}`);
+  const clicks = await Clicks.on(page);
+  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
+  // The form is below all records, so this button moves the keyboard focus there.
+  await clicks.detour(() => page.getByRole("button", { name: "Produce" }).press("Enter"));
   await page.keyboard.type("hello");
-  await page.getByText("Partition, headers, timestamp, compression").click();
   await page.getByLabel("To partition").fill("1");
   await page.getByLabel("Compression").selectOption("gzip");
   await page.getByLabel("Number of records").fill("3");
-  await page.getByLabel("Headers").fill("no header");
-  await page.getByRole("button", { name: "Send", exact: true }).click();
-  await page.locator("label", { hasText: "Headers" }).getByText("“no header” is not NAME=VALUE.").waitFor();
+  await clicks.detour(async () => {
+    await page.getByLabel("Headers").fill("no header");
+    await page.getByRole("button", { name: "Send", exact: true }).click();
+    await page.locator("label", { hasText: "Headers" }).getByText("“no header” is not NAME=VALUE.").waitFor();
+  });
   await page.getByLabel("Headers").fill("source=shop");
-  assert.equal(await axe(page), "");
-  await stage.shot(page, "produce");
+  await checkLooks(page, "produce");
   await page.setViewportSize({ width: 390, height: 900 });
-  assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await page.getByText("Acknowledged at offset 0.").waitFor();
+  await clicks.end("Sending a record several times with a partition, headers and compression");
   await page.locator(".record").nth(2).waitFor();
   await page.locator("[data-offset='2'] button").first().click();
   await page.getByText("source").first().waitFor();
@@ -199,7 +223,9 @@ test("Messages: a file is sent byte for byte with a timestamp, and the shown com
   const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));
   t.after(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, "a b.png"), Buffer.from("89504eff000a", "hex"));
-  const page = await stage.page(`messages?topic=${name}&partition=0`);
+  const page = await stage.page(`topics?topic=${name}`);
+  const clicks = await Clicks.on(page);
+  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
   const form = page.getByRole("region", { name: "Produce" });
   const send = async (offset: number): Promise<void> => {
     await form.getByRole("button", { name: "Send", exact: true }).click();
@@ -208,13 +234,15 @@ test("Messages: a file is sent byte for byte with a timestamp, and the shown com
   };
   await form.getByLabel("Key (optional)").fill("k");
   await form.getByLabel("Value", { exact: true }).fill("it's $5");
-  await send(0);
-  await form.getByText("Partition, headers, timestamp, compression").click();
+  await clicks.detour(async () => {
+    await send(0);
+  });
   await form.getByLabel("Headers").fill("source=shop");
   await form.getByLabel("Timestamp").fill("2020-02-15T12:00");
   await form.getByLabel("Value from a file").setInputFiles(join(folder, "a b.png"));
   await form.getByPlaceholder("a b.png, 6 B of binary data").waitFor();
   await send(2);
+  await clicks.end("Sending a file with a timestamp");
   await stage.shot(page, "produce-file");
   const text = "\uFEFFa\r\nb";
   await form.getByLabel("Value from a file").setInputFiles({ name: "a.txt", mimeType: "", buffer: Buffer.from(text) });
@@ -244,8 +272,10 @@ test("Messages: a file is sent byte for byte with a timestamp, and the shown com
 });
 
 test("Brokers: on a phone, a broker's configs come into view; one is changed for this broker, and reset", async () => {
-  const page = await stage.page("brokers", { width: 390 });
-  await page.getByRole("link", { name: "Configs and versions of broker 2" }).click();
+  const topic = await makeTopic(stage.cluster, "led:3:1");
+  const page = await stage.page(`topics?topic=${topic}`, { width: 390 });
+  const clicks = await Clicks.on(page);
+  await page.getByRole("link", { name: "Configs of broker 2" }).click();
   await page.locator("section:focus", { hasText: "Configs of broker 2" }).waitFor();
   const { y = -1 } = (await page.locator("section:focus").boundingBox()) ?? {};
   assert.ok(y >= 0 && y < 900, `the configs begin at ${y} px`);
@@ -255,8 +285,10 @@ test("Brokers: on a phone, a broker's configs come into view; one is changed for
   await page.keyboard.press("ControlOrMeta+A");
   await page.keyboard.type("3600000");
   await page.getByText("holdfast config alter broker/2 log.retention.ms=3600000").waitFor();
+  await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await page.getByText("this broker (dynamic)").waitFor();
+  await clicks.end("Changing a broker's config");
   await page.locator("button:focus", { hasText: "Change log.retention.ms" }).waitFor();
   await page.getByRole("button", { name: "Reset log.retention.ms" }).click();
   await page.getByRole("dialog").getByText("holdfast config delete broker/2 log.retention.ms").waitFor();
@@ -289,12 +321,33 @@ test("Topics: all groups of a topic are listed, even if there are more than 1,00
   await withAdmin(stage.cluster, async (admin) => {
     for (let from = 0; from < 1050; from += 50)
       await Promise.all(Array.from({ length: 50 }, (_, at) => commitOffsets(admin, `reader-${from + at}`, offsets)));
-    assert.equal((await groupsOfTopic(admin, topic)).length, 1050);
+    assert.equal((await groupsOfTopic(admin, topic)).groups.length, 1050);
   });
 });
 
-// This test is the last one, because it stops a broker.
-test("Topics: a move that cannot finish is shown in progress, and is cancelled after a question", async () => {
+test("Topics: a topic's page names the groups whose coordinator does not return their offsets", async (t) => {
+  const report = await withAdmin(stage.cluster, async (admin) => {
+    for (const { plan } of stage.cluster.brokers) {
+      const link = await admin.broker(plan.id);
+      const call = link.call.bind(link);
+      t.mock.method(link, "call", (...request: Parameters<typeof call>) =>
+        request[0] === Apis.OffsetFetch ? Promise.reject(new Failure("The connection was closed.")) : call(...request),
+      );
+    }
+    return groupsOfTopic(admin, "popular");
+  });
+  const page = await stage.page("topics?topic=popular");
+  await page.route("**/popular/groups?*", (route) => route.fulfill({ json: { ...report, offlinePartitions: 0 } }));
+  await page
+    .getByText(/the offsets of billing, reader-0, reader-1 and 1,048 more cannot be read. The connection was closed/)
+    .waitFor();
+  await page.getByText("No other group has committed offsets in this topic.").waitFor();
+  await checkLooks(page, "missing-groups");
+  await page.context().close();
+});
+
+// This test must run last, because it stops a broker.
+test("Topics: a move that cannot finish is shown in progress, and is cancelled after confirmation", async () => {
   const name = await makeTopic(stage.cluster, "stuck:1:1");
   const replicas = async () =>
     (await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name])))[0].partitions[0].replicas;
@@ -306,12 +359,15 @@ test("Topics: a move that cannot finish is shown in progress, and is cancelled a
   await withAdmin(stage.cluster, (admin) => reassign(admin, name, [{ partition: 0, replicas: [target.plan.id] }]));
   const page = await stage.page(`topics?topic=${name}`, { theme: "light" });
   await page.getByText("1 partition is being copied to other brokers.").waitFor();
+  await page.getByText("they have no coordinator: 1 partition of __consumer_offsets is offline.").waitFor();
+  const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Cancel the move" }).click();
   await page.getByRole("dialog").getByText(`holdfast topic reassign ${name} --cancel`).waitFor();
   assert.equal(await axe(page), "");
   await stage.shot(page, "cancel-move");
   await page.getByRole("button", { name: "Cancel it" }).click();
   await page.locator("[data-moving]").waitFor({ state: "detached" });
+  await clicks.end("Cancelling a move");
   await until(
     "the partition has its previous replicas",
     20_000,

@@ -6,9 +6,9 @@ import { until, withAdmin } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. This file plays some of
-// them on real processes with the page's own buttons. Together they partition the network, kill and
-// start brokers, elect an out-of-sync leader, share a group, wait for the cleaner and crash within
-// a transaction.
+// them on real processes with the page's own buttons. Together, these chapters partition the
+// network, kill and start brokers, elect an out-of-sync leader, share a group, wait for the cleaner
+// and crash within a transaction.
 
 let stage: Stage;
 
@@ -53,7 +53,7 @@ for (const { id, choice } of [
   });
 }
 
-test("a chapter about acks=1 says that one replica is enough, and Enter presses its button without a click before", async () => {
+test("a chapter about acks=1 says that one replica is enough, and Enter presses its button right after loading", async () => {
   const page = await stage.page("?chapter=early");
   await page.getByRole("heading", { name: "Acknowledged too early", level: 1 }).waitFor();
   const answer = page.locator(".three div", { hasText: "How many replicas must have it before it is acknowledged?" });

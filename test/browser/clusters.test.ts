@@ -7,7 +7,9 @@ import { clustersFromFile } from "../../src/cli/console-clusters.js";
 import { type ConsoleServer, serveConsoleOfAll } from "../../src/console/server/serve.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import { Holdfast } from "../../src/index.js";
-import { axe, Stage } from "./browser.js";
+import { Stage } from "./browser.js";
+import { Clicks } from "./clicks.js";
+import { checkLooks } from "./operations.js";
 
 // Tests one console that shows several clusters. One of them requires a login.
 
@@ -43,33 +45,34 @@ after(async () => {
   await stage?.close();
 });
 
-for (const width of [1280, 390]) {
-  test(`${width} pixels: the cluster selector opens the same page for another cluster, and links and reloads keep that cluster`, async () => {
-    const page = await stage.page("topics", { server, width });
-    await page.getByRole("link", { name: "live" }).first().waitFor();
-    await page.getByText("Read-only").first().waitFor();
-    await page.getByLabel("Cluster", { exact: true }).selectOption("staging");
-    await page.getByRole("link", { name: "trial" }).first().waitFor();
-    assert.equal(await page.getByText("Read-only").count(), 0);
-    assert.equal(new URL(page.url()).pathname, "/clusters/staging/topics");
-    assert.equal(await axe(page), "");
-    await stage.shot(page, `clusters-${width}`);
-    await page.getByRole("link", { name: "trial" }).first().click();
-    await page.waitForURL(/\/clusters\/staging\/topics\?.*trial/);
-    await page.reload();
-    await page.getByRole("heading", { name: "trial" }).waitFor();
-    await page.getByRole("button", { name: "Add partitions" }).click();
-    await page
-      .getByText(`--bootstrap-server ${staging.bootstrapServers} --command-config CLIENT_PROPERTIES_FILE`)
-      .waitFor();
-    await page.goto(`${server.url}clusters/staging/messages?topic=trial`);
-    await page.locator(".record .value", { hasText: "tea" }).waitFor();
-    await page.getByLabel("Cluster", { exact: true }).selectOption("production");
-    await page.waitForURL(/\/clusters\/production\/messages/);
-    await page.context().close();
-    assert.deepEqual(stage.pageErrors, []);
-  });
-}
+test("the cluster selector opens the same page for another cluster, and links and reloads keep that cluster", async () => {
+  const page = await stage.page("topics", { server, width: 390 });
+  await page.getByRole("link", { name: "live" }).first().waitFor();
+  await page.getByText("Read-only").first().waitFor();
+  const clicks = await Clicks.on(page);
+  await page.getByLabel("Cluster", { exact: true }).selectOption("staging");
+  await page.getByRole("link", { name: "trial" }).first().waitFor();
+  await clicks.end("Choosing another cluster");
+  assert.equal(await page.getByText("Read-only").count(), 0);
+  assert.equal(new URL(page.url()).pathname, "/clusters/staging/topics");
+  await checkLooks(page, "clusters");
+  await page.getByRole("link", { name: "trial" }).first().click();
+  await page.waitForURL(/\/clusters\/staging\/topics\?.*trial/);
+  await page.reload();
+  await page.getByRole("heading", { name: "trial" }).waitFor();
+  await page.getByRole("button", { name: "Add partitions" }).click();
+  await page
+    .getByText(`--bootstrap-server ${staging.bootstrapServers} --command-config CLIENT_PROPERTIES_FILE`)
+    .waitFor();
+  await page.getByText("Replace CLIENT_PROPERTIES_FILE with a file that contains this cluster's lines").waitFor();
+  await checkLooks(page, "clusters-command");
+  await page.goto(`${server.url}clusters/staging/messages?topic=trial`);
+  await page.locator(".record .value", { hasText: "tea" }).waitFor();
+  await page.getByLabel("Cluster", { exact: true }).selectOption("production");
+  await page.waitForURL(/\/clusters\/production\/messages/);
+  await page.context().close();
+  assert.deepEqual(stage.pageErrors, []);
+});
 
 test("a cluster with read.only rejects changes, and the advice names that property", async () => {
   const response = await fetch(`${server.url}clusters/production/api/topics/live/delete`, {

@@ -17,12 +17,13 @@ import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js"
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage, scriptsOf } from "./browser.js";
+import { Clicks } from "./clicks.js";
 import { sweep } from "./operations.js";
 
 let stage: Stage;
 
 before(async () => {
-  stage = await Stage.open();
+  stage = await Stage.open({ refreshesQuickly: true });
   await makeTopic(stage.cluster, "orders:3:3");
   await makeTopic(stage.cluster, "counted:1:3");
 });
@@ -102,6 +103,7 @@ test("Topics: a topic is created, configured, and deleted by typing its name; an
   await page.waitForSelector("[data-partition='1']");
   await page.getByRole("columnheader", { name: "ELR" }).waitFor();
 
+  const clicks = await Clicks.on(page);
   await page.getByLabel("include defaults").check();
   await page.waitForURL(/all=yes/);
   await page.reload();
@@ -109,6 +111,7 @@ test("Topics: a topic is created, configured, and deleted by typing its name; an
   await page.getByLabel("New value of retention.ms").fill("3600000");
   await page.getByRole("button", { name: "Set" }).click();
   await page.getByRole("button", { name: "Reset retention.ms" }).waitFor();
+  await clicks.end("Changing a topic's config");
   const configs = await withAdmin(stage.cluster, (admin) =>
     describeConfigs(admin, { type: "topic", name: "made-here" }),
   );
@@ -118,6 +121,7 @@ test("Topics: a topic is created, configured, and deleted by typing its name; an
   assert.ok(await page.getByRole("button", { name: "Delete it" }).isDisabled());
   await page.getByRole("dialog").getByLabel("Name").fill("made-here");
   await page.getByRole("button", { name: "Delete it" }).click();
+  await clicks.end("Deleting a topic");
   await until("deleted", 10_000, async () => {
     const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, null));
     return !topics.some((each) => each.name === "made-here");
@@ -133,6 +137,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
     until(`broker ${id} leads`, 60_000, async () => (await partition()).leader === id);
   const [first, second] = (await partition()).replicas;
   const page = await stage.page(`topics?topic=${name}`);
+  const clicks = await Clicks.on(page);
   const dialog = page.getByRole("dialog");
 
   await stage.cluster.broker(first).kill();
@@ -144,6 +149,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
   await dialog.getByRole("button", { name: "Elect", exact: true }).click();
   await dialog.waitFor({ state: "detached" });
   await leads(first);
+  await clicks.end("Electing the preferred leaders");
 
   await stage.cluster.broker(second).kill();
   await until("one replica is in sync", 60_000, async () => (await partition()).isr.length === 1);
@@ -161,6 +167,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
   await page.keyboard.press("Enter");
   await dialog.waitFor({ state: "detached" });
   await leads(second);
+  await clicks.end("Forcing a leader");
   await stage.cluster.broker(first).start();
   await untilInSync(stage.cluster, name);
   await page.context().close();
@@ -432,10 +439,12 @@ test("Groups: the page shows the lag, and resets offsets after a dry run", async
   const page = await stage.page("groups");
   await page.getByRole("link", { name: "breakdown-reader" }).click();
   await page.locator("[data-lag]", { hasText: "0" }).waitFor();
+  const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Dry run" }).click();
   await page.getByText("breakdown-0: 1 → 0").waitFor();
   await page.getByRole("button", { name: "Reset", exact: true }).click();
   await page.getByText("Done.").waitFor();
+  await clicks.end("Resetting a group's offsets");
   const group = (await withAdmin(stage.cluster, (admin) => describeGroup(admin, "breakdown-reader"))) as {
     partitions: { committed: number; lag: number }[];
   };
@@ -516,6 +525,14 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
     await sender.sendTo(1, new Array(3).fill(record));
   });
   const page = await stage.page("groups?group=slow");
+  // A consumer counts as stuck after 15 s, so each response moves the server's clock ahead.
+  let aheadMs = 0;
+  await page.route("**/api/groups/slow", async (route) => {
+    const response = await route.fetch();
+    const group = (await response.json()) as { at: number };
+    aheadMs += 4000;
+    await route.fulfill({ response, json: { ...group, at: group.at + aheadMs } });
+  });
   const why = page.locator("[data-why]");
   const deleteIt = async () => {
     await page.getByRole("button", { name: "Delete the group" }).click();
@@ -559,6 +576,7 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
   await deleteIt();
   await page.waitForURL(/groups$/);
   await page.getByRole("link", { name: "slow" }).waitFor({ state: "detached" });
+  await page.unrouteAll({ behavior: "wait" });
   await page.context().close();
 });
 
@@ -609,7 +627,7 @@ test("Brokers: the page shows the directories and configs of each broker", async
   await page.context().close();
 });
 
-test("Brokers: the restart history lists only the starts of a broker, not the repair of another one", async () => {
+test("Brokers: the restart history of a broker does not grow when another broker is restarted", async () => {
   const { cluster } = stage;
   const page = await stage.page("brokers");
   const starts = (id: number) => page.locator(`[data-history='${id}'] li`, { hasText: "running" });

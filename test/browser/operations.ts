@@ -2,25 +2,46 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { Locator } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { shellWords } from "../../src/console/command-line.js";
 import { repositoryRoot } from "../support/repository.js";
-import { axe, type Stage } from "./browser.js";
+import { axe, type Stage, shoot } from "./browser.js";
 
 // Helpers for the tests of the operators' pages.
 
-/** Checks pages with axe and for their width: dark on a phone, and light on a wide screen. */
-export async function sweep(stage: Stage, paths: readonly string[], server = stage.server): Promise<void> {
-  for (const theme of ["dark", "light"] as const) {
-    for (const path of paths) {
-      const page = await stage.page(path, { theme, server, width: theme === "dark" ? 390 : 1280 });
-      await page.locator("h1").waitFor();
-      await page.locator(".loading").first().waitFor({ state: "detached" });
-      assert.equal(await axe(page), "", `${path} ${theme}`);
-      assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, `${path} is too wide`);
-      await page.context().close();
-    }
+/** A phone in the dark theme, and a wide screen in the light theme. */
+const LOOKS = [
+  { colorScheme: "dark", width: 390 },
+  { colorScheme: "light", width: 1280 },
+] as const;
+
+/**
+ * Checks a page with axe and for its width, on a phone and on a wide screen. Saves screenshots
+ * under the name `shot`, if given. Restores the window's size afterwards.
+ */
+export async function checkLooks(page: Page, shot?: string): Promise<void> {
+  const size = page.viewportSize();
+  for (const { colorScheme, width } of LOOKS) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    const look = `${page.url()}, ${colorScheme}, ${width} pixels`;
+    assert.equal(await axe(page), "", look);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, `${look}: too wide`);
+    if (shot !== undefined) await shoot(page, `${shot}-${width}`);
   }
+  if (size !== null) await page.setViewportSize(size);
+}
+
+/** Opens each path in the same window, and checks each with `checkLooks`. */
+export async function sweep(stage: Stage, paths: readonly string[], server = stage.server): Promise<void> {
+  const page = await stage.page(paths[0], { server });
+  for (const path of paths) {
+    if (path !== paths[0]) await page.goto(`${server.url}${path}`);
+    await page.locator("h1").waitFor();
+    await page.locator(".loading").first().waitFor({ state: "detached" });
+    await checkLooks(page);
+  }
+  await page.context().close();
 }
 
 /** Runs the command that a form shows in a shell, with this stage's cluster. */

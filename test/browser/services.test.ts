@@ -14,6 +14,7 @@ import { MockRegistry, avroRecord as record } from "../../src/console/server/reg
 import { type ConsoleServer, serveConsoleOf } from "../../src/console/server/serve.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
+import { Clicks } from "./clicks.js";
 import { runShownCommand, sweep } from "./operations.js";
 
 // Tests the pages for access control, for a schema registry and for Kafka Connect. The services are
@@ -89,11 +90,13 @@ function worker(): (request: MockRequest) => Reply {
 
 before(async () => {
   stage = await Stage.open({
+    refreshesQuickly: true,
     properties: {
       "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
       "super.users": "User:ANONYMOUS",
     },
   });
+  await makeTopic(stage.cluster, "orders:2:3");
   const registry = new MockRegistry();
   for (const schema of [record("id"), record("id", "note")]) registry.add("orders-value", { schema });
   server = await serveConsoleOf(stage.cluster.bootstrapServers, {
@@ -109,19 +112,29 @@ after(async () => {
   for (const each of mocks) each.close();
 });
 
+/** Begins a task on the page of a topic, and follows a link there. */
+async function openFromTopic(page: Page, clicks: Clicks, link: string): Promise<void> {
+  await page.goto(`${server.url}topics?topic=orders`);
+  await clicks.begin();
+  await page.getByRole("link", { name: link, exact: true }).click();
+}
+
 /** Sets a quota and removes it. */
-async function changeQuota(page: Page): Promise<void> {
+async function changeQuota(page: Page, clicks: Clicks): Promise<void> {
+  await openFromTopic(page, clicks, "Access");
   await page.getByText("No client is limited.").waitFor();
   await page.getByRole("button", { name: "Set a quota" }).click();
-  // With the two buttons, these limits need no further click.
   await page.getByLabel("User", { exact: true }).fill("alice");
   await page.getByLabel("Producing").fill("0");
   await page.getByLabel("Consuming").fill("2097152");
-  await page.getByRole("button", { name: "Set", exact: true }).click();
-  await page.getByRole("alert").getByText("A limit must be a number above 0.").waitFor();
+  await clicks.detour(async () => {
+    await page.getByRole("button", { name: "Set", exact: true }).click();
+    await page.getByRole("alert").getByText("A limit must be a number above 0.").waitFor();
+  });
   await page.getByText("holdfast quota set --user alice producer_byte_rate=0 consumer_byte_rate=2097152").waitFor();
   await page.getByLabel("Producing").fill("1048576");
   await page.getByRole("button", { name: "Set", exact: true }).click();
+  await clicks.end("Setting a quota");
   const other = page.getByRole("row", { name: /^User alice Consuming 2.0 MB\/s/ });
   await other.getByRole("button").click();
   await page.getByRole("button", { name: "Remove it" }).click();
@@ -134,10 +147,13 @@ async function changeQuota(page: Page): Promise<void> {
 
 test("Schemas: versions are compared, and a new version is checked before it is registered", async () => {
   const page = await stage.page("schemas", { server });
-  await page.getByRole("row", { name: "orders-value Avro 2" }).getByRole("link").click();
+  const clicks = await Clicks.on(page);
+  await page.getByRole("row", { name: "orders-value Avro 2" }).getByRole("link").waitFor();
+  await openFromTopic(page, clicks, "orders-value");
   await page.getByText("2 versions · compatibility BACKWARD").waitFor();
   await page.getByRole("button", { name: "Show the changes since version 1" }).click();
   await page.locator("[data-difference] .good", { hasText: '"note"' }).waitFor();
+  await clicks.end("Comparing two versions of a schema");
   await page.getByLabel("Compare with").selectOption("");
   await page.locator("[data-difference]").waitFor({ state: "detached" });
   await page.getByLabel("Compare with").selectOption("1");
@@ -145,18 +161,22 @@ test("Schemas: versions are compared, and a new version is checked before it is 
   assert.equal(await axe(page), "");
   await stage.shot(page, "schemas");
 
+  await openFromTopic(page, clicks, "orders-value");
   await page.getByRole("button", { name: "Register a new version" }).click();
-  await page.getByRole("button", { name: "Check compatibility" }).click();
-  await page.getByText("Compatible.", { exact: true }).waitFor();
-  await page.getByLabel("Schema", { exact: true }).fill(record("id").replace("string", "int"));
-  await page.getByText("Compatible.", { exact: true }).waitFor({ state: "detached" });
-  await page.getByRole("button", { name: "Check compatibility" }).click();
-  await page.getByText("The field id has another type in version 2.").waitFor();
-  await page.getByRole("button", { name: "Register", exact: true }).click();
-  await page.getByRole("alert").getByText("The schema is not compatible with orders-value.").waitFor();
+  await clicks.detour(async () => {
+    await page.getByRole("button", { name: "Check compatibility" }).click();
+    await page.getByText("Compatible.", { exact: true }).waitFor();
+    await page.getByLabel("Schema", { exact: true }).fill(record("id").replace("string", "int"));
+    await page.getByText("Compatible.", { exact: true }).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Check compatibility" }).click();
+    await page.getByText("The field id has another type in version 2.").waitFor();
+    await page.getByRole("button", { name: "Register", exact: true }).click();
+    await page.getByRole("alert").getByText("The schema is not compatible with orders-value.").waitFor();
+  });
   await page.getByLabel("Schema", { exact: true }).fill(record("id", "note", "total"));
   await page.getByRole("button", { name: "Register", exact: true }).click();
   await page.getByText("3 versions").waitFor();
+  await clicks.end("Registering a version");
 
   await page.goto(`${server.url}schemas`);
   await page.getByRole("button", { name: "Register a schema" }).click();
@@ -206,7 +226,6 @@ test("Schemas: a schema is registered with a reference; a subject is deleted unl
 });
 
 test("Messages: with the keyboard only, a value is checked against a schema, sent, and sent again with the same schema", async () => {
-  await makeTopic(stage.cluster, "orders:2:3");
   const page = await stage.page("messages?topic=orders&partition=0", { server });
   const value = page.getByLabel("Value", { exact: true });
   await page.getByRole("option", { name: "orders-value" }).last().waitFor({ state: "attached" });
@@ -246,21 +265,25 @@ test("Messages: with the keyboard only, a value is checked against a schema, sen
   await page.context().close();
 });
 
-test("Messages: three clicks from a topic's page send a record with a partition, a header and the topic's schema", async () => {
+test("Messages: a record is sent with a partition, a header and the topic's schema", async () => {
   const page = await stage.page("topics?topic=orders", { server });
+  const clicks = await Clicks.on(page);
   await page.getByRole("link", { name: "Messages" }).last().click();
   await page.getByLabel("Value", { exact: true }).fill('{"id": "8", "note": "b", "total": "1"}');
-  await page.getByText("Partition, headers, timestamp, compression").click();
+  await page.getByText("There is no equivalent command, because the command line does not encode").waitFor();
   await page.getByLabel("To partition").fill("1");
   await page.getByLabel("Headers").fill("source=shop");
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await page.getByText("Acknowledged at offset 0.").waitFor();
   await page.locator("[data-partition='1'] .value", { hasText: '{"id":"8","note":"b","total":"1"}' }).waitFor();
+  await clicks.end("Sending a record with a schema");
   await page.context().close();
 });
 
 test("Connect: the page shows why a task failed, restarts it, and validates a changed config", async () => {
-  const page = await stage.page("connect", { server, width: 390 });
+  const page = await stage.page("topics?topic=orders", { server, width: 390 });
+  const clicks = await Clicks.on(page);
+  await page.getByRole("link", { name: "Connect" }).click();
   await page.getByText("✕ 1 of 1 failed").waitFor();
   await page.getByRole("link", { name: "files" }).click();
   await page.getByText("IOException: gone").waitFor();
@@ -271,10 +294,13 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await stage.shot(page, "connect");
   await page.getByRole("button", { name: "Restart task 0" }).click();
   await page.locator("[data-task='0']", { hasText: "✓ running" }).waitFor();
+  await clicks.end("Restarting a task");
 
   await page.getByText("The same on the command line").click();
   await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
 
+  // A connector's config concerns no topic or group, so this task begins on the connector's page.
+  await clicks.begin();
   await page.getByRole("button", { name: "Change …" }).click();
   const config = page.getByLabel("Config (one NAME=VALUE per line)");
   await config.fill((await config.inputValue()).replace("/tmp/a", "/tmp/c"));
@@ -283,6 +309,7 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   assert.deepEqual([savedConfig.file, savedConfig.query, savedConfig["db.password"]], ["/tmp/c", QUERY, "canary"]);
+  await clicks.end("Changing a connector's config");
 
   await page.getByRole("button", { name: "Change …" }).click();
   await page.getByLabel("Config (one NAME=VALUE per line)").fill("connector.class=FileStreamSource\nfile=");
@@ -292,12 +319,14 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.getByRole("button", { name: "Pause", exact: true }).click();
   await page.getByText("! paused").waitFor();
 
+  await clicks.begin();
   await page.getByRole("link", { name: "Connect" }).last().click();
   await page.getByRole("button", { name: "Create a connector" }).click();
   await page.getByLabel("Name", { exact: true }).fill("copy");
   await page.getByLabel("Config (one NAME=VALUE per line)").fill("connector.class=FileStreamSink\nfile=/tmp/b");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByRole("heading", { name: "copy" }).waitFor();
+  await clicks.end("Creating a connector");
   assert.deepEqual(createdConnector, { name: "copy", config: { "connector.class": "FileStreamSink", file: "/tmp/b" } });
   await page.context().close();
 });
@@ -305,6 +334,7 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
 test("Access: an entry is created, shown as a sentence on the topic's page, and deleted; a user is created", async () => {
   const topic = await makeTopic(stage.cluster, "guarded:1:3");
   const page = await stage.page("access", { server });
+  const clicks = await Clicks.on(page);
   await page.getByText("No entries yet").waitFor();
   const elsewhere: Acl = {
     resourceType: "cluster",
@@ -334,24 +364,30 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   assert.equal(await axe(page), "");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByRole("row", { name: `User:billing read topic ${topic} any` }).waitFor();
+  await openFromTopic(page, clicks, "Access");
   await page.getByRole("button", { name: "Create a user" }).click();
   await page.getByLabel("Name", { exact: true }).fill("alice");
   await page.getByLabel("Password", { exact: true }).fill("canary");
   await page.getByText("holdfast user create alice --mechanism SCRAM-SHA-512 --password-stdin").waitFor();
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("row", { name: /^alice SCRAM-SHA-512/ }).waitFor();
-  await changeQuota(page);
+  await clicks.end("Creating a user");
+  await changeQuota(page, clicks);
   await stage.shot(page, "access");
 
   await page.goto(`${server.url}topics?topic=${topic}`);
   await page.getByText("User:billing may read.").waitFor();
+  await clicks.begin();
   await page.getByRole("button", { name: "Allow writing" }).click();
-  await page.getByLabel("Principal").fill("shop");
-  await page.getByRole("button", { name: "Create", exact: true }).click();
-  await page.getByRole("alert").getByText("Use TYPE:NAME").waitFor();
+  await clicks.detour(async () => {
+    await page.getByLabel("Principal").fill("shop");
+    await page.getByRole("button", { name: "Create", exact: true }).click();
+    await page.getByRole("alert").getByText("Use TYPE:NAME").waitFor();
+  });
   await page.getByLabel("Principal").fill("User:shop");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByText("User:shop may write.").waitFor();
+  await clicks.end("Allowing a user to write to a topic");
   await withAdmin(stage.cluster, async (admin) => {
     await commitOffsets(admin, "readers", [{ topic, partition: 0, before: null, after: 0 }]);
   });
@@ -360,6 +396,7 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   await page.getByLabel("Principal").fill("User:billing");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByText("User:billing may read.").waitFor();
+  await clicks.end("Allowing a user to join a group");
   assert.equal(await axe(page), "");
 
   await page.goto(`${server.url}topics?topic=${topic}`);
@@ -370,6 +407,7 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
     .click();
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.getByRole("row", { name: /User:billing/ }).waitFor({ state: "detached" });
+  await clicks.end("Deleting an entry");
   await page.context().close();
 });
 

@@ -36,7 +36,7 @@ let folder: string;
 let server: Server;
 let browser: Browser;
 let site: string;
-/** Errors that pages logged, and requests to other hosts. Each one must fail a test. */
+/** Errors that pages logged, and requests to other hosts. Any entry fails a test. */
 const pageErrors: string[] = [];
 
 before(async () => {
@@ -101,7 +101,7 @@ async function playStory(): Promise<string> {
   await page.getByLabel("Your message").focus();
   for (const name of ["write", "break", "read", "kept"]) {
     await scene(page, name);
-    // stage.test.ts checks every scene. The site adds only its controls for time.
+    // stage.test.ts checks every scene. The site adds only the time controls.
     if (name === "break") await checkLook(page, name, 390, "light");
     if (name === "kept") await checkLook(page, name, 1280, "dark");
     await page.keyboard.press("Enter");
@@ -244,8 +244,8 @@ test("simulated time can be paused, advanced by one event, and rewound", async (
 
   await page.getByLabel("Look back").focus();
   await page.keyboard.press("Home");
-  // The first event is the sending of the message, or the creation of the topic. In both cases,
-  // nothing was sent before it.
+  // The first event is the sending of the message, or the creation of the topic. Either way, no
+  // message precedes that event.
   await page.getByRole("button", { name: /Do something else instead|Continue differently from here/ }).click();
   await page.getByText("Time is stopped until you do something").waitFor();
   await scene(page, "write");

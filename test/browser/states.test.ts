@@ -9,8 +9,8 @@ import { computeCrc } from "../../src/core/protocol/records/batch.js";
 import { untilInSync } from "../support/cluster.js";
 import { lanes, row, Stage, station } from "./browser.js";
 
-// Tests the amber and red states of the Breakdown page that are not part of its story. Each is
-// provoked on the real cluster.
+// Tests the amber and red states of the Breakdown page that are not part of its story. The tests
+// cause each state on a real cluster.
 
 let stage: Stage;
 let page: Page;
@@ -38,8 +38,8 @@ function logOf(broker: number, topic: string): string {
 }
 
 /**
- * Replaces the first letter of `text` in a replica's file. With `forges`, the batch's CRC is
- * updated too, so that it does not reveal the change.
+ * Replaces the first letter of `text` in a replica's file. If `forges` is true, also updates the
+ * batch's CRC, so that the change cannot be detected.
  */
 async function damage(path: string, text: string, forges: boolean): Promise<void> {
   const bytes = new Uint8Array(await readFile(path));
@@ -77,7 +77,7 @@ test("with too few replicas in sync, a rejected message is amber, an abandoned m
   const follower = leader === 1 ? 2 : 1;
   await press(`Kill broker ${follower}`);
   await page.locator("[data-fact=isr]", { hasNotText: String(follower) }).waitFor();
-  // The producer gives up soon after sending, so the test begins to wait for amber before that.
+  // The producer gives up soon after sending, so the test starts waiting for the amber state first.
   await Promise.all([page.waitForSelector(row(2, "amber")), run("refused")]);
   await page.waitForSelector(row(2, "red"));
   await page.waitForSelector(station(3, "red"));

@@ -6,7 +6,8 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
-import { axe, Stage } from "./browser.js";
+import { Stage } from "./browser.js";
+import { checkLooks } from "./operations.js";
 
 // Tests how the console shows open and hanging transactions, and where consumers wait for them.
 
@@ -14,14 +15,14 @@ let stage: Stage;
 
 before(async () => {
   // The broker must accept a batch in a transaction that its coordinator does not know.
-  stage = await Stage.open({ properties: { "transaction.partition.verification.enable": "false" } });
+  stage = await Stage.open({
+    refreshesQuickly: true,
+    properties: { "transaction.partition.verification.enable": "false" },
+  });
 });
 after(() => stage.close());
 
-const SIZES = [
-  { width: 1280, height: 800, theme: "dark" },
-  { width: 390, height: 844, theme: "light" },
-] as const;
+const PHONE = { width: 390, height: 844 };
 
 /**
  * Leaves a hanging transaction in partition 0: its only record is an hour old, and no coordinator
@@ -44,88 +45,78 @@ function cell(page: Page, transaction: string, text: string) {
   return page.getByRole("region", { name: transaction, exact: true }).getByRole("cell", { name: text });
 }
 
-for (const size of SIZES) {
-  test(`${size.width} pixels: an open transaction is shown with the offset where consumers wait; a hanging transaction is aborted by typing its topic's name`, async () => {
-    const page = await stage.page("transactions", size);
-    await page.getByRole("heading", { name: "No open transactions" }).waitFor();
-    const topic = await makeTopic(stage.cluster, `payments-${size.width}:1:3`, { "retention.ms": "-1" });
-    const id = `billing-${size.width}`;
-    const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
-      transactionalId: id,
-      maxInFlightRequests: 1,
-      idempotent: true,
-    });
-    await producer.connect();
-    const transaction = await producer.transaction();
-    await transaction.send({ topic, messages: [{ partition: 0, value: "half" }] });
-    await page.getByRole("heading", { name: "1 open transaction" }).waitFor();
-    await page
-      .getByText("read_committed consumers wait in 1 partition, at the start of the oldest transaction.")
-      .waitFor();
-    await cell(page, id, "! blocked at 0, 1 offset before the end").waitFor();
-
-    await leaveHanging(topic, size.width);
-    const hanging = `Transaction of producer ${size.width}`;
-    await cell(page, hanging, "blocked by an older transaction").waitFor();
-    await cell(page, id, "! blocked at 0, 2 offsets before the end").waitFor();
-    assert.equal(await axe(page), "");
-    assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
-    await stage.shot(page, `transactions-${size.width}`);
-
-    await transaction.commit();
-    await producer.disconnect();
-    await cell(page, hanging, "! blocked at 1, 2 offsets before the end").waitFor();
-    await page.getByRole("button", { name: "Abort …" }).click();
-    const dialog = page.getByRole("dialog");
-    assert.ok(await dialog.getByRole("button", { name: "Abort", exact: true }).isDisabled());
-    await dialog.getByLabel("Name").fill(topic);
-    await page.keyboard.press("Enter");
-    await dialog.waitFor({ state: "detached" });
-    await page.getByRole("heading", { name: "No open transactions" }).waitFor();
-    await page.context().close();
+test("an open transaction is shown with the offset where consumers wait; a hanging transaction is aborted by typing its topic's name", async () => {
+  const page = await stage.page("transactions", PHONE);
+  await page.getByRole("heading", { name: "No open transactions" }).waitFor();
+  const topic = await makeTopic(stage.cluster, "payments:1:3", { "retention.ms": "-1" });
+  const id = "billing";
+  const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
+    transactionalId: id,
+    maxInFlightRequests: 1,
+    idempotent: true,
   });
-}
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic, messages: [{ partition: 0, value: "half" }] });
+  await page.getByRole("heading", { name: "1 open transaction" }).waitFor();
+  await page
+    .getByText("read_committed consumers wait in 1 partition, at the start of the oldest transaction.")
+    .waitFor();
+  await cell(page, id, "! blocked at 0, 1 offset before the end").waitFor();
 
-for (const size of SIZES) {
-  test(`${size.width} pixels: the page Why is reached from a group and from a record, and names the transaction in the way`, async () => {
-    const topic = await makeTopic(stage.cluster, `refunds-${size.width}:1:3`);
-    const group = `accounts-${size.width}`;
-    const transactionalId = `refunder-${size.width}`;
-    const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
-      transactionalId,
-      transactionTimeout: 600_000,
-      maxInFlightRequests: 1,
-    });
-    await producer.connect();
-    const transaction = await producer.transaction();
-    await transaction.send({ topic, messages: [{ value: "half" }] });
-    await withAdmin(stage.cluster, (admin) =>
-      commitOffsets(admin, group, [{ topic, partition: 0, before: null, after: 0 }]),
-    );
+  await leaveHanging(topic, 77);
+  const hanging = "Transaction of producer 77";
+  await cell(page, hanging, "blocked by an older transaction").waitFor();
+  await cell(page, id, "! blocked at 0, 2 offsets before the end").waitFor();
+  await checkLooks(page, "transactions");
 
-    const page = await stage.page(`groups?group=${group}`, size);
-    await page.getByRole("link", { name: "Ask why a record has not arrived" }).click();
-    await page
-      .locator("[data-reason=transaction-open]", { hasText: `the transaction of ${transactionalId}` })
-      .waitFor();
-    await page.getByRole("cell", { name: "the committed offset is 0" }).waitFor();
-    assert.equal(await axe(page), "");
-    assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
-    await stage.shot(page, `why-${size.width}`);
+  await transaction.commit();
+  await producer.disconnect();
+  await cell(page, hanging, "! blocked at 1, 2 offsets before the end").waitFor();
+  await page.getByRole("button", { name: "Abort …" }).click();
+  const dialog = page.getByRole("dialog");
+  assert.ok(await dialog.getByRole("button", { name: "Abort", exact: true }).isDisabled());
+  await dialog.getByLabel("Name").fill(topic);
+  await page.keyboard.press("Enter");
+  await dialog.waitFor({ state: "detached" });
+  await page.getByRole("heading", { name: "No open transactions" }).waitFor();
+  await page.context().close();
+});
 
-    await transaction.commit();
-    await producer.disconnect();
-    await page.getByRole("link", { name: "Show the record" }).click();
-    await page.locator("[data-offset='0'] .record-line").click();
-    await page.getByRole("link", { name: "Ask why it has not arrived" }).click();
-    await page.getByLabel("Group", { exact: true }).fill("misspelt");
-    await page.keyboard.press("Enter");
-    await page.locator("[data-reason=no-group]").waitFor();
-    await page.goto(`${stage.server.url}why?group=${group}&topic=${topic}&offset=x`);
-    await page.getByRole("alert").getByText("offset must be a whole number.").waitFor();
-    await page.context().close();
+test("the Why page is reached from a group and from a record, and names the blocking transaction", async () => {
+  const topic = await makeTopic(stage.cluster, "refunds:1:3");
+  const group = "accounts";
+  const transactionalId = "refunder";
+  const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
+    transactionalId,
+    transactionTimeout: 600_000,
+    maxInFlightRequests: 1,
   });
-}
+  await producer.connect();
+  const transaction = await producer.transaction();
+  await transaction.send({ topic, messages: [{ value: "half" }] });
+  await withAdmin(stage.cluster, (admin) =>
+    commitOffsets(admin, group, [{ topic, partition: 0, before: null, after: 0 }]),
+  );
+
+  const page = await stage.page(`groups?group=${group}`, PHONE);
+  await page.getByRole("link", { name: "Ask why a record has not arrived" }).click();
+  await page.locator("[data-reason=transaction-open]", { hasText: `the transaction of ${transactionalId}` }).waitFor();
+  await page.getByRole("cell", { name: "the committed offset is 0" }).waitFor();
+  await checkLooks(page, "why");
+
+  await transaction.commit();
+  await producer.disconnect();
+  await page.getByRole("link", { name: "Show the record" }).click();
+  await page.locator("[data-offset='0'] .record-line").click();
+  await page.getByRole("link", { name: "Ask why it has not arrived" }).click();
+  await page.getByLabel("Group", { exact: true }).fill("misspelt");
+  await page.keyboard.press("Enter");
+  await page.locator("[data-reason=no-group]").waitFor();
+  await page.goto(`${stage.server.url}why?group=${group}&topic=${topic}&offset=x`);
+  await page.getByRole("alert").getByText("offset must be a whole number.").waitFor();
+  await page.context().close();
+});
 
 test("Events: the page shows an aborted transaction and the reason", async () => {
   const page = await stage.page("events?kind=transaction");

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+
+const CLICKS_MAX = 3;
+
+/**
+ * Script that counts each use of a link, button, checkbox, radio button, disclosure, list or file
+ * field, with the mouse or the keyboard. Typing in a field does not count.
+ */
+const COUNTER = `{
+  const count = (selector) => ({ target }) => {
+    if (target.closest(selector) !== null) sessionStorage.clicks = Number(sessionStorage.clicks ?? 0) + 1;
+  };
+  addEventListener("click", count("a, button, summary, [type=checkbox], [type=radio]"), true);
+  addEventListener("change", count("select, [type=file]"), true);
+}`;
+
+/** Counts the clicks that an operator's tasks take on a page. */
+export class Clicks {
+  private readonly page: Page;
+
+  private constructor(page: Page) {
+    this.page = page;
+  }
+
+  static async on(page: Page): Promise<Clicks> {
+    await page.addInitScript(COUNTER);
+    await page.evaluate(COUNTER);
+    return new Clicks(page);
+  }
+
+  /** Begins a task. Earlier clicks do not count. */
+  begin(): Promise<void> {
+    return this.set(0);
+  }
+
+  /** Asserts that the task took at most three clicks, and begins the next task. */
+  async end(task: string): Promise<void> {
+    const clicks = await this.count();
+    assert.ok(clicks >= 1 && clicks <= CLICKS_MAX, `${task} took ${clicks} clicks`);
+    await this.begin();
+  }
+
+  /**
+   * Runs steps that the task does not need, such as a deliberate mistake, without counting them.
+   */
+  async detour(steps: () => Promise<unknown>): Promise<void> {
+    const before = await this.count();
+    await steps();
+    await this.set(before);
+  }
+
+  private count(): Promise<number> {
+    return this.page.evaluate<number>("Number(sessionStorage.clicks ?? 0)");
+  }
+
+  private async set(clicks: number): Promise<void> {
+    await this.page.evaluate(`sessionStorage.clicks = ${clicks}`);
+  }
+}
