@@ -177,6 +177,13 @@ export interface TopicGroup {
   readonly partitions: number;
 }
 
+/** The groups of a topic. */
+export interface TopicGroups {
+  readonly groups: readonly TopicGroup[];
+  /** Groups whose coordinator did not return their offsets. They may consume the topic, too. */
+  readonly unread: readonly { readonly group: string; readonly problem: string }[];
+}
+
 /** A partition whose replicas are being reassigned. */
 export interface Reassignment {
   readonly topic: string;

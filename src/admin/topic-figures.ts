@@ -6,7 +6,7 @@ import { committedOffsetsByGroup, type WantedGroup } from "./group-lags.js";
 import { listGroups } from "./groups.js";
 import { describeLogDirectories } from "./log-directories.js";
 import { logOffsets } from "./partition-offsets.js";
-import type { TopicFigures, TopicGroup, TopicReport } from "./reports.js";
+import type { TopicFigures, TopicGroups, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topic-configs.js";
 import { describeTopics } from "./topics.js";
 
@@ -46,7 +46,7 @@ export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
 }
 
 /** Returns the groups that have committed offsets in a topic, with their lag in that topic. */
-export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicGroup[]> {
+export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicGroups> {
   const [[{ partitions }], groups] = await Promise.all([describeTopics(admin, [topic]), listGroups(admin)]);
   const [ends, committed] = await Promise.all([
     logOffsets(
@@ -56,9 +56,11 @@ export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicG
     ),
     committedInTopic(admin, groups, topic),
   ]);
-  return groups.flatMap(({ group, state }) => {
+  const unread: TopicGroups["unread"][number][] = [];
+  const found = groups.flatMap(({ group, state }) => {
     const inTopic = committed.get(group) ?? [];
-    if (inTopic.length === 0) return [];
+    if (inTopic instanceof Failure) unread.push({ group, problem: inTopic.message });
+    if (inTopic instanceof Failure || inTopic.length === 0) return [];
     const lags = inTopic.flatMap((each) => {
       const end = ends.get(nameOf(each))?.end;
       return end === undefined ? [] : [Math.max(0, end - each.committed)];
@@ -66,22 +68,19 @@ export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicG
     const lag = lags.length === 0 ? -1 : lags.reduce((sum, each) => sum + each, 0);
     return [{ group, state, lag, partitions: inTopic.length }];
   });
+  return { groups: found, unread };
 }
 
-/** Returns each group's committed offsets in a topic. */
+/** Returns each group's committed offsets in a topic, or the reason why they are unknown. */
 async function committedInTopic(
   admin: Admin,
   groups: readonly WantedGroup[],
   topic: string,
-): Promise<Map<string, CommittedOffset[]>> {
-  const found = new Map<string, CommittedOffset[]>();
+): Promise<Map<string, CommittedOffset[] | Failure>> {
+  const found = new Map<string, CommittedOffset[] | Failure>();
   for (let at = 0; at < groups.length; at += MAX_GROUPS) {
     for (const [group, offsets] of await committedOffsetsByGroup(admin, groups.slice(at, at + MAX_GROUPS))) {
-      if (offsets instanceof Failure) continue;
-      found.set(
-        group,
-        offsets.filter((each) => each.topic === topic),
-      );
+      found.set(group, offsets instanceof Failure ? offsets : offsets.filter((each) => each.topic === topic));
     }
   }
   return found;

@@ -3,6 +3,7 @@ import { parseBootstrapServers } from "../admin/addresses.js";
 import { securedRuntime } from "../admin/client-security.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import { THIS_PROCESS } from "../admin/this-process.js";
+import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.js";
 import { type RegistryAccess, registryAccess } from "../console/server/registry/registry-access.js";
 import type { NamedCluster } from "../console/server/serve.js";
 import { decodeTextFile } from "../core/config/file-text.js";
@@ -85,7 +86,7 @@ async function parseCluster(
     http: http === undefined ? [] : await brokerListeners({ http }),
     runtime,
     // Other commands cannot read this file, so the console's pages show a placeholder for its path.
-    commandConfig: runtime === THIS_PROCESS ? undefined : "CLIENT_PROPERTIES_FILE",
+    commandConfig: runtime === THIS_PROCESS ? undefined : COMMAND_CONFIG_PLACEHOLDER,
   };
 }
 

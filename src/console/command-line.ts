@@ -8,6 +8,9 @@ import type { ProduceRequest } from "./shapes.js";
  */
 export type HoldfastCommand = (words: readonly string[]) => string;
 
+/** Placeholder for the value of `--command-config`, if the console has no such file. */
+export const COMMAND_CONFIG_PLACEHOLDER = "CLIENT_PROPERTIES_FILE";
+
 /** Joins arguments into a command line, quoting them where necessary. */
 export function shellWords(words: readonly string[]): string {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");

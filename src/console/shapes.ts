@@ -17,6 +17,7 @@ export type {
   RecordDeletion,
   TopicFigures,
   TopicGroup,
+  TopicGroups,
   TopicReport as Topic,
   TransactionReport,
   TransactionsReport,
@@ -245,6 +246,8 @@ export type MergedFrom = "newest" | "oldest" | "time" | "before" | "after";
 
 /** A page's request for a `MergedSlice` or a `SearchRange`. */
 export interface MergedRequest {
+  /** Text to search for. Records without it are omitted from the response. */
+  readonly contains?: string;
   readonly topic: string;
   readonly from: MergedFrom;
   /** Time in ms since 1970, if `from` is "time". */
@@ -297,6 +300,16 @@ export interface SchemaVersion {
   readonly references: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
   /** Names of the messages in a Protobuf schema. The first one is the default. */
   readonly messages?: readonly string[];
+  /** Content of `schema` as JSON, if it is a Protobuf descriptor in base64. */
+  readonly descriptor?: string;
+}
+
+export interface SubjectDetail {
+  /** Compatibility level of the subject; "" if unknown. */
+  readonly compatibility: string;
+  /** Global level of the registry if the subject's level is NONE; otherwise "". */
+  readonly globalCompatibility: string;
+  readonly versions: readonly SchemaVersion[];
 }
 
 /** A schema that a page wants to check or register. */

@@ -62,6 +62,8 @@ const MAX_EMPTY_ROUNDS = 3;
 /** The first request for a partition asks for this multiple of an equal share of the records. */
 const FIRST_SHARE_FACTOR = 2;
 const MIN_FIRST_RECORDS = 4;
+/** Maximum number of records by which the first request exceeds the equal share. */
+const MAX_FIRST_EXTRA = 200;
 
 /** The state of one partition during a merge. */
 interface PartitionCursor<T> {
@@ -216,15 +218,10 @@ async function fillCursors<T>(
   }
 }
 
-function createCursors<T>(
-  ranges: readonly Range[],
-  records: number,
-  edge: (range: Range) => number,
-): PartitionCursor<T>[] {
-  const requestSize = Math.min(
-    records,
-    Math.max(MIN_FIRST_RECORDS, Math.ceil((records * FIRST_SHARE_FACTOR) / Math.max(1, ranges.length))),
-  );
+function createCursors<T>(ranges: readonly Range[], records: number, edge: (range: Range) => number): PartitionCursor<T>[] {
+  const share = records / Math.max(1, ranges.length);
+  const wanted = Math.ceil(Math.min(share * FIRST_SHARE_FACTOR, share + MAX_FIRST_EXTRA));
+  const requestSize = Math.min(records, Math.max(MIN_FIRST_RECORDS, wanted));
   return ranges.map((range) => {
     const { partition, from, to } = range;
     return { partition, from, to, waiting: [], edge: edge(range), at: -1, requestSize, isUnread: false };

@@ -8,7 +8,8 @@ import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
-import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../shapes.js";
+import { keepMatches } from "../record-search.js";
+import { type MergedFrom, type MergedRequest, MAX_SEARCH_RECORDS, type Slice } from "../shapes.js";
 import { mergedSlice, searchRange } from "./merged-slice.js";
 import { newestSlice } from "./newest-slice.js";
 import { encodeProduceRequest } from "./produced-records.js";
@@ -33,7 +34,7 @@ export function addMessageRoutes(
   audit: (what: string) => void,
 ): void {
   app.get("/api/messages", async (context) => {
-    const { topic = "", from = "newest", limit = "50", whole = "" } = context.req.query();
+    const { topic = "", from = "newest", limit = "50", whole = "", contains = "" } = context.req.query();
     const partition = wholeNumber(context, "partition", 0);
     const slice = await target.ask(async (admin) => {
       const { leader, topicId } = await findPartition(admin, topic, partition);
@@ -57,13 +58,14 @@ export function addMessageRoutes(
         fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry);
       return { ...(await (from === "newest" ? newestSlice(offsets, records, read) : read(offset))), topicId };
     });
-    return context.json(slice);
+    return context.json(keepMatches(slice, contains));
   });
   app.post("/api/messages/merged", async (context) => {
     const request = parseMergedRequest(await context.req.json());
     const ports = await target.recordPorts();
     const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
-    return context.json(await target.ask((admin) => mergedSlice(admin, request, { ports, registry, shownBytes })));
+    const slice = await target.ask((admin) => mergedSlice(admin, request, { ports, registry, shownBytes }));
+    return context.json(keepMatches(slice, request.contains ?? ""));
   });
   app.post("/api/messages/range", async (context) => {
     const request = parseMergedRequest(await context.req.json());
@@ -114,7 +116,7 @@ const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before"
  * Validates a page's request for merged records. Throws a `Failure` that names the invalid field.
  */
 function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
-  const { topic, from, time = 0, positions = [], follow = false, limit = 50, whole = false } = body;
+  const { topic, from, time = 0, positions = [], follow = false, limit = 50, whole = false, contains = "" } = body;
   if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
   if (from === undefined || !MERGED_FROM.includes(from))
     throw new FieldFailure("from", `from must be one of ${MERGED_FROM.join(", ")}.`);
@@ -123,8 +125,9 @@ function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
     Array.isArray(each) && each.length === 2 && each.every((part) => Number.isSafeInteger(part) && part >= 0);
   if (!Array.isArray(positions) || !positions.every(isPosition))
     throw new FieldFailure("positions", "positions must be pairs of a partition and an offset.");
+  if (typeof contains !== "string") throw new FieldFailure("contains", "contains must be a string.");
   const records = recordLimit(limit, whole === true);
-  return { topic, from, time, positions, follow: follow === true, limit: records, whole: whole === true };
+  return { topic, from, time, positions, follow: follow === true, limit: records, whole: whole === true, contains };
 }
 
 /**

@@ -16,6 +16,9 @@ export const SHOWN_BYTES = 16 * 1024;
  * another format that begins with the byte 1 would cause one request per record.
  */
 const MAX_GUESSES = 16;
+const STRICT = { fatal: true, ignoreBOM: true };
+/** Decoder for complete fields. It is shared, because creating one takes longer than using it. */
+const DECODER = new TextDecoder("utf-8", STRICT);
 
 /** Returns the leader of a partition. */
 export async function findLeader(admin: Admin, topic: string, partition: number): Promise<number> {
@@ -160,7 +163,7 @@ function toShown(
  */
 function decodeUtf8(part: Uint8Array, cut: boolean): string | null {
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(part, { stream: cut });
+    return cut ? new TextDecoder("utf-8", STRICT).decode(part, { stream: true }) : DECODER.decode(part);
   } catch {
     // The decoder throws if the bytes are not valid UTF-8.
     return null;

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import type { Message, Shown } from "../../shapes";
+import { containsText } from "../../record-search";
+import type { Message } from "../../shapes";
 import type { FilterResult, FilterTask } from "./filter-worker";
 
 export interface Filter {
@@ -25,7 +26,7 @@ export class FilterRunner {
    */
   async matches({ mode, text }: Filter, records: readonly Message[]): Promise<readonly boolean[]> {
     if (text.trim() === "") return records.map(() => true);
-    if (mode === "contains") return records.map((record) => contains(record, text));
+    if (mode === "contains") return records.map((record) => containsText(record, text));
     return this.run(text, records);
   }
 
@@ -112,16 +113,4 @@ export function useFilter(
   // Without a filter, all records can be shown immediately.
   if (text.trim() === "") return { shown: records, error: null };
   return { shown: result ?? (error === null ? NOTHING : records), error };
-}
-
-function contains(record: Message, text: string): boolean {
-  const wanted = text.toLowerCase();
-  const has = (shown: Shown | null): boolean =>
-    (shown?.text ?? shown?.hex ?? "").toLowerCase().includes(wanted) ||
-    (shown?.decoded?.json ?? "").toLowerCase().includes(wanted);
-  return (
-    has(record.key) ||
-    has(record.value) ||
-    record.headers.some((each) => each.key.toLowerCase().includes(wanted) || has(each.value))
-  );
 }

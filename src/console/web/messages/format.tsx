@@ -137,7 +137,7 @@ function VersionText({ title, choice }: { title: string; choice: SchemaChoice })
       <summary>
         {title}: schema of {choice.subject}, version {chosen.version}
       </summary>
-      <pre className="wrapped">{chosen.schema}</pre>
+      <pre className="wrapped">{chosen.descriptor ?? chosen.schema}</pre>
     </details>
   );
 }

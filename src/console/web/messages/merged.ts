@@ -142,7 +142,7 @@ function countSkipped(slice: MergedSlice, positions: ReadonlyMap<number, number>
 /** Searches all partitions of a topic, in batches that are small enough to be merged. */
 export function mergedScan(topic: string, from: From): ScanSource {
   return {
-    async *steps() {
+    async *steps(contains) {
       const { ranges, problems } = await command<SearchRange>("/api/messages/range", { topic, ...from, limit: 1 });
       const total = ranges.reduce((sum, [, first, end]) => sum + end - first, 0);
       const where = `of ${ranges.length} partition${ranges.length === 1 ? "" : "s"}`;
@@ -151,7 +151,7 @@ export function mergedScan(topic: string, from: From): ScanSource {
       yield { records: [], done: 0, total, where, problems, isSorted };
       for (let first = 0; first < ranges.length; first += MAX_MERGED_PARTITIONS) {
         const group = ranges.slice(first, first + MAX_MERGED_PARTITIONS);
-        for await (const step of scanGroup(topic, group)) {
+        for await (const step of scanGroup(topic, group, contains)) {
           yield {
             ...step,
             done: before + step.done,
@@ -170,6 +170,7 @@ export function mergedScan(topic: string, from: From): ScanSource {
 async function* scanGroup(
   topic: string,
   group: SearchRange["ranges"],
+  contains: string,
 ): AsyncGenerator<Pick<ScanStep, "records" | "done" | "problems">> {
   const ends = new Map(group.map(([partition, , end]) => [partition, end]));
   const left = new Map(group.map(([partition, first]) => [partition, first]));
@@ -183,6 +184,7 @@ async function* scanGroup(
       positions: [...left],
       limit: MAX_SEARCH_RECORDS,
       whole: true,
+      contains,
     });
     for (const each of slice.problems) if (!problems.includes(each)) problems.push(each);
     let hasProgress = false;

@@ -124,9 +124,13 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
         </div>
         <FieldError id={`${id}-key`} error={errorOf(work.error, "key")} />
         <FieldError id={`${id}-value`} error={errorOf(work.error, "value")} />
+        <ErrorNote error={errorOf(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
+        <p className="small" role="status">
+          {work.data === undefined ? "" : sentence(work.data, selectedPartition === BY_KEY)}
+        </p>
         <SchemaText title="Key" format={keyFormat} />
         <SchemaText title="Value" format={valueFormat} />
-        <details>
+        <details open>
           <summary>Partition, headers, timestamp, compression</summary>
           <div className="field-row">
             <label className="field">
@@ -205,10 +209,6 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
         ) : (
           <EquivalentLine line={produceCommand(request, file?.name ?? null, holdfast)} />
         )}
-        <ErrorNote error={errorOf(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
-        <p className="small" role="status">
-          {work.data === undefined ? "" : sentence(work.data, selectedPartition === BY_KEY)}
-        </p>
       </form>
     </section>
   );

@@ -1,5 +1,6 @@
 import { useRef, useState } from "react";
-import { MAX_SEARCH_RECORDS, type Message, type Shown, type Slice } from "../../shapes";
+import { isTruncated } from "../../record-search";
+import { type Message, MAX_SEARCH_RECORDS, type Shown, type Slice } from "../../shapes";
 import { ask } from "../ui/api";
 import { count } from "../ui/parts";
 import { type Filter, FilterRunner } from "./filter";
@@ -11,6 +12,8 @@ const MAX_MATCHES = 1000;
  * a timeout.
  */
 const MAX_FILTER_BATCH = 500;
+/** Maximum length of a text that the server searches for, because the text is part of a URL. */
+const MAX_SENT_CHARS = 500;
 const SHOWN_CHARS = 16 * 1024;
 
 /** The state of a search. Its progress is counted in offsets, some of which have no record. */
@@ -43,7 +46,8 @@ export interface ScanStep {
 
 /** The records to search. Each call of `steps` starts from the beginning. */
 export interface ScanSource {
-  steps(): AsyncGenerator<ScanStep>;
+  /** Yields the records. The server omits those without the text `contains`, unless it is "". */
+  steps(contains: string): AsyncGenerator<ScanStep>;
 }
 
 export function useScan() {
@@ -65,9 +69,10 @@ export function useScan() {
       state = { ...state, ...change };
       if (currentScan.current === own) setScan(state);
     };
+    const contains = filter.mode === "contains" && filter.text.length <= MAX_SENT_CHARS ? filter.text : "";
     update({});
     try {
-      for await (const { records, isSorted, ...progress } of source.steps()) {
+      for await (const { records, isSorted, ...progress } of source.steps(contains)) {
         if (currentScan.current !== own) break;
         const matches: boolean[] = [];
         for (let at = 0; at < records.length; at += MAX_FILTER_BATCH)
@@ -94,10 +99,11 @@ export function useScan() {
 export function partitionScan(topic: string, partition: string, from: number, to: number): ScanSource {
   const about = { total: to - from, where: `from ${count(from)}`, problems: [], isSorted: true };
   return {
-    async *steps() {
+    async *steps(contains) {
       yield { ...about, records: [], done: 0 };
       for (let at = from; at < to; ) {
-        const slice = await ask<Slice>(messagesPath(topic, partition, String(at), MAX_SEARCH_RECORDS, true));
+        const path = messagesPath(topic, partition, String(at), MAX_SEARCH_RECORDS, true);
+        const slice = await ask<Slice>(`${path}&${new URLSearchParams({ contains })}`);
         const isStuck = slice.next <= at;
         at = Math.max(at, slice.next);
         const records = slice.records.filter((record) => record.offset < to);
@@ -114,11 +120,7 @@ function compareByTime(a: Message, b: Message): number {
 
 /** Returns the number of records that were too long to be searched completely. */
 export function countTruncated(records: readonly Message[]): number {
-  return records.filter(({ key, value }) => isTruncated(key) || isTruncated(value)).length;
-}
-
-function isTruncated(shown: Shown | null): boolean {
-  return shown !== null && (shown.cut || shown.decoded?.cut === true);
+  return records.filter(isTruncated).length;
 }
 
 /**

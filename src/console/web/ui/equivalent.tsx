@@ -1,4 +1,4 @@
-import { type HoldfastCommand, shellWords } from "../../command-line";
+import { COMMAND_CONFIG_PLACEHOLDER, type HoldfastCommand, shellWords } from "../../command-line";
 import type { Status } from "../../shapes";
 import { backend } from "./backend";
 import { Copy } from "./parts";
@@ -31,6 +31,9 @@ export function EquivalentLine({
   return (
     <p className="small muted">
       {title}: <Copy text={line} label={line.length > SHOWN_CHARS ? `${line.slice(0, SHOWN_CHARS)} …` : line} />
+      {line.endsWith(COMMAND_CONFIG_PLACEHOLDER)
+        ? ` Replace ${COMMAND_CONFIG_PLACEHOLDER} with a file that contains this cluster's lines of the clusters file, without the cluster's name in front.`
+        : null}
     </p>
   );
 }
