@@ -33,9 +33,12 @@ const PARTITION_COLUMNS: readonly Column<PartitionRow>[] = [
       leader === null ? (
         <span className="bad">✕ none</span>
       ) : (
-        <Link to="/brokers" search={{ broker: String(leader) }} aria-label={`Configs of broker ${leader}`}>
-          <BrokerTag id={leader} />
-        </Link>
+        <>
+          <BrokerTag id={leader} />{" "}
+          <Link to="/brokers" search={{ broker: String(leader) }} aria-label={`Configs of broker ${leader}`}>
+            configs
+          </Link>
+        </>
       ),
   },
   { title: "Preferred", isWideOnly: true, cell: ({ replicas }) => replicas[0] },
