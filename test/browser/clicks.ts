@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 
-const CLICKS_MAX = 3;
+const MAX_CLICKS = 3;
 
 /**
  * Script that counts each use of a link, button, checkbox, radio button, disclosure, list or file
@@ -37,7 +37,7 @@ export class Clicks {
   /** Asserts that the task took at most three clicks, and begins the next task. */
   async end(task: string): Promise<void> {
     const clicks = await this.count();
-    assert.ok(clicks >= 1 && clicks <= CLICKS_MAX, `${task} took ${clicks} clicks`);
+    assert.ok(clicks >= 1 && clicks <= MAX_CLICKS, `${task} took ${clicks} clicks`);
     await this.begin();
   }
 

@@ -104,7 +104,7 @@ test("/tab/ serves pages with simulated brokers, whose worker has no network acc
   assert.match(worker.body, /postMessage/);
   const compressed = await send(server.url, program, { "Accept-Encoding": "br, gzip" });
   assert.equal(compressed.headers["content-encoding"], "gzip");
-  for (const path of ["x.js", "..%2fprogram%2fmain.js", "%", "releases"])
+  for (const path of ["x.js", "..%2fprogram%2fmain.cjs", "%", "releases"])
     assert.equal((await send(server.url, `/tab/${path}`)).status, 404, path);
 });
 

@@ -218,7 +218,11 @@ async function fillCursors<T>(
   }
 }
 
-function createCursors<T>(ranges: readonly Range[], records: number, edge: (range: Range) => number): PartitionCursor<T>[] {
+function createCursors<T>(
+  ranges: readonly Range[],
+  records: number,
+  edge: (range: Range) => number,
+): PartitionCursor<T>[] {
   const share = records / Math.max(1, ranges.length);
   const wanted = Math.ceil(Math.min(share * FIRST_SHARE_FACTOR, share + MAX_FIRST_EXTRA));
   const requestSize = Math.min(records, Math.max(MIN_FIRST_RECORDS, wanted));

@@ -9,7 +9,7 @@ import { nameOf } from "../../core/base/topic-partition.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { keepMatches } from "../record-search.js";
-import { type MergedFrom, type MergedRequest, MAX_SEARCH_RECORDS, type Slice } from "../shapes.js";
+import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../shapes.js";
 import { mergedSlice, searchRange } from "./merged-slice.js";
 import { newestSlice } from "./newest-slice.js";
 import { encodeProduceRequest } from "./produced-records.js";

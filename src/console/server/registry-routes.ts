@@ -1,8 +1,8 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { NewSchema } from "../shapes.js";
-import { requireTypedName } from "./request-fields.js";
 import { type Subjects, schemaFrom, UncheckedSchema } from "./registry/subjects.js";
+import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
 /** Adds the routes that list, compare, check, register and delete schemas. */

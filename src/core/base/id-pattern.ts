@@ -19,7 +19,7 @@ type Part = () => void;
 
 /** Maximum size of a pattern, in steps after its repetitions are expanded. */
 const MAX_STEPS = 10_000;
-const DEPTH_MAX = 100;
+const MAX_DEPTH = 100;
 
 const isDigit: Test = (c) => c >= 48 && c <= 57;
 const isWord: Test = (c) => isDigit(c) || (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || c === 95;
@@ -214,7 +214,7 @@ export class IdPattern {
   private parseGroup(): Part {
     if (this.text.startsWith("?:", this.at)) this.at += 2;
     else if (this.next === "?") this.fail("an unsupported kind of group");
-    if (++this.depth > DEPTH_MAX) this.fail(`more than ${DEPTH_MAX} nested groups`);
+    if (++this.depth > MAX_DEPTH) this.fail(`more than ${MAX_DEPTH} nested groups`);
     const choice = this.parseChoice();
     this.depth--;
     if (this.next !== ")") this.fail("a ( without a matching )");

@@ -104,7 +104,7 @@ interface Node<K, V> {
 }
 
 const MAX_LEAF_KEYS = 8;
-const DEPTH_MAX = 6;
+const MAX_DEPTH = 6;
 const NONE: readonly never[] = [];
 
 function insert<K extends string | number, V>(
@@ -118,7 +118,7 @@ function insert<K extends string | number, V>(
   if (node.children === null) {
     const at = node.keys.indexOf(key);
     if (at >= 0) return { bitmap: 0, children: null, keys: node.keys, values: node.values.with(at, value) };
-    if (node.keys.length < MAX_LEAF_KEYS || depth > DEPTH_MAX) {
+    if (node.keys.length < MAX_LEAF_KEYS || depth > MAX_DEPTH) {
       return { bitmap: 0, children: null, keys: [...node.keys, key], values: [...node.values, value] };
     }
     let branch: Node<K, V> = { bitmap: 0, children: NONE, keys: NONE, values: NONE };

@@ -1,7 +1,7 @@
 /** Topic of the metadata log. Clients cannot create it. */
 export const METADATA_TOPIC = "__cluster_metadata";
 
-const NAME_MAX = 249;
+const MAX_NAME = 249;
 
 /** Returns why `name` is not a valid topic name, or null if it is valid (Kafka: Topic.validate). */
 export function topicNameError(name: string): string | null {
@@ -12,7 +12,7 @@ export function topicNameError(name: string): string | null {
 function nameProblem(name: string): string | null {
   if (name === "") return "the empty string is not allowed";
   if (name === "." || name === "..") return `'${name}' is not allowed`;
-  if (name.length > NAME_MAX) return `the length of '${name}' is longer than the max allowed length ${NAME_MAX}`;
+  if (name.length > MAX_NAME) return `the length of '${name}' is longer than the max allowed length ${MAX_NAME}`;
   if (!/^[a-zA-Z0-9._-]+$/.test(name)) {
     return `'${name}' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'`;
   }

@@ -1,9 +1,9 @@
 import { counted } from "../../../core/base/text.js";
 import { ByteSource } from "./byte-source.js";
 import {
-  DEPTH_MAX,
   DecodingError,
-  ELEMENTS_MAX,
+  MAX_DEPTH,
+  MAX_ELEMENTS,
   newObject,
   type ShownValue,
   toShownDecimal,
@@ -192,15 +192,15 @@ function readBlocks(from: ReadState, each: () => void): void {
       count = -count;
       source.zigzag();
     }
-    if (BigInt(from.elements) + count > BigInt(ELEMENTS_MAX))
-      throw new DecodingError(`it has more than ${ELEMENTS_MAX} elements`);
+    if (BigInt(from.elements) + count > BigInt(MAX_ELEMENTS))
+      throw new DecodingError(`it has more than ${MAX_ELEMENTS} elements`);
     from.elements += Number(count);
     for (let i = 0; i < Number(count); i++) each();
   }
 }
 
 function nextDepth(depth: number): number {
-  if (depth >= DEPTH_MAX) throw new DecodingError(`it is nested more than ${DEPTH_MAX} levels deep`);
+  if (depth >= MAX_DEPTH) throw new DecodingError(`it is nested more than ${MAX_DEPTH} levels deep`);
   return depth + 1;
 }
 

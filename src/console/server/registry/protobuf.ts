@@ -2,8 +2,8 @@ import { ByteSource } from "./byte-source.js";
 import { isDescriptor, readDescriptor } from "./proto-descriptor.js";
 import { type ProtoEnum, type ProtoField, type ProtoMessage, type ProtoTypes, readProto } from "./proto-file.js";
 import {
-  DEPTH_MAX,
   DecodingError,
+  MAX_DEPTH,
   newObject,
   type ShownValue,
   toShownFloat,
@@ -174,7 +174,7 @@ interface MessageReadContext {
 
 function decodeMessage(context: MessageReadContext): ShownValue {
   const { types, source, message, group, depth } = context;
-  if (depth > DEPTH_MAX) throw new DecodingError(`it is nested more than ${DEPTH_MAX} levels deep`);
+  if (depth > MAX_DEPTH) throw new DecodingError(`it is nested more than ${MAX_DEPTH} levels deep`);
   const found = newObject();
   for (const field of message.fields.values()) {
     if (field.kind === "repeated") found[field.name] = [];
@@ -286,7 +286,7 @@ export function resolveType<T>(types: ReadonlyMap<string, T>, scope: string, nam
 }
 
 function readUnknownField(source: ByteSource, wire: number, number: number, depth: number): ShownValue {
-  if (depth > DEPTH_MAX) throw new DecodingError(`it is nested more than ${DEPTH_MAX} levels deep`);
+  if (depth > MAX_DEPTH) throw new DecodingError(`it is nested more than ${MAX_DEPTH} levels deep`);
   if (wire === VARINT) return toShownInteger(source.varint());
   if (wire === FIXED64) return toShownInteger(source.fixed64());
   if (wire === FIXED32) return source.fixed32();

@@ -21,16 +21,16 @@ import { EncodingError, type Reference } from "./typed-value.js";
 const RETRY_MS = 5_000;
 /** Delay before a schema that the registry does not have is requested again, in ms. */
 const UNKNOWN_RETRY_MS = 300_000;
-const REFERENCES_MAX = 100;
+const MAX_REFERENCES = 100;
 /**
  * Maximum number of parallel requests. A page may need hundreds of schemas, and registries limit
  * the rate of requests.
  */
-const CONCURRENT_MAX = 8;
+const MAX_CONCURRENT = 8;
 /**
  * Maximum number of schemas kept in memory. The schemas that were loaded first are removed first.
  */
-const KNOWN_MAX = 2_000;
+const MAX_KNOWN = 2_000;
 
 /** A decoded key or value, or the reason why it could not be decoded. */
 export interface Decoded {
@@ -125,9 +125,9 @@ export class SchemaRegistry {
     const work = async (): Promise<void> => {
       for (const [name, key] of waiting) this.known.set(name, await this.loadEntry(key));
     };
-    await Promise.all(Array.from({ length: Math.min(CONCURRENT_MAX, missing.size) }, work));
+    await Promise.all(Array.from({ length: Math.min(MAX_CONCURRENT, missing.size) }, work));
     for (const name of this.known.keys()) {
-      if (this.known.size <= KNOWN_MAX) break;
+      if (this.known.size <= MAX_KNOWN) break;
       if (!missing.has(name)) this.known.delete(name);
     }
   }
@@ -247,7 +247,7 @@ export class SchemaRegistry {
       const context = contextOf(parent);
       for (const { name, subject, version } of references) {
         if (found.has(name)) continue;
-        if (found.size >= REFERENCES_MAX) throw new DecodingError(`it references more than ${REFERENCES_MAX} schemas`);
+        if (found.size >= MAX_REFERENCES) throw new DecodingError(`it references more than ${MAX_REFERENCES} schemas`);
         // Add the name before the schema is loaded, because schemas may reference each other.
         found.set(name, "");
         // A reference without a context is in the context of the referencing schema. It may also

@@ -8,14 +8,14 @@ export type ShownValue =
   | { readonly [name: string]: ShownValue };
 
 /** Maximum nesting depth of a value. It is limited because a schema may reference itself. */
-export const DEPTH_MAX = 64;
+export const MAX_DEPTH = 64;
 /**
  * Maximum number of array and map elements per record. It is limited because a few bytes can
  * declare any number of empty elements.
  */
-export const ELEMENTS_MAX = 1_000_000;
+export const MAX_ELEMENTS = 1_000_000;
 
-const SCALE_MAX = 1000;
+const MAX_SCALE = 1000;
 
 /** An error in the data or its schema. */
 export class DecodingError extends Error {}
@@ -52,7 +52,7 @@ export function toShownDecimal(bytes: Uint8Array, scale: number): string {
   if (bytes.length === 0) return "0";
   const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));
   // A record may have any scale, so use an exponent instead of up to two billion zeros.
-  if (Math.abs(scale) > SCALE_MAX) return `${unscaled}e${-scale}`;
+  if (Math.abs(scale) > MAX_SCALE) return `${unscaled}e${-scale}`;
   const digits = (unscaled < 0n ? -unscaled : unscaled).toString();
   const text =
     scale < 0 && unscaled !== 0n ? digits.padEnd(digits.length - scale, "0") : digits.padStart(scale + 1, "0");

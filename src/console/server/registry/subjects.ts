@@ -10,8 +10,8 @@ import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
  * Maximum number of subjects whose latest version is shown in the list. Each of them needs a
  * request.
  */
-const DESCRIBED_MAX = 500;
-const CONCURRENT_MAX = 8;
+const MAX_DESCRIBED = 500;
+const MAX_CONCURRENT = 8;
 
 interface StoredVersion {
   readonly subject: string;
@@ -53,20 +53,20 @@ export class Subjects {
   }
 
   /**
-   * Returns all subjects, sorted by name. Only the first `DESCRIBED_MAX` subjects include their
+   * Returns all subjects, sorted by name. Only the first `MAX_DESCRIBED` subjects include their
    * type and latest version.
    */
   async list(): Promise<Subject[]> {
     const names = (await this.names()).map(({ name }) => name);
     const found = new Map<string, StoredVersion>();
-    const waiting = names.slice(0, DESCRIBED_MAX).values();
+    const waiting = names.slice(0, MAX_DESCRIBED).values();
     const work = async (): Promise<void> => {
       for (const name of waiting) {
         const latest = await this.nullIfUnknown(this.fetchVersion(name, "latest"));
         if (latest !== null) found.set(name, latest);
       }
     };
-    await Promise.all(Array.from({ length: CONCURRENT_MAX }, work));
+    await Promise.all(Array.from({ length: MAX_CONCURRENT }, work));
     return names.map((name) => {
       const latest = found.get(name);
       return {

@@ -1,6 +1,6 @@
 import { useRef, useState } from "react";
 import { isTruncated } from "../../record-search";
-import { type Message, MAX_SEARCH_RECORDS, type Shown, type Slice } from "../../shapes";
+import { MAX_SEARCH_RECORDS, type Message, type Shown, type Slice } from "../../shapes";
 import { ask } from "../ui/api";
 import { count } from "../ui/parts";
 import { type Filter, FilterRunner } from "./filter";

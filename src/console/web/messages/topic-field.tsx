@@ -1,6 +1,6 @@
 import { useMemo } from "react";
 import type { Topic } from "../../shapes";
-import { LISTED_MAX, TypedChoice } from "../ui/typed-choice";
+import { MAX_LISTED, TypedChoice } from "../ui/typed-choice";
 
 interface TopicFieldProps {
   readonly label: string;
@@ -18,7 +18,7 @@ interface TopicFieldProps {
  */
 export function TopicField({ label, value, topics, isOptional, onChange }: TopicFieldProps) {
   const names = useMemo(() => topics.map(({ name }) => name), [topics]);
-  if (names.length > LISTED_MAX) return <TypedChoice label={label} value={value} names={names} onChange={onChange} />;
+  if (names.length > MAX_LISTED) return <TypedChoice label={label} value={value} names={names} onChange={onChange} />;
   return (
     <label className="field">
       <span>{label}</span>

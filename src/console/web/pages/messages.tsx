@@ -16,7 +16,7 @@ import { backend } from "../ui/backend";
 import { count, Empty, ErrorNote, errorOf, FieldError, Loading } from "../ui/parts";
 import { saveFile } from "../ui/save-file";
 import { useStatus } from "../ui/status";
-import { LISTED_MAX, TypedChoice } from "../ui/typed-choice";
+import { MAX_LISTED, TypedChoice } from "../ui/typed-choice";
 
 const RECORDS_PER_PAGE = 100;
 
@@ -283,7 +283,7 @@ interface PartitionFieldProps {
 function PartitionField({ value, partitions, onChange }: PartitionFieldProps) {
   const numbers = useMemo(() => (partitions ?? [{ partition: 0 }]).map((each) => String(each.partition)), [partitions]);
   const names = useMemo(() => [ALL, ...numbers], [numbers]);
-  if (numbers.length > LISTED_MAX) {
+  if (numbers.length > MAX_LISTED) {
     const label = `Partition, or ${ALL} ${count(numbers.length)}`;
     return <TypedChoice label={label} value={value} names={names} onChange={onChange} />;
   }

@@ -7,7 +7,7 @@ import { ask } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
 import { ErrorNote } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
-import { LISTED_MAX } from "../ui/typed-choice";
+import { MAX_LISTED } from "../ui/typed-choice";
 
 /** The question, as it appears in the page's URL. */
 type Question = Readonly<Record<"group" | "topic" | "partition" | "offset", string>>;
@@ -108,7 +108,7 @@ interface FieldProps {
  */
 function NameField({ label, value, names, onChange }: FieldProps & { readonly names: readonly string[] }) {
   const id = useId();
-  const suggested = names.filter((name) => name.includes(value)).slice(0, LISTED_MAX);
+  const suggested = names.filter((name) => name.includes(value)).slice(0, MAX_LISTED);
   return (
     <label className="field">
       <span>{label}</span>

@@ -21,7 +21,7 @@ const COLUMNS: readonly Column<TopicGroup>[] = [
 ];
 
 /** Maximum number of groups that a note names. */
-const NAMED_MAX = 3;
+const MAX_NAMED = 3;
 
 interface Report extends Groups {
   /** Number of partitions of `__consumer_offsets` without a leader. */
@@ -66,8 +66,8 @@ export function TopicGroups({ topic }: { topic: string }) {
 function notesAboutMissingGroups({ unread, offlinePartitions }: Report): string[] {
   const notes = [...new Set(unread.map(({ problem }) => problem))].map((problem) => {
     const names = unread.filter((each) => each.problem === problem).map(({ group }) => group);
-    const more = names.length > NAMED_MAX ? ` and ${count(names.length - NAMED_MAX)} more` : "";
-    const named = `${names.slice(0, NAMED_MAX).join(", ")}${more}`;
+    const more = names.length > MAX_NAMED ? ` and ${count(names.length - MAX_NAMED)} more` : "";
+    const named = `${names.slice(0, MAX_NAMED).join(", ")}${more}`;
     return `Groups may be missing, because the offsets of ${named} cannot be read. ${problem}`;
   });
   if (offlinePartitions === 0) return notes;

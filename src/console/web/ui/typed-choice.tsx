@@ -4,7 +4,7 @@ import { useId, useMemo, useState } from "react";
  * Maximum number of entries in a native list. Rendering thousands of entries would freeze the page,
  * and nobody would scroll through them.
  */
-export const LISTED_MAX = 300;
+export const MAX_LISTED = 300;
 const MAX_SUGGESTED = 50;
 
 interface TypedChoiceProps {
