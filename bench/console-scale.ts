@@ -4,7 +4,7 @@ import { RecordSender } from "../src/admin/record-sender.js";
 import { topicFigures } from "../src/admin/topic-figures.js";
 import { createTopic } from "../src/admin/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
-import { momentField } from "../src/console/moment.js";
+import { formatTimestampInput } from "../src/console/moment.js";
 import { Stage } from "../test/browser/browser.js";
 import { makeTopic, until, withAdmin } from "../test/support/cluster.js";
 import { longestFrame, longestTask, scroll, searchAndScroll, shownAt, watchFrames } from "./console-frames.js";
@@ -106,7 +106,7 @@ async function messageFigures(page: Page, firstMs: number): Promise<Record<strin
   const opening = await longestFrame(page);
   const older = await timeToShow(MESSAGES - 101, () => page.getByRole("button", { name: "Older" }).click());
   await from.selectOption("time");
-  const middle = momentField(firstMs + (MESSAGES / 2) * SPACING_MS);
+  const middle = formatTimestampInput(firstMs + (MESSAGES / 2) * SPACING_MS);
   const time = await timeToShow(MESSAGES / 2, () => page.getByLabel("At or after").fill(middle));
 
   await from.selectOption("newest");
