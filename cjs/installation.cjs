@@ -11,7 +11,7 @@ const root = dirname(__dirname);
 exports.problem = () => {
   const { node } = process.versions;
   const [major, minor] = node.split(".").map(Number);
-  if (major < 20 || (major === 20 && minor < 19)) return `Holdfast requires Node 20.19 or newer; this is ${node}.`;
+  if (major < 20 || (major === 20 && minor < 19)) return `Holdfast requires Node.js 20.19 or newer; this is ${node}.`;
   const library = join(root, "dist", "lib");
   const isClone = existsSync(join(root, "src"));
   const missing = ["cli.js", "index.js"].map((name) => join(library, name)).find((path) => !existsSync(path));

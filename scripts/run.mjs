@@ -24,7 +24,7 @@ const parent = process.ppid;
 
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
-  fail(`Holdfast requires Node 20.19 or newer; this is ${process.versions.node}.`);
+  fail(`Holdfast requires Node.js 20.19 or newer; this is ${process.versions.node}.`);
 }
 
 switch (verb) {

@@ -95,7 +95,7 @@ test("the warning summarizes environment variables meant for a containerized nod
 
 test("a single note lists all properties that have no effect", async () => {
   const { notes } = await read("num.io.threads=8\nnum.partitions=3\n", {}, { set: ["num.network.threads=3"] });
-  assert.deepEqual(notes, ["Accepted for compatibility, without effect: num.io.threads, num.network.threads."]);
+  assert.deepEqual(notes, ["Accepted for compatibility but ignored: num.io.threads, num.network.threads."]);
 });
 
 test("properties that only Apache Kafka supports are passed to its brokers", async () => {

@@ -34,7 +34,7 @@ export class Namespace implements AsyncDisposable {
     if (prefix !== undefined && (typeof prefix !== "string" || !/^[a-zA-Z0-9._-]{1,100}$/.test(prefix))) {
       throw new HoldfastError(
         "INVALID_ARGUMENT",
-        `The prefix is ${formatValue(prefix)}, but must consist of 1 to 100 letters, digits, ".", "_" and "-".`,
+        `Invalid prefix: ${formatValue(prefix)}. It must consist of 1 to 100 letters, digits, ".", "_" and "-".`,
       );
     }
     this.host = host;
@@ -115,7 +115,7 @@ export class Namespace implements AsyncDisposable {
       left = results.filter(([, code]) => code === ErrorCode.NON_EMPTY_GROUP).map(([group]) => group);
       const failed = results.find(([, code]) => !DELETED_CODES.has(code) && code !== ErrorCode.NON_EMPTY_GROUP);
       if (failed !== undefined) {
-        const text = `The group ${failed[0]} was not deleted: ${errorName(failed[1])}.`;
+        const text = `Group ${formatValue(failed[0])} could not be deleted: ${errorName(failed[1])}.`;
         throw new HoldfastError("FAILED", text);
       }
       if (left.length === 0) return;

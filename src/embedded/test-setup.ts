@@ -122,7 +122,7 @@ async function waitUntilInSync(admin: Admin, topic: string): Promise<void> {
         return leaderId >= 0 && isrNodes.length === replicaNodes.length;
       });
     if (isInSync) return;
-    if (wallMs() > deadline) throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync in time.`);
+    if (wallMs() > deadline) throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
     await pause(POLL_MS);
   }
 }

@@ -5,5 +5,5 @@
 export function nodeProblem(version = process.versions.node): string | null {
   const [major, minor] = version.split(".").map(Number);
   if (major > 20 || (major === 20 && minor >= 19)) return null;
-  return `Holdfast requires Node 20.19 or newer; this is ${version}. Install a newer Node and start again.`;
+  return `Holdfast requires Node.js 20.19 or newer; this is ${version}. Upgrade Node.js and try again.`;
 }

@@ -244,10 +244,10 @@ test("if the event feed is blocked, Run highlights no step, and the page explain
   await blocked.waitForSelector("[data-feed=live]");
   await blocked.route("**/api/events*", (route) => route.abort());
   await blocked.reload();
-  await blocked.getByText("The event feed is lost.").waitFor();
+  await blocked.getByText("The event feed is down.").waitFor();
   await openLab(blocked);
   await blocked.getByRole("button", { name: "Run", exact: true }).first().click();
-  await blocked.getByText(/The producer got offset \d+\. The event feed is lost/).waitFor();
+  await blocked.getByText(/The producer got offset \d+\. The event feed is down/).waitFor();
   assert.equal(await blocked.locator("[data-light=dark][data-row]").count(), 5);
   assert.equal(await blocked.locator("[data-light=dark][data-station]").count(), 7);
   await blocked.context().close();
@@ -392,7 +392,7 @@ test("the page reports a lost connection to the console's server, and reconnects
   const first = await serveConsole(stage.cluster, "127.0.0.1", 0);
   const lost = await stage.breakdown({ server: first });
   await first.close();
-  await lost.getByText("The event feed is lost.").waitFor();
+  await lost.getByText("The event feed is down.").waitFor();
   const second = await serveConsole(stage.cluster, "127.0.0.1", Number(new URL(first.url).port));
   await lost.waitForSelector("[data-feed=live]");
   await lost.context().close();

@@ -42,7 +42,7 @@ async function checkPage(name: string): Promise<void> {
 }
 
 test("an unknown way to learn is reported with a list of the existing ways", async () => {
-  await page.getByRole("heading", { name: "There is no way to learn called “nowhere”." }).waitFor();
+  await page.getByRole("heading", { name: "There is no lesson called “nowhere”." }).waitFor();
   await checkPage("nowhere");
 });
 

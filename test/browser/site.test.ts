@@ -341,7 +341,7 @@ test("the leader can be killed at every moment of a message's path, on a phone a
   assert.deepEqual(new Set(cut), new Set(["gone"]));
   assert.deepEqual(new Set(alone), new Set(["gone", "lost"]));
   await page.keyboard.press("Enter");
-  await page.getByText(/all when the leader acknowledged them alone/).waitFor();
+  await page.getByText(/all acknowledged by the leader alone/).waitFor();
   await page.context().close();
 });
 

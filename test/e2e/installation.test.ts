@@ -55,7 +55,7 @@ for (const [entry, args] of ENTRIES) {
     const old = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "18.20.8" })';
     const { status, stderr } = run(["--import", old, ...args()]);
     assert.equal(status, 1, stderr);
-    assert.match(stderr, /Holdfast requires Node 20\.19 or newer; this is 18\.20\.8\./);
+    assert.match(stderr, /Holdfast requires Node.js 20\.19 or newer; this is 18\.20\.8\./);
     assert.doesNotMatch(stderr, /\n\s+at /, "no stack trace");
   });
 }

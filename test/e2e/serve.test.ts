@@ -145,9 +145,9 @@ test("`serve` can be configured entirely through KAFKA_ (as in the apache/kafka 
   child.kill("SIGTERM");
   const { code, stderr } = await ended;
   assert.equal(code, EXIT_CODE_AFTER_SIGNAL, stderr);
-  const ignored = stderr.split("\n").filter((line) => line.includes("without effect"));
+  const ignored = stderr.split("\n").filter((line) => line.includes("compatibility but ignored"));
   assert.equal(ignored.length, 1);
-  assert.match(ignored[0], /without effect: num\.io\.threads, num\.network\.threads\./);
+  assert.match(ignored[0], /but ignored: num\.io\.threads, num\.network\.threads\./);
   assert.match(await readFile(join(directory, "meta.properties"), "utf8"), /^cluster\.id=my cluster=M\\u00fcnchen$/m);
   const nothing = await holdfast(["serve"]);
   assert.equal(nothing.code, 2);

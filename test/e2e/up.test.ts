@@ -128,7 +128,7 @@ test("if no broker can run because a restarted broker's port is taken, `up` repo
   assert.equal(code, 1);
   assert.match(
     stderr,
-    new RegExp(`Broker 1 died .*cannot listen on 127\\.0\\.0\\.1:${port}.*Another process uses this port`),
+    new RegExp(`Broker 1 died .*cannot listen on 127\\.0\\.0\\.1:${port}.*Another process is using this port`),
   );
   assert.ok(!existsSync(dataDir));
 });

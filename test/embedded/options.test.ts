@@ -226,7 +226,7 @@ describe("methods of a running cluster", () => {
     await assert.rejects(cluster.stop({ keepData: 1 } as never), {
       message: /`keepData` is 1, but must be true or false/,
     });
-    await assert.rejects(cluster.namespace("a b"), { message: /prefix is "a b"/ });
+    await assert.rejects(cluster.namespace("a b"), { message: /Invalid prefix: "a b"/ });
     await assert.rejects(cluster.createTopic("a:1:3"), { message: /at most 2/ });
     await assert.rejects(cluster.stop({ keepData: true }), { message: /the cluster has no data directory/ });
   });

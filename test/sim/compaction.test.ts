@@ -115,7 +115,7 @@ class CompactedWorld {
       warn: () => {},
       error: (message: string, fields?: object) => assert.fail(`${message} ${JSON.stringify(fields)}`),
       info: (message: string) => {
-        if (message.startsWith("An interrupted swap")) this.swapsFinished++;
+        if (message.startsWith("Completed an interrupted swap")) this.swapsFinished++;
       },
     };
     const ports = createSimPorts(

@@ -65,7 +65,7 @@ test("each step of the proof lesson reports what is missing until the cluster's 
 
   await send("hasty", 1);
   assert.match(write().says, /acks=1/);
-  assert.match(proofSteps(false)[1].check(account()).says, /a program of your own/);
+  assert.match(proofSteps(false)[1].check(account()).says, /Use your own program/);
   for (const value of ["a", "b", "c", "d", "e"]) await send(value);
   assert.ok(write().isDone);
 

@@ -79,7 +79,7 @@ test("ending a lesson heals the lesson's faults, but not the user's faults", asy
 test("a request that is invalid or belongs to a finished lesson is rejected with a reason", async () => {
   for (const [path, body, reason] of [
     ["fault", { lesson: "faults", verb: "kill", broker: 1 }, /This lesson has ended/],
-    ["lesson/begin", { lesson: "x", topics: ["orders"] }, /Only topics of lessons can be deleted here, not orders/],
+    ["lesson/begin", { lesson: "x", topics: ["orders"] }, /Only lesson topics can be deleted here, not orders/],
     ["lesson/begin", { topics: ["mine"] }, /`lesson` is required/],
     ["lesson/end", { lesson: 5 }, /Invalid lesson: 5\. It must be/],
   ] as const)

@@ -199,7 +199,7 @@ function describeConfig(
 }
 
 function documentationOf({ isIgnored, documentation }: ConfigDefinition): string {
-  return isIgnored ? `Accepted for compatibility, without effect. ${documentation}` : documentation;
+  return isIgnored ? `Accepted for compatibility but has no effect. ${documentation}` : documentation;
 }
 
 function describeBrokerConfig(

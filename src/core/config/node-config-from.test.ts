@@ -212,7 +212,7 @@ test("an IPv4 and an IPv6 listener may share a port", () => {
 test("a config that requires an unsupported feature is rejected with an explanation", () => {
   assert.match(
     problemMessages(`${COMBINED}authorizer.class.name=com.example.Mine`)[0],
-    /com\.example\.Mine cannot be loaded; only Kafka's default is built in, .*\.StandardAuthorizer/,
+    /com\.example\.Mine cannot be loaded; only Kafka's default, .*\.StandardAuthorizer, is built in/,
   );
   assert.match(
     problemMessages(`${COMBINED}remote.log.storage.system.enable=true`)[0],

@@ -60,7 +60,7 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
   if (authorizer !== "" && authorizer !== STANDARD_AUTHORIZER) {
     problems.error(
       "authorizer.class.name",
-      `Java classes are not supported, so ${authorizer} cannot be loaded; only Kafka's default is built in, ${STANDARD_AUTHORIZER}`,
+      `Java classes are not supported, so ${authorizer} cannot be loaded; only Kafka's default, ${STANDARD_AUTHORIZER}, is built in`,
     );
   }
   for (const name of POLICY_CLASSES) {
@@ -112,7 +112,7 @@ export function warnAboutUnknown(names: readonly string[], problems: Problems): 
 /** Returns a sentence that lists the ignored configs among `names`, or null if there are none. */
 export function describeIgnoredConfigs(names: Iterable<string>): string | null {
   const ignored = [...names].filter((name) => brokerDefinitions.get(name)?.isIgnored === true);
-  return ignored.length === 0 ? null : `Accepted for compatibility, without effect: ${ignored.join(", ")}.`;
+  return ignored.length === 0 ? null : `Accepted for compatibility but ignored: ${ignored.join(", ")}.`;
 }
 
 /**

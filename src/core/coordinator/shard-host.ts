@@ -275,7 +275,7 @@ export class ShardHost<S extends CoordinatorShard>
   onShardLoaded(): void {
     this.nextOffset = this.log.appendEndOffset;
     this.state = "active";
-    this.ports.logger.info("Loaded a coordinator's partition.", {
+    this.ports.logger.info("Loaded a coordinator partition.", {
       topic: this.options.topic,
       partition: this.partition,
       leaderEpoch: this.leaderEpoch,
@@ -285,7 +285,7 @@ export class ShardHost<S extends CoordinatorShard>
   }
 
   onLoadFailed(error: number): void {
-    this.ports.logger.error("Failed to load a coordinator's partition; retrying.", {
+    this.ports.logger.error("Failed to load a coordinator partition; retrying.", {
       topic: this.options.topic,
       partition: this.partition,
       error,

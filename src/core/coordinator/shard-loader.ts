@@ -157,7 +157,7 @@ export class ShardLoader extends LogRead implements TimerTask {
   }
 
   private warn(offset: number, reason: string): void {
-    this.ports.logger.warn("Skipping an unreadable record in a coordinator's log.", {
+    this.ports.logger.warn("Skipping an unreadable record in a coordinator log.", {
       topic: this.log.topic,
       partition: this.log.partition,
       offset,

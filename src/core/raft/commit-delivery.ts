@@ -162,7 +162,7 @@ export class CommitDelivery extends LogRead {
       } catch (error) {
         if (!(error instanceof ProtocolError)) throw error;
         this.owner.onDeliveryFailed(
-          new Error(`The metadata log's batch at offset ${first} cannot be read: ${error.message}`),
+          new Error(`Cannot read the metadata log batch at offset ${first}: ${error.message}`),
         );
         return false;
       }

@@ -83,7 +83,7 @@ export class ElectionStore {
       throw new StorageError(
         "DAMAGED",
         this.path,
-        `The file ${this.path}, which stores the votes of this node, cannot be read. If other controllers are running, remove the directory that contains it and start this node again. The node then copies the metadata log from them.`,
+        `The file ${this.path}, which stores this node's votes, cannot be read. If other controllers are running, remove the directory that contains it and start this node again. The node then copies the metadata log from them.`,
       );
     }
     this.current = election;

@@ -308,7 +308,7 @@ export class FollowerFetch {
     if (records !== null && records.length > 0) {
       const error = node.raftLog.appendAsFollower(records, state.epoch);
       if (error !== null) {
-        node.ports.logger.warn("Records from the leader of the metadata quorum cannot be appended.", {
+        node.ports.logger.warn("Failed to append records from the metadata quorum leader.", {
           error,
         });
         return false;

@@ -145,7 +145,7 @@ export class RaftLog implements ControlRecordSink {
   private onAppended(bytes: Uint8Array): void {
     const flaw = this.control.read(bytes, this);
     if (flaw !== null) {
-      this.owner.onRaftLogFailed(new Error(`The metadata log has a control batch that cannot be read: ${flaw}`));
+      this.owner.onRaftLogFailed(new Error(`The metadata log contains an unreadable control batch: ${flaw}`));
     }
     this.owner.onAppended();
   }

@@ -380,7 +380,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
         records.push(kraftVersionRecord(history.kraftVersion), votersRecord(history.voters.with(this.localVoter)));
       }
     }
-    this.ports.logger.info("This node leads the metadata quorum.", {
+    this.ports.logger.info("This node is now the metadata quorum leader.", {
       epoch: leader.epoch,
       epochStartOffset: leader.epochStartOffset,
     });

@@ -123,7 +123,7 @@ export class SnapshotStore {
       if (!(error instanceof DiskError)) throw error;
       // Only log a warning, because the leftover file does no harm. It is found again at the next
       // startup.
-      this.ports.logger.warn("An old metadata snapshot could not be deleted.", {
+      this.ports.logger.warn("Failed to delete an old metadata snapshot.", {
         path: snapshot.path,
         error: error.message,
       });

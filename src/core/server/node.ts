@@ -412,7 +412,7 @@ export class HoldfastNode
       const bytes = encodeBootstrap(defaults, ports.clock.wallMs(), ports);
       ports.disk.writeFileAtomically(`${directory}/${BOOTSTRAP_FILE}`, bytes, {
         onDiskDone: (error) => {
-          if (error !== null) ports.logger.warn(`Writing ${BOOTSTRAP_FILE} failed.`, { error: error.message });
+          if (error !== null) ports.logger.warn(`Failed to write ${BOOTSTRAP_FILE}.`, { error: error.message });
         },
       });
     }
@@ -469,7 +469,7 @@ export class HoldfastNode
   onDirectoryFailed(directory: LogDirectoryInfo, error: DiskError): void {
     const why = describeDiskError(error);
     if (directory.syncFailed) {
-      this.fail(`Data written to ${directory.path} may be lost, because fsync failed. ${why}`);
+      this.fail(`Data written to ${directory.path} may be lost because fsync failed. ${why}`);
       return;
     }
     const { parts } = this;

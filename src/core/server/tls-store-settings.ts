@@ -25,7 +25,7 @@ export class TlsStoreSettings implements MetadataPublisher {
     if (reason !== null) {
       this.logger.error("The new key and trust stores cannot be used; keeping the previous stores.", { reason });
     } else if (listeners.length > 0) {
-      this.logger.info("New connections use the updated key and trust stores.", { listeners: listeners.join() });
+      this.logger.info("New connections will use the updated key and trust stores.", { listeners: listeners.join() });
     }
   }
 }

@@ -178,7 +178,7 @@ export class LogDirectory {
       throw new StorageError(
         "LATER_RELEASE",
         this.path,
-        `The data directory ${this.path} was written by release ${stamp.release} (storage format ${stamp.format}); this release reads up to format ${STORAGE_FORMAT}. Start it with that release or a later one, or give this node another directory.`,
+        `The data directory ${this.path} was written by release ${stamp.release} (storage format ${stamp.format}); this release reads up to format ${STORAGE_FORMAT}. Start the node with that release or a later one, or give this node another directory.`,
       );
     }
     const meta = readMetaProperties(disk, this.path);

@@ -138,7 +138,7 @@ export class LogLoader implements DiskCompletion {
 
   onDiskDone(error: DiskError | null): void {
     if (error !== null) {
-      this.context.ports.logger.warn("Deleting segment files left over from an earlier run failed.", {
+      this.context.ports.logger.warn("Failed to delete segment files left over from an earlier run.", {
         error: error.message,
       });
     }
@@ -408,7 +408,7 @@ export class LogLoader implements DiskCompletion {
     file.syncSync();
     segment.writtenBytes = segment.size;
     this.context.ports.logger.warn(
-      "Extra bytes at the end of a segment were removed; the log continues in the next segment.",
+      "Removed extra bytes at the end of a segment; the log continues in the next segment.",
       {
         path: segment.path,
         position: segment.size,

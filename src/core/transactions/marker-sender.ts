@@ -172,7 +172,7 @@ export class MarkerSender implements TurnTask, TimerTask {
       this.onFenced(pending);
       return;
     }
-    this.ports.logger.debug("Resending a transaction's marker.", { topic, partition, error: errorName(errorCode) });
+    this.ports.logger.debug("Resending a transaction marker.", { topic, partition, error: errorName(errorCode) });
     this.delay(pending);
   }
 

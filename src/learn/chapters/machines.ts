@@ -54,7 +54,7 @@ export const alone: Chapter = {
         },
         {
           id: "wipe",
-          button: "Empty its disk, then start it",
+          button: "Wipe its disk, then start it",
           do: [wipe("leader"), start("leader"), read(0)],
           expect: [
             { kind: "unfenced", peer: "leader" },
@@ -301,7 +301,7 @@ export const quorum: Chapter = {
           right: true,
           reply: "One replica can serve reads, but writes need min.insync.replicas: two.",
         },
-        { say: "Reading and writing", reply: "New messages would exist only once.", see: "early" },
+        { say: "Reading and writing", reply: "New messages would have one copy.", see: "early" },
       ],
       moves: [
         {

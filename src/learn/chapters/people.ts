@@ -21,7 +21,7 @@ export const mistake: Chapter = {
     {
       ask: "You delete the topic. Do three replicas help?",
       answers: [
-        { say: "Yes, there are three", reply: "Against a broken broker, you would be right.", see: "learn" },
+        { say: "Yes, there are three", reply: "If a broker failed, you would be right.", see: "learn" },
         { say: "No", right: true, reply: "Every replica deletes it, as you asked." },
       ],
       moves: [

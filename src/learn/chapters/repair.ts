@@ -245,14 +245,14 @@ export const destroy: Chapter = {
     {
       moves: [
         {
-          button: "Empty both, one right after the other",
+          button: "Wipe both, one right after the other",
           do: [wipe("copy"), start("copy"), wipe("leader"), start("leader"), read(0)],
           expect: [{ kind: "read", failed: true }],
           say: "Too fast. The last complete replica is gone.",
           isTrap: true,
         },
         {
-          button: "Empty the disk of broker {copy}",
+          button: "Wipe the disk of broker {copy}",
           do: [wipe("copy"), start("copy")],
           expect: [
             { kind: "isr", isr: ["leader"] },
@@ -266,7 +266,7 @@ export const destroy: Chapter = {
     {
       moves: [
         {
-          button: "Empty the disk of broker {leader}",
+          button: "Wipe the disk of broker {leader}",
           do: [wipe("leader"), start("leader"), read(0)],
           expect: [
             { kind: "leader", leader: "copy" },

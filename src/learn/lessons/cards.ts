@@ -69,7 +69,7 @@ export const CARDS: readonly Card[] = [
   },
   {
     id: "silence",
-    question: "No response came. What now?",
+    question: "You got no response. What now?",
     answer: "Send it again. An idempotent producer's message is stored once.",
     scene: "twice",
   },

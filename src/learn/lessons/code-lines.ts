@@ -28,7 +28,7 @@ export function findSyntaxError(code: string, errorOf: (code: string) => string 
   if (wrong === errorOf("{")) return { line: lines.length, text: "A closing bracket is missing." };
   let line = lines.length;
   while (line > 1 && errorOf(lines.slice(0, line - 1).join("\n")) === wrong) line--;
-  return { line, text: `This is not valid JavaScript: ${wrong}.` };
+  return { line, text: `Invalid JavaScript: ${wrong}.` };
 }
 
 /**

@@ -99,6 +99,6 @@ export const CHOICES: readonly (Question & { readonly right: string; readonly wh
       { id: "0", say: "acks=0" },
     ],
     right: "0",
-    why: "If a leader fails, some positions are lost. The next one comes anyway, and is newer.",
+    why: "If a leader fails, some positions are lost. The next position replaces them anyway.",
   },
 ];

@@ -50,7 +50,7 @@ export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] 
     },
     {
       heading: "Write a line every second.",
-      text: "Each line is a message. Keep it running during the next step.",
+      text: "Each line is a message. Keep writing during the next step.",
       commands: () => [
         `for i in $(seq ${LINE_COUNT}); do echo "line $i"; sleep 1; done | npx holdfast produce ${PROOF_TOPIC}`,
       ],
@@ -67,7 +67,7 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
           return done(`${withAcksAll.length} lines are acknowledged, and more are coming.`);
         if (withAcksAll.length > 0) return notYet(`${withAcksAll.length} of ${MIN_ACKNOWLEDGED} are acknowledged.`);
         if (others.length > 0) return notYet("Your producer uses acks=1. Use acks=all.");
-        return notYet(acknowledgements.length > 0 ? "This page sent that. Use a program of your own." : "");
+        return notYet(acknowledgements.length > 0 ? "This page sent those messages. Use your own program." : "");
       },
     },
     {

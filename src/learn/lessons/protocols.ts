@@ -121,7 +121,7 @@ export function currentPhase(sides: readonly GroupState[]): Phase {
 
 const INTRODUCTION = {
   heading: "A consumer dies, under both group protocols.",
-  text: "Two groups share the same six partitions. One uses the classic protocol, the other the newer consumer protocol.",
+  text: "Two groups read the same six partitions. One uses the classic protocol, the other the newer consumer protocol.",
 };
 
 export const PHASE_TEXTS: Readonly<Record<Phase, { heading: string; text: string; button: string }>> = {
@@ -129,7 +129,7 @@ export const PHASE_TEXTS: Readonly<Record<Phase, { heading: string; text: string
   joining: { ...INTRODUCTION, button: "Joining …" },
   shared: {
     heading: "Each consumer owns two partitions.",
-    text: "Now you kill Ann in both groups. She cannot say goodbye.",
+    text: "Now kill Ann in both groups. She cannot say goodbye.",
     button: "Kill Ann",
   },
   waiting: {

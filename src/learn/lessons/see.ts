@@ -26,12 +26,12 @@ export const SEE_STEPS: readonly SeeStep[] = [
   },
   {
     heading: "When could it still be lost?",
-    text: "Choose any moment. Broker {leader} is killed exactly there.",
+    text: "Choose any moment. Broker {leader} is killed right then.",
     button: "Kill it here",
     row: null,
   },
   {
-    heading: "Now every moment at once.",
+    heading: "Now try every moment.",
     text: "Grey: lost, but never acknowledged. Green: still there.",
     button: "Try them all",
     row: "whole",
@@ -79,7 +79,7 @@ export const FATES: Readonly<Record<Fate, string>> = {
  * Explanation of why the producer does not retry in this lesson. With retries, the learner would
  * not see the effect.
  */
-export const SENT_ONCE = "This producer sends only once. Others retry until the message is acknowledged.";
+export const SENT_ONCE = "This producer sends only once. Other producers retry until acknowledged.";
 
 /** Returns the text for an event on a message's path. */
 export function stationText({ kind, broker, peer }: Mark, leader: number): string {

@@ -83,7 +83,7 @@ function isLessonTopic(topic: string): boolean {
 export function requireLessonTopics(target: Target, topics: readonly string[]): void {
   requireTemporaryCluster(target);
   const others = topics.filter((topic) => !isLessonTopic(topic));
-  if (others.length > 0) throw new Failure(`Only topics of lessons can be deleted here, not ${others.join(", ")}.`);
+  if (others.length > 0) throw new Failure(`Only lesson topics can be deleted here, not ${others.join(", ")}.`);
 }
 
 /**
@@ -109,7 +109,7 @@ export async function prepareChapterTopic(
 export async function electUncleanly(target: Target, topic: string, partition: number): Promise<void> {
   requireTemporaryCluster(target);
   if (topic !== STALE_TOPIC && !CHAPTER_TOPIC.test(topic))
-    throw new Failure(`An unclean election is only possible for ${STALE_TOPIC} and the topics of chapters.`);
+    throw new Failure(`An unclean election is only possible for ${STALE_TOPIC} and chapter topics.`);
   await target.ask(async (admin) => {
     const changes = [{ name: "unclean.leader.election.enable", value: "true" }];
     await alterConfigs(admin, { type: "topic", name: topic }, changes);
@@ -156,7 +156,7 @@ function runningBrokers({ local }: Target): number[] {
 function requireTemporaryCluster(target: Target): void {
   if (target.local === null)
     throw new Failure(
-      "Experiments are only possible on a cluster that `holdfast up` has started together with this console.",
+      "Experiments require a cluster that `holdfast up` started together with this console.",
     );
   if (!target.local.plan.ephemeral)
     throw new Failure("This cluster keeps its data. Run experiments that lose data on a scratch cluster.");
@@ -166,7 +166,7 @@ async function waitUntil({ runtime }: Admin, what: string, holds: () => Promise<
   for (const deadline = runtime.wallMs() + TIMEOUT_MS; runtime.wallMs() < deadline; await runtime.pause(RETRY_MS))
     if (await holds()) return;
   throw new Failure(
-    `Timed out after ${TIMEOUT_MS / 1000} s while waiting until ${what}.`,
+    `Timed out after ${TIMEOUT_MS / 1000} s waiting until ${what}.`,
     "Is a majority of the brokers running?",
   );
 }

@@ -163,7 +163,7 @@ async function createLessonTopic(admin: Admin): Promise<void> {
   if (count !== PARTITION_COUNT) {
     throw new Failure(
       `Topic ${PROTOCOLS_TOPIC} has ${count} partitions, but this lesson needs ${PARTITION_COUNT}.`,
-      "Delete the topic, and the lesson creates it again.",
+      "Delete the topic; the lesson will recreate it.",
     );
   }
 }

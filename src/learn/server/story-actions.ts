@@ -101,7 +101,7 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
   if (value.length > MAX_VALUE_BYTES)
     throw new FieldFailure(
       "value",
-      `The message has ${value.length} bytes, but this page can send at most ${MAX_VALUE_BYTES}.`,
+      `The message is ${value.length} bytes, but this page can send at most ${MAX_VALUE_BYTES}.`,
     );
   const key = request.key === null ? null : encoder.encode(request.key);
   const crc = ports.digest.crc32c(value, 0, value.length);

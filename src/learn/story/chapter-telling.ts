@@ -26,7 +26,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     const next: PageAction = { do: "retry", label: "Take it back" };
     return completeTexts({
       heading,
-      why: "That repaired nothing. Try something else.",
+      why: "That didn't help. Try something else.",
       highlight: loss,
       next,
       alternatives: [LEAVE_BUTTON],

@@ -13,13 +13,13 @@ export function hintForAction(act: PageAction): string {
     case "start":
       return "The broker restarts with its disk unchanged, and fetches what it missed.";
     case "heal":
-      return "This ends a pause, or a network partition.";
+      return "This ends a pause or a network partition.";
     case "read":
       return "This reads your message from the current leader.";
     case "move":
       return "This affects only what was created for this chapter.";
     case "skip":
-      return "You need not press anything: the story continues by itself.";
+      return "No need to press anything: the story continues by itself.";
     case "retry":
       return "This sets everything up again, as it was before.";
     default:

@@ -225,7 +225,7 @@ export function verdict(holders: readonly number[], isCommitted: boolean, fsync:
   if (holders.length === 0) return { light: "red", text: "No replica is known to have it." };
   if (!isCommitted) return { light: "amber", text: "Not committed yet: it could be lost if the leader changes." };
   if (holders.length === 1) {
-    const text = `One replica, on broker ${holders[0]}: it is lost with that broker's disk.`;
+    const text = `One replica, on broker ${holders[0]}: losing that disk loses the message.`;
     return { light: "amber", text };
   }
   const powerCutText = fsync

@@ -139,7 +139,7 @@ export class Progress {
         ? `${brokerNames(live)} still ${live.length === 1 ? "has" : "have"} it`
         : "No running broker has it";
     const explanation =
-      story.loss === null ? (wasCommitted ? survivors : "It was not replicated before") : `Lost: ${story.loss}`;
+      story.loss === null ? (wasCommitted ? survivors : "Not replicated before the failure") : `Lost: ${story.loss}`;
     const extra = story.rows[2].evidence.filter((each) => each.label === "Fenced");
     this.fillRow(2, light, event, story.messageState, explanation, [
       { label: "Broker", value: `${fault.broker}, ${fault.signal}` },

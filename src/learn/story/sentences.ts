@@ -70,7 +70,7 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
       return `Broker ${broker} compacted its log up to offset ${offset}. The last record of each key remains.`;
     case "answer":
       if (cause === undefined) return null;
-      return `The producer ${detail.again === true ? "was rejected, and retries" : "gave up"}: ${withFullStop(cause)}`;
+      return `The producer ${detail.again === true ? "was rejected and is retrying" : "gave up"}: ${withFullStop(cause)}`;
     case "violation":
       return violationSentence(cause);
     case "action":

@@ -325,7 +325,7 @@ export class Story {
   private onRefused(event: ConsoleEvent, isTrying: boolean): void {
     if (this.rows[1].light !== "dark" && this.rows[1].light !== "amber") return;
     const light: Light = isTrying ? "amber" : "red";
-    const result = `The producer got an error${isTrying ? ", and retries" : ""}`;
+    const result = `The producer got an error${isTrying ? " and is retrying" : ""}`;
     const evidence = [
       { label: "Response", value: event.cause ?? "" },
       { label: "ISR", value: formatBrokerIds(this.isr) },

@@ -263,7 +263,7 @@ function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane
 function reasonToStart(story: Story, up: number): string {
   if (!story.isMajority(up)) return "No majority remains, so there can be no new leader.";
   return story.isMajority(up - 1)
-    ? "The more replicas are up, the more brokers can take over."
+    ? "With more replicas up, more brokers can take over."
     : "With one more broker down, no majority remains, and nobody can take over.";
 }
 

@@ -88,8 +88,8 @@ test("an invalid link is rejected with the reason", () => {
     [text.replace("/-/", "/nowhere/"), /unknown chapter "nowhere"/],
     ["x".repeat(20_000), /too long: 20000 characters, but the limit is 16000/],
     ["0.1.0/1/-/0K1/zzzzzzz/00000000", /invalid number .*the maximum is 3600000000/],
-    [`0.1.0/1/-/${HALF_AN_HOUR}K1/${HALF_AN_HOUR}/00000000`, /more than 60 minutes/],
-    [`0.1.0/1/-/${Array.from({ length: 501 }, () => "0K1").join(".")}/0/00000000`, /more than 500 actions/],
+    [`0.1.0/1/-/${HALF_AN_HOUR}K1/${HALF_AN_HOUR}/00000000`, /limit of 60 minutes/],
+    [`0.1.0/1/-/${Array.from({ length: 501 }, () => "0K1").join(".")}/0/00000000`, /limit of 500 actions/],
     ["0.1.0/1/-/0R0/0/00000000", /run \d+, which does not exist/],
   ];
   for (const [link, reason] of cases) assert.throws(() => readLink(link), reason);

@@ -96,12 +96,12 @@ export function readLink(text: string): Link {
       context.moveTo({ topic: decodeText(topic), partition: decodeNumber(partition) });
     } else script.push({ at: us, ...decodeCommand(letter, fields, context) });
     if (script.length > SCRIPT_LIMITS.actions)
-      throw new LinkFailure(`This link contains more than ${SCRIPT_LIMITS.actions} actions, which is the limit.`);
+      throw new LinkFailure(`This link exceeds the limit of ${SCRIPT_LIMITS.actions} actions.`);
   }
   us += decodeNumber(restUs, SCRIPT_LIMITS.us);
   if (us > SCRIPT_LIMITS.us)
     throw new LinkFailure(
-      `This link contains a run of more than ${SCRIPT_LIMITS.us / 60e6} minutes, which is the limit.`,
+      `This link exceeds the run time limit of ${SCRIPT_LIMITS.us / 60e6} minutes.`,
     );
   return { release, seed: decodeNumber(seed, MAX_SEED), chapter, script, us, hash };
 }

@@ -100,7 +100,7 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
 
   /** Applies the current faults of a broker to its links and its disk. */
   private applyFaults(broker: SimulatedBroker, state: FaultState): void {
-    if (state.requests.length > 0) throw new Failure("Faults of individual requests cannot be simulated.");
+    if (state.requests.length > 0) throw new Failure("Per-request faults cannot be simulated.");
     for (const other of this.brokers) {
       const from = broker.node.machine;
       const to = other.node.machine;

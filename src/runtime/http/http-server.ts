@@ -129,8 +129,8 @@ export class HttpServer {
           response.end(bytes);
         },
         (error: Error) => {
-          this.ports.logger.error("Collecting metrics failed.", { component: "http", error: error.message });
-          send(response, 500, "Collecting metrics failed. See the broker's log for the reason.\n");
+          this.ports.logger.error("Metrics collection failed.", { component: "http", error: error.message });
+          send(response, 500, "Metrics collection failed. See the broker's log for the reason.\n");
         },
       );
   }

@@ -148,7 +148,7 @@ function exposeOffsets(
   into.family(
     "kafka_consumergroup_lag",
     "gauge",
-    "Lag of the group: offsets between its committed offset and the end.",
+    "Lag of the group: the end offset minus its committed offset.",
   );
   for (const row of rows) {
     const { offset, ...labels } = row;

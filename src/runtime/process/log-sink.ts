@@ -96,7 +96,7 @@ export class LogSink {
     const text =
       this.dropped === 0
         ? this.waiting
-        : `${this.waiting}${JSON.stringify({ level: "warn", message: "Lines were dropped because the log is read too slowly.", lines: this.dropped })}\n`;
+        : `${this.waiting}${JSON.stringify({ level: "warn", message: "Lines were dropped because the log reader is too slow.", lines: this.dropped })}\n`;
     this.waiting = "";
     this.dropped = 0;
     return text;

@@ -3,7 +3,7 @@ import type { LongTurn, LongTurnObserver, TurnCause } from "./turn-watch.js";
 
 const MESSAGES: Readonly<Record<TurnCause, string>> = {
   work: "A long event loop turn delayed other requests.",
-  pause: "The process was paused, because it was stopped or no processor core was free.",
+  pause: "The process was paused because it was suspended or no CPU core was available.",
   unknown: "An event loop turn took a long time, because of its own work or because the process was paused.",
 };
 

@@ -33,7 +33,7 @@ export const brokerReplication: readonly ConfigDefinition[] = [
     "high",
     "Maximum time that a leader waits for replica.fetch.min.bytes of data.",
   ),
-  int("replica.fetch.response.max.bytes", 10485760, "medium", "Maximum bytes that a follower requests in one fetch.", {
+  int("replica.fetch.response.max.bytes", 10485760, "medium", "Maximum number of bytes in one follower fetch.", {
     min: 0,
   }),
   int("replica.fetch.backoff.ms", 1000, "medium", "Delay before a follower retries a partition after an error.", {
@@ -49,14 +49,14 @@ export const brokerReplication: readonly ConfigDefinition[] = [
     "replica.socket.timeout.ms",
     30000,
     "high",
-    "How long a follower waits for the response to a fetch. If it is not set, the follower first reconnects after 1.5 s.",
+    "How long a follower waits for the response to a fetch. If it is not set, the first timeout is 1.5 s, after which the follower reconnects.",
   ),
   ignored(
     int(
       "replica.socket.receive.buffer.bytes",
       65536,
       "high",
-      "Size of the receive buffer of sockets between replicas.",
+      "Socket receive buffer size for replication.",
     ),
   ),
   long("replica.high.watermark.checkpoint.interval.ms", 5000, "high", "How often high watermarks are saved to disk."),

@@ -80,7 +80,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    long("sasl.kerberos.min.time.before.relogin", 60000, "medium", "Minimum time between two renewals.", {
+    long("sasl.kerberos.min.time.before.relogin", 60000, "medium", "Minimum time between ticket renewals.", {
       updateMode: "per-broker",
     }),
   ),
@@ -110,7 +110,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    short("sasl.login.refresh.min.period.seconds", 60, "medium", "Minimum time between two renewals of a credential.", {
+    short("sasl.login.refresh.min.period.seconds", 60, "medium", "Minimum time between credential renewals.", {
       updateMode: "per-broker",
     }),
   ),
@@ -169,7 +169,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
       "sasl.oauthbearer.clock.skew.seconds",
       30,
       "low",
-      "Maximum difference between the clocks of the identity provider and the broker.",
+      "Maximum clock skew between the identity provider and the broker.",
     ),
   ),
   ignored(text("sasl.oauthbearer.scope", null, "medium", "Scope to request in a token.")),
@@ -210,7 +210,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    text("sasl.oauthbearer.assertion.algorithm", "RS256", "medium", "Algorithm that signs assertions.", {
+    text("sasl.oauthbearer.assertion.algorithm", "RS256", "medium", "Algorithm used to sign assertions.", {
       oneOf: ["ES256", "RS256"],
       ignoreCase: true,
     }),
@@ -220,7 +220,7 @@ export const brokerSasl: readonly ConfigDefinition[] = [
       "sasl.oauthbearer.assertion.private.key.file",
       null,
       "medium",
-      "File with the private key that signs assertions.",
+      "File containing the private key used to sign assertions.",
     ),
   ),
   ignored(
@@ -228,12 +228,12 @@ export const brokerSasl: readonly ConfigDefinition[] = [
       "sasl.oauthbearer.assertion.private.key.passphrase",
       null,
       "medium",
-      "Passphrase of the private key that signs assertions.",
+      "Passphrase for the private key used to sign assertions.",
     ),
   ),
-  ignored(text("sasl.oauthbearer.assertion.file", null, "medium", "File with a signed assertion.")),
+  ignored(text("sasl.oauthbearer.assertion.file", null, "medium", "File containing a signed assertion.")),
   ignored(
-    text("sasl.oauthbearer.assertion.template.file", null, "medium", "File with claims and headers for assertions."),
+    text("sasl.oauthbearer.assertion.template.file", null, "medium", "File of claims and headers for assertions."),
   ),
   ignored(text("sasl.oauthbearer.assertion.claim.aud", null, "medium", "Audience claim of an assertion.")),
   ignored(text("sasl.oauthbearer.assertion.claim.iss", null, "medium", "Issuer claim of an assertion.")),

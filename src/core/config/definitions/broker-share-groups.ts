@@ -41,7 +41,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "group.share.assignment.interval.ms",
       1000,
       "medium",
-      "Minimum time between two assignments of a share group.",
+      "Minimum time between assignment updates for a share group.",
       { min: 0, updateMode: "cluster-wide" },
     ),
   ),
@@ -56,10 +56,10 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    int("group.share.max.size", 200, "medium", "Maximum number of members of a share group.", { min: 1, max: 1000 }),
+    int("group.share.max.size", 200, "medium", "Maximum number of members in a share group.", { min: 1, max: 1000 }),
   ),
   ignored(
-    int("group.share.max.share.sessions", 2000, "medium", "Maximum number of share sessions of a broker.", { min: 1 }),
+    int("group.share.max.share.sessions", 2000, "medium", "Maximum number of share sessions per broker.", { min: 1 }),
   ),
   ignored(list("group.share.assignors", "simple", "medium", "Assignors for share groups.", { nonEmpty: true })),
   ignored(
@@ -157,7 +157,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "share.coordinator.threads",
       1,
       "medium",
-      "Number of threads of the share coordinator. Holdfast uses one thread.",
+      "Number of share coordinator threads. Holdfast uses one thread.",
       { min: 1 },
     ),
   ),
@@ -166,7 +166,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "share.coordinator.append.linger.ms",
       -1,
       "medium",
-      "How long to collect writes of share state into one batch; -1 lets the coordinator decide.",
+      "How long share state writes accumulate in a batch; -1 lets the coordinator decide.",
       { min: -1 },
     ),
   ),
@@ -189,7 +189,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    int("share.coordinator.write.timeout.ms", 5000, "high", "Timeout for replicating a write of share state.", {
+    int("share.coordinator.write.timeout.ms", 5000, "high", "Timeout for replicating a share state write.", {
       min: 1,
     }),
   ),
@@ -198,7 +198,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "share.coordinator.snapshot.update.records.per.snapshot",
       500,
       "medium",
-      "Number of updates of share state between two snapshots.",
+      "Number of share state updates between snapshots.",
       { min: 0, max: 500 },
     ),
   ),
@@ -211,7 +211,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       { min: 1, isInternal: true },
     ),
   ),
-  int("share.coordinator.state.topic.num.partitions", 50, "high", "Number of partitions of the share state topic.", {
+  int("share.coordinator.state.topic.num.partitions", 50, "high", "Number of partitions in the share state topic.", {
     min: 1,
   }),
   short("share.coordinator.state.topic.replication.factor", 3, "high", "Replication factor of the share state topic.", {
@@ -228,7 +228,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "share.coordinator.state.topic.compression.codec",
       0,
       "high",
-      "Codec of the share state topic: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.",
+      "Compression codec for the share state topic: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.",
     ),
   ),
   ignored(
@@ -236,7 +236,7 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
       "share.coordinator.state.topic.prune.interval.ms",
       300000,
       "low",
-      "How often state that was replaced by snapshots is deleted.",
+      "How often state superseded by snapshots is deleted.",
       { min: 1, isInternal: true },
     ),
   ),

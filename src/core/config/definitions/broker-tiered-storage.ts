@@ -7,7 +7,7 @@ import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, long, t
 export const brokerTieredStorage: readonly ConfigDefinition[] = [
   boolean("remote.log.storage.system.enable", false, "medium", "Enables tiered storage. Not supported."),
   ignored(
-    text("remote.log.storage.manager.class.name", null, "medium", "Java class of the remote storage.", {
+    text("remote.log.storage.manager.class.name", null, "medium", "Java class that implements remote storage.", {
       nonEmpty: true,
     }),
   ),
@@ -68,7 +68,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.metadata.custom.metadata.max.bytes",
       128,
       "low",
-      "Maximum size of the metadata that the storage adds to a segment.",
+      "Maximum size of the custom metadata that remote storage adds to a segment.",
       { min: 0 },
     ),
   ),
@@ -77,7 +77,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.index.file.cache.total.size.bytes",
       1073741824,
       "low",
-      "Maximum size of the cache of remote indexes.",
+      "Maximum size of the remote index cache.",
       { min: 1, updateMode: "cluster-wide" },
     ),
   ),
@@ -97,7 +97,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.copier.thread.pool.size",
       10,
       "medium",
-      "Number of threads that copy segments to the remote storage.",
+      "Number of threads that copy segments to remote storage.",
       {
         min: 1,
         updateMode: "cluster-wide",
@@ -121,7 +121,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.follower.thread.pool.size",
       2,
       "medium",
-      "Number of threads that follow the remote segments of other leaders.",
+      "Number of threads that track the remote segments of follower replicas.",
       { min: 1, updateMode: "cluster-wide" },
     ),
   ),
@@ -143,7 +143,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    double("remote.log.manager.task.retry.jitter", 0.2, "low", "Random variation of the delay, as a fraction.", {
+    double("remote.log.manager.task.retry.jitter", 0.2, "low", "Jitter applied to the retry delay, as a fraction.", {
       min: 0,
       max: 0.5,
       isInternal: true,
@@ -154,7 +154,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.copy.max.bytes.per.second",
       LONG_MAX,
       "medium",
-      "Maximum bytes per second that a broker copies to the remote storage.",
+      "Maximum bytes per second that a broker copies to remote storage.",
       { min: 1, updateMode: "cluster-wide" },
     ),
   ),
@@ -163,7 +163,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.copy.quota.window.num",
       11,
       "medium",
-      "Number of time windows over which the rate of copies is measured.",
+      "Number of time windows over which the copy rate is measured.",
       { min: 1 },
     ),
   ),
@@ -183,7 +183,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.log.manager.fetch.max.bytes.per.second",
       LONG_MAX,
       "medium",
-      "Maximum bytes per second that a broker reads from the remote storage.",
+      "Maximum bytes per second that a broker reads from remote storage.",
       { min: 1, updateMode: "cluster-wide" },
     ),
   ),
@@ -227,7 +227,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "remote.list.offsets.request.timeout.ms",
       30000,
       "medium",
-      "Maximum time that ListOffsets waits for the remote storage.",
+      "Maximum time that ListOffsets waits for remote storage.",
       {
         min: 1,
         updateMode: "cluster-wide",
@@ -239,7 +239,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "log.local.retention.ms",
       -2,
       "medium",
-      "How long records stay on the broker's own disk; -2 means the value of log.retention.ms.",
+      "How long records stay on the broker's local disk; -2 means the value of log.retention.ms.",
       { min: -2, updateMode: "cluster-wide" },
     ),
   ),
@@ -248,7 +248,7 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
       "log.local.retention.bytes",
       -2,
       "medium",
-      "Maximum bytes of a partition that stay on the broker's own disk; -2 means the value of log.retention.bytes.",
+      "Maximum bytes per partition kept on the broker's local disk; -2 means the value of log.retention.bytes.",
       { min: -2, updateMode: "cluster-wide" },
     ),
   ),

@@ -14,7 +14,7 @@ export const brokerTls: readonly ConfigDefinition[] = [
   text("ssl.keystore.location", null, "medium", "Path of the key store file.", { updateMode: "per-broker" }),
   password("ssl.keystore.password", null, "medium", "Password of the key store.", { updateMode: "per-broker" }),
   password("ssl.keystore.key", null, "medium", "Private key in PEM format.", { updateMode: "per-broker" }),
-  password("ssl.keystore.certificate.chain", null, "medium", "Certificate chain of the private key in PEM format.", {
+  password("ssl.keystore.certificate.chain", null, "medium", "PEM certificate chain for the private key.", {
     updateMode: "per-broker",
   }),
   password("ssl.key.password", null, "medium", "Password of the private key.", { updateMode: "per-broker" }),
@@ -27,12 +27,12 @@ export const brokerTls: readonly ConfigDefinition[] = [
     updateMode: "per-broker",
   }),
   ignored(
-    text("ssl.keymanager.algorithm", "SunX509", "medium", "Algorithm of Java's key manager.", {
+    text("ssl.keymanager.algorithm", "SunX509", "medium", "Java key manager algorithm.", {
       updateMode: "per-broker",
     }),
   ),
   ignored(
-    text("ssl.trustmanager.algorithm", "PKIX", "medium", "Algorithm of Java's trust manager.", {
+    text("ssl.trustmanager.algorithm", "PKIX", "medium", "Java trust manager algorithm.", {
       updateMode: "per-broker",
     }),
   ),
@@ -100,7 +100,7 @@ export const brokerTls: readonly ConfigDefinition[] = [
       "delegation.token.secret.key",
       null,
       "medium",
-      "Secret key that signs delegation tokens. If it is not set, delegation tokens are disabled.",
+      "Secret key used to sign delegation tokens. If it is not set, delegation tokens are disabled.",
     ),
   ),
   ignored(

@@ -2,7 +2,7 @@ import { boolean, type ConfigDefinition, ignored, int, short } from "../definiti
 
 /** Configs for transactions and producer ids. */
 export const brokerTransactions: readonly ConfigDefinition[] = [
-  int("transaction.max.timeout.ms", 900000, "high", "Maximum transaction timeout of a producer.", {
+  int("transaction.max.timeout.ms", 900000, "high", "Maximum transaction timeout a producer may request.", {
     min: 1,
   }),
   int("transactional.id.expiration.ms", 604800000, "high", "How long an unused transactional id is remembered.", {
@@ -41,7 +41,7 @@ export const brokerTransactions: readonly ConfigDefinition[] = [
     "transaction.state.log.num.partitions",
     50,
     "high",
-    "Number of partitions of the transaction topic. Do not change it once the topic exists.",
+    "Number of partitions in the transaction topic. Do not change it once the topic exists.",
     { min: 1 },
   ),
   short(
@@ -85,7 +85,7 @@ export const brokerTransactions: readonly ConfigDefinition[] = [
     "add.partitions.to.txn.retry.backoff.max.ms",
     100,
     "high",
-    "Maximum time that adding a partition to a transaction waits for the producer's previous transaction to complete.",
+    "Maximum time to wait for the producer's previous transaction to complete when adding a partition to a new one.",
     { min: 0 },
   ),
 ];

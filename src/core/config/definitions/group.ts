@@ -17,7 +17,7 @@ export const groupConfigs: readonly ConfigDefinition[] = [
     "consumer.assignment.interval.ms",
     1000,
     "medium",
-    "Minimum time between two assignments of this consumer group.",
+    "Minimum time between assignment updates for this consumer group.",
     { min: 0, synonyms: ["group.consumer.assignment.interval.ms"] },
   ),
   ignored(
@@ -36,7 +36,7 @@ export const groupConfigs: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    int("share.assignment.interval.ms", 1000, "medium", "Minimum time between two assignments of this share group.", {
+    int("share.assignment.interval.ms", 1000, "medium", "Minimum time between assignment updates for this share group.", {
       min: 0,
       synonyms: ["group.share.assignment.interval.ms"],
     }),
@@ -91,7 +91,7 @@ export const groupConfigs: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    boolean("share.renew.acknowledge.enable", true, "medium", "Whether consumers may renew the lock of a record."),
+    boolean("share.renew.acknowledge.enable", true, "medium", "Whether consumers may renew the lock on a record."),
   ),
   ignored(
     int(
@@ -113,12 +113,12 @@ export const groupConfigs: readonly ConfigDefinition[] = [
       "streams.assignment.interval.ms",
       1000,
       "medium",
-      "Minimum time between two assignments of this streams group.",
+      "Minimum time between assignment updates for this streams group.",
       { min: 0, synonyms: ["group.streams.assignment.interval.ms"] },
     ),
   ),
   ignored(
-    int("streams.num.standby.replicas", 0, "medium", "Number of standby replicas of a task's state.", {
+    int("streams.num.standby.replicas", 0, "medium", "Number of standby replicas per task.", {
       min: 0,
       synonyms: ["group.streams.num.standby.replicas"],
     }),

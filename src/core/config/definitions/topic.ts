@@ -2,11 +2,11 @@ import { boolean, type ConfigDefinition, double, ignored, int, LONG_MAX, list, l
 
 /** Topic-level configs. Their defaults come from the broker configs in `synonyms`. */
 export const topicConfigs: readonly ConfigDefinition[] = [
-  int("segment.bytes", 1073741824, "medium", "Size at which a new segment starts.", {
+  int("segment.bytes", 1073741824, "medium", "Segment size at which a new segment is rolled.", {
     min: 1048576,
     synonyms: ["log.segment.bytes"],
   }),
-  long("segment.ms", 604800000, "medium", "Age at which a new segment starts, even if the current one is small.", {
+  long("segment.ms", 604800000, "medium", "Age at which a segment is rolled, even if it is not full.", {
     min: 1,
     synonyms: ["log.roll.ms", "log.roll.hours"],
   }),
@@ -17,7 +17,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "Maximum random jitter subtracted from a segment's roll time, so that segments do not all roll at the same time.",
     { min: 0, synonyms: ["log.roll.jitter.ms", "log.roll.jitter.hours"] },
   ),
-  int("segment.index.bytes", 10485760, "medium", "Size of an offset index at which a new segment starts.", {
+  int("segment.index.bytes", 10485760, "medium", "Offset index size at which a new segment is rolled.", {
     min: 4,
     synonyms: ["log.index.size.max.bytes"],
   }),
@@ -54,7 +54,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "Number of records after which a log is flushed to disk. With holdfast.ack.after=fsync, every write is flushed.",
     { min: 1, synonyms: ["log.flush.interval.messages"] },
   ),
-  long("flush.ms", LONG_MAX, "medium", "Maximum time until a record is flushed.", {
+  long("flush.ms", LONG_MAX, "medium", "Maximum time before a record is flushed.", {
     min: 0,
     synonyms: ["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
   }),
@@ -80,10 +80,10 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "compression.type",
     "producer",
     "medium",
-    "How batches are stored: with one codec, uncompressed, or as the producer sent them.",
+    "How batches are stored: with a specific codec, uncompressed, or as the producer sent them.",
     { oneOf: ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], synonyms: ["compression.type"] },
   ),
-  int("compression.gzip.level", -1, "medium", "Compression level of gzip; -1 means the codec's default.", {
+  int("compression.gzip.level", -1, "medium", "Compression level for gzip; -1 means the codec's default.", {
     min: 1,
     max: 9,
     alsoAllowed: -1,
@@ -93,7 +93,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "compression.lz4.level",
     9,
     "medium",
-    "Compression level of lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
+    "Compression level for lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
     {
       min: 1,
       max: 17,
@@ -134,7 +134,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "min.cleanable.dirty.ratio",
     0.5,
     "medium",
-    "Minimum share of uncompacted bytes in a log for the log to be compacted.",
+    "Minimum fraction of a log's bytes that must be uncompacted before compaction runs.",
     {
       min: 0,
       max: 1,
@@ -195,7 +195,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
       "local.retention.ms",
       -2,
       "medium",
-      "How long records stay on the broker's own disk; -2 means the value of retention.ms.",
+      "How long records stay on the broker's local disk; -2 means the value of retention.ms.",
       {
         min: -2,
         synonyms: ["log.local.retention.ms"],
@@ -207,11 +207,11 @@ export const topicConfigs: readonly ConfigDefinition[] = [
       "local.retention.bytes",
       -2,
       "medium",
-      "Maximum bytes of a partition that stay on the broker's own disk; -2 means the value of retention.bytes.",
+      "Maximum bytes per partition kept on the broker's local disk; -2 means the value of retention.bytes.",
       { min: -2, synonyms: ["log.local.retention.bytes"] },
     ),
   ),
-  int("internal.segment.bytes", null, "medium", "For tests: the size of a segment, without its usual lower limit.", {
+  int("internal.segment.bytes", null, "medium", "Segment size without the usual lower limit. For testing only.", {
     isInternal: true,
   }),
 ];

@@ -35,7 +35,7 @@ export function registerBroker(
   const existing = state.brokers.get(request.brokerId);
   const error = registrationError(scope, request, existing);
   if (error !== null) {
-    scope.ports.logger.warn("Rejected a broker's registration.", { broker: request.brokerId, reason: error.reason });
+    scope.ports.logger.warn("Rejected a broker registration.", { broker: request.brokerId, reason: error.reason });
     return { records: [], response: { errorCode: error.code } };
   }
   const isAmendment = existing !== undefined && existing.incarnationId === request.incarnationId;

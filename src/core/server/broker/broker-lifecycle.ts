@@ -317,7 +317,7 @@ export class BrokerLifecycle implements TimerTask {
       this.host.onReadyToStop();
       return;
     }
-    this.ports.logger.warn("The controller does not know this broker's epoch; registering again.", {
+    this.ports.logger.warn("The controller does not recognize this broker's epoch; registering again.", {
       reason,
       brokerEpoch: this.channel.brokerEpoch,
     });

@@ -247,7 +247,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   }
 
   onRegistrationTimeout(reason: string): void {
-    this.host.onJoinFailed(`Registering the broker with the controller failed: ${reason}.`);
+    this.host.onJoinFailed(`Broker registration with the controller failed: ${reason}.`);
   }
 
   private serveIfPossible(): void {

@@ -82,7 +82,7 @@ export class TopicCreation implements MetadataPublisher {
   onEnded(names: readonly string[], response: ResponseOf<typeof Apis.CreateTopics> | null): void {
     for (const name of names) this.pending.delete(name);
     if (response === null) {
-      this.logger.warn("Creating topics failed because no controller responded.", { topics: names.join(",") });
+      this.logger.warn("Topic creation failed because no controller responded.", { topics: names.join(",") });
       this.waits.giveUp(names);
       return;
     }

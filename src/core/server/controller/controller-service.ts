@@ -189,7 +189,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
 
   private registerLater(reason: string): void {
     if (this.isStopped) return;
-    this.ports.logger.warn("Registering the controller failed; retrying.", { reason });
+    this.ports.logger.warn("Controller registration failed; retrying.", { reason });
     this.ports.timers.schedule(REGISTRATION_RETRY_MS, {
       onTimer: () => {
         this.isRegistering = false;

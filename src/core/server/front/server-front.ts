@@ -283,7 +283,7 @@ export class ServerFront implements ConnectionFront, TimerTask {
 
   private reportRefusal(listener: ListenerInfo, remoteAddress: string): void {
     this.metrics.connectionsRefused++;
-    this.rateLimitedLogger.warn("Rejecting a connection because the connection limit is reached.", {
+    this.rateLimitedLogger.warn("Rejecting a connection because the connection limit has been reached.", {
       listener: listener.name,
       remoteAddress,
     });

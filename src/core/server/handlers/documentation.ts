@@ -9,7 +9,7 @@ const END = "<!-- end -->";
 export function withSupportedApis(readme: string): string {
   const start = readme.indexOf(START);
   const end = readme.indexOf(END, start);
-  if (start < 0 || end < 0) throw new Error(`The README lacks the markers ${START} … ${END}.`);
+  if (start < 0 || end < 0) throw new Error(`The README is missing the markers ${START} … ${END}.`);
   return `${readme.slice(0, start + START.length)}\n${supportedApis()}\n${readme.slice(end)}`;
 }
 

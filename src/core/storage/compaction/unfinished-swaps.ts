@@ -42,7 +42,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
     const hasRecords = present.has(records + SWAP_FILE_SUFFIX);
     const isWhole = hasRecords && INDEXES.every((each) => present.has(prefix + each + SWAP_FILE_SUFFIX));
     if (hasRecords) {
-      logger.info("An interrupted swap of compacted segments was completed.", { path: `${directory}/${records}` });
+      logger.info("Completed an interrupted swap of compacted segments.", { path: `${directory}/${records}` });
       const end = segmentEndOffset(context, log, base);
       for (const name of [...present]) {
         const other = Math.max(...[LOG_SUFFIX, ...INDEXES].map((each) => offsetOfName(name, each)));

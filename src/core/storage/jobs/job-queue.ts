@@ -147,7 +147,7 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     this.running = null;
     this.run = null;
     if (result === null && running?.listener)
-      this.logger.warn("The worker thread lost a job.", { job: running?.job.kind, failure });
+      this.logger.warn("A job failed on the worker thread.", { job: running?.job.kind, failure });
     this.startNext(running?.listener === null && !this.isOutOfOrder);
     running?.listener?.onJobDone(result as never, failure);
   }

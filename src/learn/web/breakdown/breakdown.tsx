@@ -126,7 +126,7 @@ export function Breakdown() {
           ? "Sent. With acks=0 there is no response, so only the events show what happened."
           : wasLive || store.feed === "live"
             ? `Acknowledged at offset ${result.offset}, ${result.ms.toFixed(1)} ms after the producer sent it.`
-            : `The producer got offset ${result.offset}. The event feed is lost, so the page cannot show what happened.`,
+            : `The producer got offset ${result.offset}. The event feed is down, so the page cannot show what happened.`,
       );
     } catch (problem) {
       setErrors({ ...NO_ERRORS, run: problem });
@@ -241,7 +241,7 @@ export function Breakdown() {
       {tools(store)}
       {store.feed === "lost" ? (
         <div className="note is-red" role="alert">
-          <strong>The event feed is lost.</strong> This page shows nothing new until the feed is back. It reconnects
+          <strong>The event feed is down.</strong> This page shows nothing new until the feed is back. It reconnects
           automatically.{store.problem instanceof Error ? ` ${store.problem.message}` : ""}
         </div>
       ) : null}
@@ -397,5 +397,5 @@ const KEYS = [
 ] as const;
 
 function NotLoaded() {
-  return <ErrorNote error="This section could not be loaded, because the server does not respond." />;
+  return <ErrorNote error="This section could not be loaded because the server is not responding." />;
 }

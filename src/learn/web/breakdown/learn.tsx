@@ -37,7 +37,7 @@ export function Sample({ story }: LearnProps) {
         <li>{run?.offset == null ? "The leader appends it." : `The leader appended it at offset ${run.offset}.`}</li>
         <li>
           {holders.length < 2
-            ? "The followers fetch it, and store replicas."
+            ? "The followers fetch it and store it."
             : `Brokers ${formatBrokerIds(holders.map(({ id }) => id))} store it.`}
         </li>
         <li>{row.light === "lit" ? `A consumer read it from ${from}.` : "A consumer reads it from the leader."}</li>
@@ -91,7 +91,7 @@ export function KeyMoments({ story, base }: LearnProps & { readonly base: StoryB
             : `This partition has ${base.view.replicas.length} replicas, on brokers ${formatBrokerIds(base.view.replicas)}. With acks=all, ${min > 0 ? `at least ${min}` : "enough"} of them must be in sync.`}{" "}
           {fault === null
             ? "If one fails, another in-sync replica takes over."
-            : `When broker ${fault.broker} failed, the leader was ${fault.leaderBefore}, and now it is ${story.leader < 0 ? "none" : story.leader}. Time without a leader: ${story.outageText}.`}{" "}
+            : `When broker ${fault.broker} failed, broker ${fault.leaderBefore} was the leader. Now ${story.leader < 0 ? "there is none" : `broker ${story.leader} is`}. Time without a leader: ${story.outageText}.`}{" "}
           See <RowLink step={2} />.
         </p>
       </details>

@@ -31,8 +31,8 @@ export function ProcessTable({ story, highlighted }: { story: Story; highlighted
       </Scroller>
       <p className="small muted process-note">
         {story.rows[4].light === "lit" && story.rows[3].light === "lit"
-          ? "The message was stored and delivered, although a broker failed."
-          : "Complete when the message was stored and delivered, although a broker failed."}
+          ? "The message was stored and delivered despite a broker failure."
+          : "Complete once the message is stored and delivered despite a broker failure."}
       </p>
     </section>
   );

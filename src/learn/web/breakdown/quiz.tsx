@@ -24,7 +24,7 @@ const QUESTIONS: readonly Question[] = [
         : `In your run: ${story.rows[2].brokers}.`,
   },
   {
-    text: "At which step does the client read the message, although a broker has failed?",
+    text: "At which step does the client read the message despite a broker failure?",
     options: ["Step 2", "Step 3", "Step 4", "Step 5"],
     right: 2,
     hint: "See the column Action.",
@@ -78,7 +78,7 @@ function Score({ predictions, onPredicting }: Pick<QuizProps, "predictions" | "o
       <p>
         {isOn
           ? "Under Experiment, there is now a question next to each button that sends, kills or reads."
-          : "Say what will happen before you act. The cluster's next event shows whether you were right."}
+          : "Predict the result before you act. The cluster's next event shows whether you were right."}
       </p>
       <button type="button" aria-pressed={isOn} onClick={() => onPredicting(!isOn)}>
         Predict first

@@ -55,7 +55,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
   const steps: readonly { label: string; text: string; run(): Promise<unknown> }[] = [
     {
       label: done >= 6 ? "Start over" : "Create a topic with two replicas",
-      text: "One in-sync replica is enough for an acknowledgement. Both get a first message.",
+      text: "One in-sync replica is enough for an acknowledgement. Both get the first message.",
       run: prepare,
     },
     {
@@ -75,7 +75,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
     },
     {
       label: `Start broker ${stale} first`,
-      text: "It is running, but lacks an acknowledged record. So the partition stays offline.",
+      text: "It is running but lacks an acknowledged record, so the partition stays offline.",
       run: () => injectFault(store, "restart", stale),
     },
   ];

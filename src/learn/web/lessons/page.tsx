@@ -12,7 +12,7 @@ export function Page() {
   const { way: id } = useSearch({ from: "/learn" });
   const way = id === undefined ? null : findLearningPath(id);
   if (way === null)
-    return <Ways title={id === undefined ? "What do you want to do?" : `There is no way to learn called “${id}”.`} />;
+    return <Ways title={id === undefined ? "What do you want to do?" : `There is no lesson called “${id}”.`} />;
   const { name, minutes, opens } = way;
   const address = simulatedPageUrl(way);
   if (address !== null)

@@ -114,7 +114,7 @@ function NoCardsDue({ cards, days, score }: NothingProps) {
           : `You knew ${score.known} of ${score.all}. A message survives because it is replicated before it is acknowledged.`}
       </h1>
       <p className="lede">
-        {days === 1 ? "The next card comes tomorrow." : `The next card comes in ${days} days.`}{" "}
+        {days === 1 ? "The next card is due tomorrow." : `The next card is due in ${days} days.`}{" "}
         {cards.length < CARDS.length ? "Each chapter that you play adds cards." : ""}
       </p>
     </div>

@@ -232,7 +232,7 @@ function summarizeTrials({ deaths, runs }: TrialResults, leader: number): string
   const lossText =
     lost === 0
       ? "No acknowledged message was lost."
-      : `Acknowledged messages lost: ${lost}, all when the leader acknowledged them alone.`;
+      : `Acknowledged messages lost: ${lost}, all acknowledged by the leader alone.`;
   return `You killed broker ${leader} ${runs === 1 ? "once" : `${runs} times`}. ${lossText}${intactText}`;
 }
 
