@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { BrokerLink } from "../src/admin/broker-link.js";
 import { produceBatch, rejectionReason } from "../src/admin/produce-batch.js";
 import { createTopic } from "../src/admin/topics.js";
-import { clientFileOf } from "../src/cluster/cluster-security.js";
+import { clientPropertiesPath } from "../src/cluster/cluster-security.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../src/cluster/local-cluster.js";
 import { nameOf, type TopicPartition } from "../src/core/base/topic-partition.js";
@@ -69,7 +69,7 @@ export async function runPerformanceTest(
   const { security } = cluster.plan;
   const output = await runToolAtFullSpeed("org.apache.kafka.tools.ProducerPerformance", [
     ...["--topic", topic, "--num-records", String(records)],
-    ...(security ? ["--command-config", clientFileOf(security)] : []),
+    ...(security ? ["--command-config", clientPropertiesPath(security)] : []),
     ...["--record-size", String(recordBytes), "--throughput", String(throughput), "--warmup-records", String(first)],
     ...["--producer-props", `bootstrap.servers=${cluster.bootstrapServers}`, "acks=all", ...properties],
   ]);

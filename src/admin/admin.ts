@@ -109,7 +109,7 @@ export class Admin {
     const link = await this.any();
     if (link.versionOf(Apis.DescribeQuorum) === null) return link;
     for (const deadline = this.runtime.wallMs() + CONTROLLER_ELECTION_MS; ; await this.runtime.pause(RETRY_PAUSE_MS)) {
-      const [view] = await quorumViews(this);
+      const [view] = await fetchQuorumViews(this);
       if (view !== undefined) return view.link;
       if (this.runtime.wallMs() >= deadline)
         throw new Failure(
@@ -236,7 +236,7 @@ const QUORUM_TIMEOUT_MS = 3_000;
  * Returns the controller quorum's state as reported by each broker that can reach the quorum
  * leader, highest epoch first. The list is empty if there is no leader.
  */
-export async function quorumViews(admin: Admin): Promise<QuorumView[]> {
+export async function fetchQuorumViews(admin: Admin): Promise<QuorumView[]> {
   const request = { topics: [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }] };
   try {
     const responses = await admin.queryBrokers(Apis.DescribeQuorum, request, QUORUM_TIMEOUT_MS);

@@ -101,12 +101,12 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     timeoutMs = 30_000,
     maxVersion = 99,
   ): Promise<ResponseOf<A>> {
-    return this.send(api, Math.min(this.requireVersionOf(api), maxVersion), request, timeoutMs);
+    return this.send(api, Math.min(this.requireVersion(api), maxVersion), request, timeoutMs);
   }
 
   /** Sends a request that gets no response, such as a Produce with acks=0. */
   sendOneWay<A extends Api>(api: A, request: Input<A["request"]>, maxVersion = 99): void {
-    const version = Math.min(this.requireVersionOf(api), maxVersion);
+    const version = Math.min(this.requireVersion(api), maxVersion);
     if (this.closeReason !== null) throw this.closeReason;
     this.session.write(api, version, request);
   }
@@ -132,7 +132,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.fail(error?.message ?? "the connection was closed");
   }
 
-  private requireVersionOf(api: Api): number {
+  private requireVersion(api: Api): number {
     const version = this.versionOf(api);
     if (version !== null) return version;
     throw new Failure(`The broker at ${this.address.host}:${this.address.port} does not support ${api.name}.`);

@@ -8,7 +8,7 @@ import type { BrokerVersions } from "./reports.js";
 const TIMEOUT_MS = 3_000;
 
 /** Returns the API versions and feature levels in a broker's ApiVersions response. */
-export async function versionsOf(link: BrokerLink): Promise<BrokerVersions> {
+export async function fetchVersions(link: BrokerLink): Promise<BrokerVersions> {
   // Request the versions again, because levels may have changed since the connection was opened,
   // and the first response omits features at level 0.
   const { apiKeys, supportedFeatures, finalizedFeatures } = await link.call(

@@ -82,7 +82,7 @@ export class BrokerViews {
 
   /** Returns the metadata of all running brokers that respond. */
   async metadata(topic: string): Promise<{ id: number; response: MetadataResponse }[]> {
-    const results = await Promise.all(this.runningBrokers().map((id) => this.metadataOf(id, topic)));
+    const results = await Promise.all(this.runningBrokers().map((id) => this.fetchMetadata(id, topic)));
     const responses = results.filter((each) => each !== null);
     if (responses.length === 0) throw new Failure("No broker responds.");
     return responses;
@@ -153,7 +153,7 @@ export class BrokerViews {
     this.links.clear();
   }
 
-  private async metadataOf(id: number, topic: string): Promise<{ id: number; response: MetadataResponse } | null> {
+  private async fetchMetadata(id: number, topic: string): Promise<{ id: number; response: MetadataResponse } | null> {
     try {
       const link = await this.link(id);
       const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };

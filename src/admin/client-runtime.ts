@@ -13,10 +13,10 @@ export interface ClientRuntime {
   /** Returns the current time on the monotonic clock that timestamps events, in ns. */
   monotonicNs(): number;
   /**
-   * Calls `body` once after `ms` milliseconds. If `keepsAwake` is false, the pending call does not
+   * Calls `body` once after `ms` milliseconds. If `keepsProcessAlive` is false, the pending call does not
    * keep the process running.
    */
-  later(ms: number, body: () => void, keepsAwake?: boolean): ScheduledCall;
+  later(ms: number, body: () => void, keepsProcessAlive?: boolean): ScheduledCall;
   pause(ms: number): Promise<void>;
   /** Returns a random integer from 0 to `bound` − 1. */
   below(bound: number): number;

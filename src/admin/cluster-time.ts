@@ -1,5 +1,5 @@
 import { Apis } from "../core/protocol/apis.js";
-import { type Admin, quorumViews } from "./admin.js";
+import { type Admin, fetchQuorumViews } from "./admin.js";
 
 /**
  * Returns the brokers' current time, including skipped time, in ms since 1970. The value is the
@@ -8,7 +8,7 @@ import { type Admin, quorumViews } from "./admin.js";
  */
 export async function clusterTimeMs(admin: Admin): Promise<number> {
   const hasQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
-  const quorum = hasQuorum ? (await quorumViews(admin)).at(0)?.partition : undefined;
+  const quorum = hasQuorum ? (await fetchQuorumViews(admin)).at(0)?.partition : undefined;
   const leader = quorum?.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
   return leader !== undefined && leader.lastCaughtUpTimestamp > 0
     ? leader.lastCaughtUpTimestamp

@@ -48,12 +48,12 @@ export async function fetchCommitted(
   // separately.
   const others = [...found].filter(([, { offsets }]) => offsets.length === 0).map(([group]) => group);
   if (others.length > 0 && link.versionOf(Apis.DescribeShareGroupOffsets) !== null)
-    for (const [group, starts] of await shareStartOffsets(link, others))
+    for (const [group, starts] of await fetchShareStartOffsets(link, others))
       if (starts.errorCode === ErrorCode.NONE) found.set(group, starts);
   return found;
 }
 
-async function shareStartOffsets(link: BrokerLink, groups: readonly string[]): Promise<Map<string, CommittedOffsets>> {
+async function fetchShareStartOffsets(link: BrokerLink, groups: readonly string[]): Promise<Map<string, CommittedOffsets>> {
   const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
   const response = await link.call(Apis.DescribeShareGroupOffsets, request, RESPONSE_TIMEOUT_MS);
   return new Map(

@@ -132,10 +132,10 @@ export async function electLeaders(
     const [{ topic, partitionId, errorCode: code, errorMessage: text }] = failed;
     throwIfError(code, text ?? errorMessage(code), `The ${kind} election of ${topic}-${partitionId} failed`);
   }
-  return Promise.all(places.map((place) => leaderOf(admin, place)));
+  return Promise.all(places.map((place) => fetchLeader(admin, place)));
 }
 
-async function leaderOf(admin: Admin, { topic, partition }: TopicPartition) {
+async function fetchLeader(admin: Admin, { topic, partition }: TopicPartition) {
   return retry(admin, nameOf({ topic, partition }), async () => {
     const [{ partitions }] = await describeTopics(admin, [topic]);
     const leader = partitions.find((each) => each.partition === partition)?.leader ?? null;

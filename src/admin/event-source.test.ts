@@ -74,7 +74,7 @@ test("an event stream is read without gaps across chunk boundaries and reconnect
 
 test("after a broker restarts, its events are read from the beginning", async () => {
   const lastEventIds: unknown[] = [];
-  const stream = await startStream({ processOf: () => lastEventIds.length }, (_, request, response) => {
+  const stream = await startStream({ getProcessId: () => lastEventIds.length }, (_, request, response) => {
     lastEventIds.push(request.headers["last-event-id"]);
     head(response).end("id: 5\nevent: isr\ndata: {}\n\n");
   });

@@ -28,12 +28,12 @@ export interface EventSourceOptions {
   /** Delay between connection attempts, in ms. */
   readonly retryMs?: number;
   /** Whether the open connection keeps the process running (default: true). */
-  readonly keepsAwake?: boolean;
+  readonly keepsProcessAlive?: boolean;
   /**
    * Returns an id for the broker's current process. A restarted process numbers its events from 1
    * again, so the source reads from the beginning when the id changes.
    */
-  readonly processOf?: () => number | null;
+  readonly getProcessId?: () => number | null;
   /**
    * Called before the first event of a connection is delivered. Events are held back until the
    * promise resolves. If it resolves to false, the source reconnects.
@@ -68,8 +68,8 @@ export class EventSource {
   }
 
   open(): void {
-    const { keepsAwake, processOf } = this.options;
-    const process = processOf?.() ?? null;
+    const { keepsProcessAlive, getProcessId } = this.options;
+    const process = getProcessId?.() ?? null;
     if (process !== this.process) this.lastId = this.wasConnected ? "0" : "";
     this.process = process;
     const headers = this.lastId === "" ? {} : { "Last-Event-ID": this.lastId };
@@ -78,7 +78,7 @@ export class EventSource {
       this.onResponse(response),
     );
     request.on("error", (error) => this.onConnectionLost(messageOf(error)));
-    if (keepsAwake === false) request.once("socket", (socket) => socket.unref());
+    if (keepsProcessAlive === false) request.once("socket", (socket) => socket.unref());
     this.request = request;
   }
 
@@ -140,7 +140,7 @@ export class EventSource {
       this.timer = null;
       this.open();
     }, this.options.retryMs ?? RETRY_MS);
-    if (this.options.keepsAwake === false) timer.unref();
+    if (this.options.keepsProcessAlive === false) timer.unref();
     this.timer = timer;
   }
 }

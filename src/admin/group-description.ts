@@ -104,7 +104,7 @@ export async function describeGroupWithoutLags(
   group: string,
 ): Promise<GroupDescription & { readonly coordinator: number; readonly committed: readonly CommittedOffset[] }> {
   return callCoordinator(admin, group, async (link, coordinator) => {
-    const { errorCode, found } = await membersOf(link, group);
+    const { errorCode, found } = await fetchMembers(link, group);
     if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw groupNotFound(group);
     if (found === null) return { errorCode, result: null as never };
     const fetched = (await fetchCommitted(link, [group])).get(group) ?? { errorCode: ErrorCode.NONE, offsets: [] };
@@ -116,7 +116,7 @@ export async function describeGroupWithoutLags(
  * Returns a group's state from its coordinator. The error code is `GROUP_ID_NOT_FOUND` if the
  * broker does not know the group.
  */
-export async function membersOf(
+export async function fetchMembers(
   link: BrokerLink,
   group: string,
 ): Promise<{ readonly errorCode: number; readonly found: GroupDescription | null }> {
@@ -153,7 +153,7 @@ async function describeClassic(link: BrokerLink, group: string) {
   // Before version 6, brokers return this state if the group does not exist or has another type.
   if (state === "Dead" && members.length === 0) return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
   const found = members.map((member) => {
-    const partitions = protocolType === CONSUMER_PROTOCOL_TYPE ? assignmentOf(member.memberAssignment) : null;
+    const partitions = protocolType === CONSUMER_PROTOCOL_TYPE ? parseAssignment(member.memberAssignment) : null;
     return {
       memberId: member.memberId,
       instanceId: member.groupInstanceId,
@@ -228,7 +228,7 @@ const CONSUMER_PROTOCOL_TYPE = "consumer";
  * Decodes an assignment in the consumer protocol's format. Returns null if the bytes have a
  * different format.
  */
-function assignmentOf(bytes: Uint8Array): TopicPartition[] | null {
+function parseAssignment(bytes: Uint8Array): TopicPartition[] | null {
   try {
     return decodeAssignment(bytes);
   } catch (error) {

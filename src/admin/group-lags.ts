@@ -12,7 +12,7 @@ import type { GroupLag } from "./reports.js";
  */
 const MAX_END_OFFSETS_PER_ROUND = 20_000;
 
-export interface WantedGroup {
+export interface RequestedGroup {
   readonly group: string;
   /** Id of the coordinator, from the list of groups. */
   readonly coordinator: number;
@@ -27,7 +27,7 @@ type Offsets = readonly CommittedOffset[];
  */
 export async function fetchGroupLags(
   admin: Admin,
-  wanted: readonly WantedGroup[],
+  wanted: readonly RequestedGroup[],
   maxGroups: number,
 ): Promise<GroupLag[]> {
   await admin.metadata([]);
@@ -61,7 +61,7 @@ export async function fetchGroupLags(
  */
 export async function committedOffsetsByGroup(
   admin: Admin,
-  wanted: readonly WantedGroup[],
+  wanted: readonly RequestedGroup[],
 ): Promise<Map<string, Offsets | Failure>> {
   const byCoordinator = new Map<number, string[]>();
   for (const { group, coordinator } of wanted) {

@@ -16,7 +16,7 @@ import { committedOffsets, coordinatorOf } from "./groups.js";
 import type { Isolation } from "./isolation.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
-import { existingTopic, type ReadRecord, RecordReader } from "./record-reader.js";
+import { requireTopic, type ReadRecord, RecordReader } from "./record-reader.js";
 import type { RecordPorts } from "./record-sender.js";
 
 export interface GroupReadOptions {
@@ -77,7 +77,7 @@ export class GroupReader {
    * Number of partitions when this member started. Partitions that were added later are read from
    * their oldest record.
    */
-  private partitionsAtStart = 0;
+  private initialPartitionCount = 0;
   /**
    * Number of partitions of each topic when this member computed the assignment; null if another
    * member leads the group.
@@ -121,7 +121,7 @@ export class GroupReader {
   }
 
   private async readUntilStopped(onRecord: (record: ReadRecord) => boolean): Promise<void> {
-    this.partitionsAtStart = (await existingTopic(this.admin, this.topic)).partitions.length;
+    this.initialPartitionCount = (await requireTopic(this.admin, this.topic)).partitions.length;
     let wantsMore = true;
     while (wantsMore && !this.isStopping) {
       const partitions = await this.join();
@@ -182,7 +182,7 @@ export class GroupReader {
     const committed = await committedOffsets(this.admin, this.group);
     const topicPartitions = partitions.map((partition) => ({ topic: this.topic, partition }));
     const withoutCommit = topicPartitions.filter((each) => !committed.has(nameOf(each)));
-    const existedAtStart = ({ partition }: TopicPartition): boolean => partition < this.partitionsAtStart;
+    const existedAtStart = ({ partition }: TopicPartition): boolean => partition < this.initialPartitionCount;
     const [earliest, latest] = await Promise.all([
       offsetsAt(
         this.admin,
@@ -334,9 +334,9 @@ export class GroupReader {
   }
 
   /** Returns the number of partitions by topic; 0 if a topic does not exist. */
-  private async countPartitions(wanted: readonly string[]): Promise<Map<string, number>> {
+  private async countPartitions(topicNames: readonly string[]): Promise<Map<string, number>> {
     this.lastRefreshNs = this.admin.runtime.monotonicNs();
-    const { topics } = await this.admin.metadata(wanted);
+    const { topics } = await this.admin.metadata(topicNames);
     return new Map(topics.map(({ name, partitions }) => [name ?? "", partitions.length]));
   }
 

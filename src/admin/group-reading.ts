@@ -26,7 +26,7 @@ interface PartitionOffsets extends LogOffsets {
   readonly next: PartitionReading["next"];
 }
 
-interface ReadPartition extends PartitionWithLeader {
+interface PartitionToRead extends PartitionWithLeader {
   readonly committed: number;
 }
 
@@ -43,7 +43,7 @@ export async function fetchGroupProgress(
   ports: RecordPorts,
   turn: number,
 ): Promise<PartitionReading[]> {
-  const owners = ownersOf(members);
+  const owners = ownersByPartition(members);
   const readPartitions = await partitionsToRead(admin, committed, members);
   const offsetsByName = await readFromLeaders(admin, readPartitions, ports, turn);
   return readPartitions
@@ -58,7 +58,7 @@ export async function fetchGroupProgress(
 
 const UNKNOWN: PartitionOffsets = { start: -1, end: -1, next: null };
 
-function ownersOf(members: readonly Pick<GroupMember, "memberId" | "partitions">[]): Map<string, string[]> {
+function ownersByPartition(members: readonly Pick<GroupMember, "memberId" | "partitions">[]): Map<string, string[]> {
   const owners = new Map<string, string[]>();
   for (const { memberId, partitions } of members)
     for (const each of partitions) owners.set(nameOf(each), [...(owners.get(nameOf(each)) ?? []), memberId]);
@@ -69,11 +69,11 @@ async function partitionsToRead(
   admin: Admin,
   committed: readonly CommittedOffset[],
   members: readonly Pick<GroupMember, "partitions">[],
-): Promise<ReadPartition[]> {
+): Promise<PartitionToRead[]> {
   const assigned = members.flatMap(({ partitions }) => partitions);
   const names = [...new Set([...committed, ...assigned].map(({ topic }) => topic))];
   if (names.length === 0) return [];
-  const readPartitions = new Map<string, ReadPartition>(
+  const readPartitions = new Map<string, PartitionToRead>(
     committed.map((each) => [nameOf(each), { ...each, leader: null }]),
   );
   // Members share all partitions of these topics, so a partition without an owner is not being
@@ -94,15 +94,15 @@ async function partitionsToRead(
 
 async function readFromLeaders(
   admin: Admin,
-  readPartitions: readonly ReadPartition[],
+  readPartitions: readonly PartitionToRead[],
   ports: RecordPorts,
   turn: number,
 ): Promise<Map<string, PartitionOffsets>> {
-  const byLeader = new Map<number, ReadPartition[]>();
+  const byLeader = new Map<number, PartitionToRead[]>();
   for (const each of readPartitions)
     if (each.leader !== null) byLeader.set(each.leader, [...(byLeader.get(each.leader) ?? []), each]);
   const offsetsByName = new Map<string, PartitionOffsets>();
-  const outOfRange: ReadPartition[] = [];
+  const outOfRange: PartitionToRead[] = [];
   await Promise.all(
     [...byLeader].map(async ([leader, wanted]) => {
       try {
@@ -130,10 +130,10 @@ async function readFromLeaders(
 async function readFromLeader(
   admin: Admin,
   leader: number,
-  readPartitions: readonly ReadPartition[],
+  readPartitions: readonly PartitionToRead[],
   ports: RecordPorts,
   offsetsByName: Map<string, PartitionOffsets>,
-  outOfRange: ReadPartition[],
+  outOfRange: PartitionToRead[],
 ): Promise<void> {
   const link = await admin.broker(leader);
   const request = {
@@ -173,8 +173,8 @@ async function readFromLeader(
   }
 }
 
-function byTopic(readPartitions: readonly ReadPartition[]): Map<string, ReadPartition[]> {
-  const topics = new Map<string, ReadPartition[]>();
+function byTopic(readPartitions: readonly PartitionToRead[]): Map<string, PartitionToRead[]> {
+  const topics = new Map<string, PartitionToRead[]>();
   for (const each of readPartitions) {
     const known = topics.get(each.topic);
     if (known === undefined) topics.set(each.topic, [each]);

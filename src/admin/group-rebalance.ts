@@ -31,7 +31,7 @@ const BATCH_PREFIX_BYTES = 12;
 export async function findRebalance(admin: Admin, group: string, ports: RecordPorts): Promise<RebalanceReport> {
   let since = admin.runtime.wallMs();
   try {
-    const log = await logOf(admin, group);
+    const log = await locateGroupLog(admin, group);
     let batches: GroupBatch[] = [];
     let found = findLastRebalance(batches);
     let bytesLeft = MAX_SEARCH_BYTES;
@@ -60,7 +60,7 @@ interface GroupLog extends TopicPartition {
   readonly end: number;
 }
 
-async function logOf(admin: Admin, group: string): Promise<GroupLog> {
+async function locateGroupLog(admin: Admin, group: string): Promise<GroupLog> {
   const { topic } = GROUP_COORDINATOR;
   const [{ errorCode, partitions }] = (await admin.metadata([topic])).topics;
   throwIfError(errorCode, null, `Topic ${topic}`);

@@ -24,7 +24,7 @@ export interface ProducerIdentity {
  * Returns a producer id for an idempotent producer. Retries temporary errors until `deadline`, in
  * ms since 1970.
  */
-export async function producerIdentity(admin: Admin, deadline: number): Promise<ProducerIdentity> {
+export async function initProducerId(admin: Admin, deadline: number): Promise<ProducerIdentity> {
   for (;;) {
     let problem: string;
     try {

@@ -17,7 +17,7 @@ export async function describeQuotas(admin: Admin): Promise<QuotasReport> {
     })),
     limits: values.map(({ key, value }) => ({ name: key, value })),
   }));
-  return { isSupported, quotas: quotas.sort((a, b) => (nameOf(a.clients) < nameOf(b.clients) ? -1 : 1)) };
+  return { isSupported, quotas: quotas.sort((a, b) => (sortKey(a.clients) < sortKey(b.clients) ? -1 : 1)) };
 }
 
 /** Sets limits for a client, and removes those whose value is null. */
@@ -36,6 +36,6 @@ export async function alterQuotas(
   throwIfError(errorCode, errorMessage, "The quota could not be changed");
 }
 
-function nameOf(clients: readonly QuotaClient[]): string {
+function sortKey(clients: readonly QuotaClient[]): string {
   return clients.map(({ type, name }) => `${type} ${name ?? ""}`).join();
 }

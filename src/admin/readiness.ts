@@ -21,18 +21,18 @@ const POLL_MS = 10;
  * Waits until every broker lists all brokers as unfenced. Returns null on success, or a description
  * of what was still missing at the deadline.
  */
-export async function waitForBrokers(addresses: readonly Address[], watch: ReadinessOptions): Promise<string | null> {
-  const problems = await Promise.all(addresses.map((address) => waitForBroker(address, addresses.length, watch)));
+export async function waitForBrokers(addresses: readonly Address[], options: ReadinessOptions): Promise<string | null> {
+  const problems = await Promise.all(addresses.map((address) => waitForBroker(address, addresses.length, options)));
   return problems.find((problem) => problem !== null) ?? null;
 }
 
-async function waitForBroker(address: Address, count: number, watch: ReadinessOptions): Promise<string | null> {
+async function waitForBroker(address: Address, count: number, options: ReadinessOptions): Promise<string | null> {
   let link: BrokerLink | null = null;
   let missing = "";
   try {
     for (;;) {
       try {
-        link ??= await BrokerLink.open(address, undefined, undefined, watch.runtime);
+        link ??= await BrokerLink.open(address, undefined, undefined, options.runtime);
         const { brokers } = await link.call(Apis.Metadata, { topics: [], allowAutoTopicCreation: false }, 5_000);
         if (brokers.length === count) return null;
         missing = `broker ${address.host}:${address.port} sees ${brokers.length} of ${count} brokers`;
@@ -42,8 +42,8 @@ async function waitForBroker(address: Address, count: number, watch: ReadinessOp
         link = null;
         missing = messageOf(error).replace(/\.$/, "");
       }
-      if (wallMs() >= watch.deadline) return missing;
-      await watch.check();
+      if (wallMs() >= options.deadline) return missing;
+      await options.check();
       await pause(POLL_MS);
     }
   } finally {
@@ -60,11 +60,11 @@ async function waitForBroker(address: Address, count: number, watch: ReadinessOp
 export async function waitForTopics(
   addresses: readonly Address[],
   topics: readonly TopicSpec[],
-  watch: ReadinessOptions,
+  options: ReadinessOptions,
   report: (text: string) => void = () => undefined,
 ): Promise<string | null> {
   const links = await Promise.all(
-    addresses.map((address) => BrokerLink.open(address, undefined, undefined, watch.runtime)),
+    addresses.map((address) => BrokerLink.open(address, undefined, undefined, options.runtime)),
   );
   try {
     const { topics: results } = await links[0].call(Apis.CreateTopics, {
@@ -93,8 +93,8 @@ export async function waitForTopics(
           );
         return null;
       }
-      if (wallMs() >= watch.deadline) return missing;
-      await watch.check();
+      if (wallMs() >= options.deadline) return missing;
+      await options.check();
       await pause(POLL_MS);
     }
   } finally {

@@ -77,7 +77,7 @@ const RETRY_PAUSE_MS = 50;
 const RETRY_LIMIT_MS = 60_000;
 
 /** Returns the metadata of a topic. Throws a `Failure` if it does not exist. */
-export async function existingTopic(admin: Admin, name: string) {
+export async function requireTopic(admin: Admin, name: string) {
   const [topic] = (await admin.metadata([name])).topics;
   if (topic.errorCode === ErrorCode.NONE) return topic;
   throw new Failure(`Topic ${name}: ${errorMessage(topic.errorCode)} (${errorName(topic.errorCode)})`);
@@ -164,7 +164,7 @@ export class RecordReader {
 
   private async open(): Promise<void> {
     const { partitions, fromBeginning, from, to } = this.options;
-    const topic = await existingTopic(this.admin, this.topic);
+    const topic = await requireTopic(this.admin, this.topic);
     const chosen = topic.partitions.filter((each) => partitions?.includes(each.partitionIndex) ?? true);
     if (chosen.length === 0)
       throw new Failure(

@@ -9,7 +9,7 @@ import { partitionForKey } from "./partitioner.js";
 import {
   type ProduceResult,
   produceBatch,
-  producerIdentity,
+  initProducerId,
   produceUnacknowledged,
   rejectionReason,
 } from "./produce-batch.js";
@@ -108,7 +108,7 @@ export class RecordSender {
       onProblem?.("Still waiting for a producer id, which requires a majority of the controllers."),
     );
     try {
-      const { producerId, producerEpoch } = await (transaction?.begin() ?? producerIdentity(this.admin, deadline));
+      const { producerId, producerEpoch } = await (transaction?.begin() ?? initProducerId(this.admin, deadline));
       this.producerId = producerId;
       this.producerEpoch = producerEpoch;
     } finally {
@@ -205,7 +205,7 @@ export class RecordSender {
       problem = result;
       reportProblem(problem);
       await this.admin.runtime.pause(pauseMs);
-      pauseMs = nextPause(pauseMs);
+      pauseMs = nextPauseMs(pauseMs);
       await this.findLeaders(false, partition, deadline, reportProblem);
     }
     throw new Failure(`${this.topic}-${partition}: not delivered within ${DELIVERY_TIMEOUT_MS / 1000} s: ${problem}`);
@@ -301,12 +301,12 @@ export class RecordSender {
       }
       reportProblem(problem);
       await this.admin.runtime.pause(pauseMs);
-      pauseMs = nextPause(pauseMs);
+      pauseMs = nextPauseMs(pauseMs);
     } while (this.admin.runtime.wallMs() < deadline);
     throw new Failure(`Topic ${this.topic}: ${problem}`);
   }
 }
 
-function nextPause(pauseMs: number): number {
+function nextPauseMs(pauseMs: number): number {
   return Math.min(pauseMs * 2, MAX_RETRY_PAUSE_MS);
 }

@@ -1,6 +1,6 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { type Admin, quorumViews } from "./admin.js";
+import { type Admin, fetchQuorumViews } from "./admin.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topic-configs.js";
@@ -138,14 +138,14 @@ async function fencedBrokers(admin: Admin): Promise<number[]> {
  */
 export async function hasController(admin: Admin): Promise<boolean> {
   if ((await admin.any()).versionOf(Apis.DescribeQuorum) === null) return true;
-  return (await quorumViews(admin)).length > 0;
+  return (await fetchQuorumViews(admin)).length > 0;
 }
 
 /**
  * Returns the state of the quorum with the highest leader epoch; null if there is no leader.
  */
 async function describeQuorum(admin: Admin): Promise<ClusterStatus["quorum"]> {
-  const [view] = await quorumViews(admin);
+  const [view] = await fetchQuorumViews(admin);
   if (view === undefined) return null;
   const { partition } = view;
   const end = Math.max(...partition.currentVoters.map((voter) => voter.logEndOffset));
@@ -183,7 +183,7 @@ interface Health {
 export function healthLine(found: Health): string {
   const { lost } = found;
   if (lost.length === 0) return currentHealthLine(found);
-  return `Acknowledged records of ${abbreviated(lost)} are lost: the disk with their only complete replica was wiped. ${currentHealthLine(found)}`;
+  return `Acknowledged records of ${abbreviate(lost)} are lost: the disk with their only complete replica was wiped. ${currentHealthLine(found)}`;
 }
 
 /** Describes the running brokers, the leaders and the ISRs. */
@@ -196,11 +196,11 @@ function currentHealthLine(found: Health): string {
     ...(behind.length === 0 ? [] : [`${brokersHaveText(behind)} not caught up yet.`]),
   ].join(" ");
   const ofAllPartitions = (names: readonly string[]): string => `${names.length} of ${partitions} partitions`;
-  if (offline.length > 0) return `${ofAllPartitions(offline)} have no leader: ${abbreviated(offline)}. ${why}`.trim();
+  if (offline.length > 0) return `${ofAllPartitions(offline)} have no leader: ${abbreviate(offline)}. ${why}`.trim();
   if (underMinIsr.length > 0)
-    return `${ofAllPartitions(underMinIsr)} reject acks=all, because fewer replicas are in sync than min.insync.replicas: ${abbreviated(underMinIsr)}. ${why}`.trim();
+    return `${ofAllPartitions(underMinIsr)} reject acks=all, because fewer replicas are in sync than min.insync.replicas: ${abbreviate(underMinIsr)}. ${why}`.trim();
   if (underReplicated.length > 0)
-    return `${ofAllPartitions(underReplicated)} are under-replicated: ${abbreviated(underReplicated)}. ${why}`.trim();
+    return `${ofAllPartitions(underReplicated)} are under-replicated: ${abbreviate(underReplicated)}. ${why}`.trim();
   const rest =
     partitions === 0
       ? "there are no topics yet"
@@ -211,7 +211,7 @@ function currentHealthLine(found: Health): string {
   return `${brokers === 1 ? "The broker is" : `All ${brokers} brokers are`} up; ${rest}.`;
 }
 
-function abbreviated(names: readonly string[]): string {
+function abbreviate(names: readonly string[]): string {
   return names.length <= 3 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
 }
 

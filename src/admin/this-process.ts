@@ -20,9 +20,9 @@ export const THIS_PROCESS: ClientRuntime = {
   recordPorts: async () => (await import("./record-ports.js")).recordPorts(),
   wallMs,
   monotonicNs,
-  later(ms, body, keepsAwake = true) {
+  later(ms, body, keepsProcessAlive = true) {
     const timer = setTimeout(body, ms);
-    if (!keepsAwake) timer.unref();
+    if (!keepsProcessAlive) timer.unref();
     return { cancel: () => clearTimeout(timer) };
   },
   pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),

@@ -2,7 +2,7 @@ import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
 import type { CommittedOffset } from "./committed-offsets.js";
 import { Failure } from "./failure.js";
-import { committedOffsetsByGroup, type WantedGroup } from "./group-lags.js";
+import { committedOffsetsByGroup, type RequestedGroup } from "./group-lags.js";
 import { listGroups } from "./groups.js";
 import { describeLogDirectories } from "./log-directories.js";
 import { logOffsets } from "./partition-offsets.js";
@@ -46,7 +46,7 @@ export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
 }
 
 /** Returns the groups that have committed offsets in a topic, with their lag in that topic. */
-export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicGroups> {
+export async function fetchTopicGroups(admin: Admin, topic: string): Promise<TopicGroups> {
   const [[{ partitions }], groups] = await Promise.all([describeTopics(admin, [topic]), listGroups(admin)]);
   const [ends, committed] = await Promise.all([
     logOffsets(
@@ -74,7 +74,7 @@ export async function groupsOfTopic(admin: Admin, topic: string): Promise<TopicG
 /** Returns each group's committed offsets in a topic, or the reason why they are unknown. */
 async function committedInTopic(
   admin: Admin,
-  groups: readonly WantedGroup[],
+  groups: readonly RequestedGroup[],
   topic: string,
 ): Promise<Map<string, CommittedOffset[] | Failure>> {
   const found = new Map<string, CommittedOffset[] | Failure>();

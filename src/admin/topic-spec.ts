@@ -21,7 +21,7 @@ export const TOPIC_NAMES = '1 to 249 letters, digits, ".", "_" and "-"';
  * whose message begins with `source`, such as the option's name.
  */
 export function parseTopicSpec(text: string, source = "The topic"): TopicSpec {
-  const invalid = (why: string) => invalidSpec(source, text, why);
+  const invalid = (reason: string) => invalidSpec(source, text, reason);
   const [name, partitions, replicationFactor, ...rest] = text.split(":");
   if (rest.length > 0) throw invalid("it has more than three parts");
   if (!isTopicName(name)) throw invalid(`its name must be ${TOPIC_NAMES}`);
@@ -36,7 +36,7 @@ function parseCount(
   subject: string,
   word: string | undefined,
   max: number,
-  invalid: (why: string) => Failure,
+  invalid: (reason: string) => Failure,
 ): number | null {
   if (word === undefined || word === "") return null;
   const count = Number(word);
@@ -45,9 +45,9 @@ function parseCount(
   return count;
 }
 
-function invalidSpec(source: string, text: string, why: string): Failure {
+function invalidSpec(source: string, text: string, reason: string): Failure {
   return new Failure(
-    `${source} "${text}" is invalid: ${why}.`,
+    `${source} "${text}" is invalid: ${reason}.`,
     "Use NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION-FACTOR, such as orders:3:3.",
     ExitCode.usage,
   );

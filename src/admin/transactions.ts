@@ -95,12 +95,12 @@ export async function describeTransaction(admin: Admin, transactionalId: string)
  * coordinator will end it, and it has written nothing for longer than the maximum transaction
  * timeout. `unreportedPartitions` lists the partitions whose leader did not report its producers.
  */
-export async function hangingTransactions(
+export async function findHangingTransactions(
   admin: Admin,
 ): Promise<{ hanging: OpenTransaction[]; unreportedPartitions: readonly string[] }> {
   const { open, unreportedPartitions } = await openTransactions(admin, null);
   const old = open.length === 0 ? [] : open.filter(await olderThanMaxTimeout(admin));
-  const owners = await ownersOf(admin, old);
+  const owners = await findOwners(admin, old);
   return { hanging: old.filter((each) => !owners.has(ownerKey(each))), unreportedPartitions };
 }
 
@@ -117,15 +117,15 @@ export async function olderThanMaxTimeout(admin: Admin): Promise<(open: OpenTran
  * Aborts the hanging transaction that starts at `startOffset` by writing an abort marker to the
  * partition.
  */
-export async function abortHanging(
+export async function abortHangingTransaction(
   admin: Admin,
   place: TopicPartition & { readonly startOffset: number },
 ): Promise<OpenTransaction> {
   const found = await findOpenTransaction(admin, place);
-  const owner = (await ownersOf(admin, [found])).get(ownerKey(found));
+  const owner = (await findOwners(admin, [found])).get(ownerKey(found));
   if (owner !== undefined)
     throw new Failure(
-      `The transaction at ${placeName(place)} is not hanging: broker ${owner.coordinator} coordinates it for ${owner.transactionalId} (${owner.state}).`,
+      `The transaction at ${formatTransactionStart(place)} is not hanging: broker ${owner.coordinator} coordinates it for ${owner.transactionalId} (${owner.state}).`,
       `Either its producer will end it, or the coordinator will abort it ${owner.timeoutMs} ms after its start.`,
     );
   // The coordinator may have ended the transaction in the meantime, and the producer may have
@@ -141,15 +141,15 @@ export async function abortHanging(
     topics: [{ name: topic, partitionIndexes: [partition] }],
     transactionVersion: 0,
   };
-  await retry(admin, `The transaction at ${placeName(place)} was not aborted`, async () => {
-    const link = await leaderOf(admin, place);
+  await retry(admin, `The transaction at ${formatTransactionStart(place)} was not aborted`, async () => {
+    const link = await connectToLeader(admin, place);
     const { markers } = await link.call(Apis.WriteTxnMarkers, { markers: [marker] });
     return { errorCode: markers[0].topics[0].partitions[0].errorCode, result: null };
   });
   return found;
 }
 
-export function placeName({
+export function formatTransactionStart({
   topic,
   partition,
   startOffset,
@@ -162,19 +162,19 @@ async function findOpenTransaction(
   place: TopicPartition & { readonly startOffset: number },
 ): Promise<OpenTransaction> {
   // If the topic or partition does not exist, this call throws an error that names it.
-  await leaderOf(admin, place);
+  await connectToLeader(admin, place);
   const { open, unreportedPartitions } = await openTransactions(admin, [place]);
   if (unreportedPartitions.length > 0)
     throw new Failure(`Cannot list the open transactions of ${unreportedPartitions[0]}`);
   const found = open.find(({ startOffset }) => startOffset === place.startOffset);
   if (found !== undefined) return found;
   throw new Failure(
-    `No open transaction starts at ${placeName(place)}.`,
+    `No open transaction starts at ${formatTransactionStart(place)}.`,
     "`holdfast transaction list` shows hanging transactions.",
   );
 }
 
-async function leaderOf(admin: Admin, { topic, partition }: TopicPartition): Promise<BrokerLink> {
+async function connectToLeader(admin: Admin, { topic, partition }: TopicPartition): Promise<BrokerLink> {
   return retry(admin, `${topic}-${partition}`, async () => {
     const { topics } = await admin.metadata([topic]);
     const [{ errorCode, partitions }] = topics;
@@ -250,7 +250,7 @@ export async function openTransactions(
  * Returns the transactions that coordinators will end, keyed by `ownerKey`, with one entry per
  * partition.
  */
-async function ownersOf(admin: Admin, open: readonly OpenTransaction[]): Promise<Map<string, TransactionDescription>> {
+async function findOwners(admin: Admin, open: readonly OpenTransaction[]): Promise<Map<string, TransactionDescription>> {
   const owners = new Map<string, TransactionDescription>();
   if (open.length === 0) return owners;
   for (const { transactionalId } of await listTransactions(admin, [...new Set(open.map((each) => each.producerId))])) {

@@ -6,7 +6,7 @@ import {
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  scramMechanismOf,
+  findScramMechanism,
 } from "../core/protocol/sasl/scram-mechanisms.js";
 import type { Input } from "../core/protocol/schema.js";
 import { type Admin, throwIfError } from "./admin.js";
@@ -30,12 +30,12 @@ export async function describeUsers(admin: Admin): Promise<UserReport[]> {
   return results
     .map(({ user, credentialInfos }) => ({
       user,
-      mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({ mechanism: nameOf(mechanism), iterations })),
+      mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({ mechanism: mechanismNameFor(mechanism), iterations })),
     }))
     .sort((a, b) => (a.user < b.user ? -1 : 1));
 }
 
-function nameOf(id: number): string {
+function mechanismNameFor(id: number): string {
   return SCRAM_MECHANISMS.find((mechanism) => mechanism.id === id)?.name ?? `mechanism ${id}`;
 }
 
@@ -50,7 +50,7 @@ export async function setPassword(
   mechanismName: string,
   iterations = MIN_ITERATIONS,
 ): Promise<void> {
-  const { id: mechanism, hash } = scramMechanismOf(mechanismName) as ScramMechanism;
+  const { id: mechanism, hash } = findScramMechanism(mechanismName) as ScramMechanism;
   const salt = randomBytes(SALT_BYTES);
   const saltedPassword = await promisify(pbkdf2)(password, salt, iterations, KEY_BYTES[hash], hash);
   const upsertion = { name: user, mechanism, iterations, salt, saltedPassword };
@@ -65,7 +65,7 @@ export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const link = await admin.anyWithController();
   // A request may change each user only once, so each mechanism needs its own request.
   for (const { mechanism } of found.mechanisms) {
-    const deletion = { name: user, mechanism: scramMechanismOf(mechanism)?.id ?? 0 };
+    const deletion = { name: user, mechanism: findScramMechanism(mechanism)?.id ?? 0 };
     await alter(link, user, { deletions: [deletion], upsertions: [] }, "deleted");
   }
 }

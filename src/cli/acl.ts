@@ -3,7 +3,7 @@ import { OPERATIONS } from "../admin/acl-operations.js";
 import type { Acl } from "../admin/acls.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface AclOptions extends CommonOptions {
   readonly topic?: string;
@@ -19,18 +19,18 @@ interface AclOptions extends CommonOptions {
 
 export function define(): Command {
   const acl = new Command("acl").description("manage access control lists (needs an authorizer in the cluster)");
-  withResource(acl.command("list").alias("describe").description("list all entries, or those that match")).action(list);
-  withResource(acl.command("create").alias("alter").description("add an entry to the access control lists"))
+  addResourceOptions(acl.command("list").alias("describe").description("list all entries, or those that match")).action(list);
+  addResourceOptions(acl.command("create").alias("alter").description("add an entry to the access control lists"))
     .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
     .action(create);
-  withResource(acl.command("delete").description("delete the entries that match"))
+  addResourceOptions(acl.command("delete").description("delete the entries that match"))
     .addHelpText("after", "\nExample:\n  holdfast acl delete --principal User:billing")
     .action(remove);
   return acl;
 }
 
-function withResource(command: Command): Command {
-  return forCluster(command)
+function addResourceOptions(command: Command): Command {
+  return addCommonOptions(command)
     .option("--topic <name>", "entries for this topic", nonEmpty("--topic"))
     .option("--group <name>", "entries for this consumer group", nonEmpty("--group"))
     .option("--transactional-id <id>", "entries for this transactional id", nonEmpty("--transactional-id"))
@@ -61,7 +61,7 @@ function parseOperation(value: string): string {
 }
 
 async function list(options: AclOptions): Promise<void> {
-  const filter = filterOf(options);
+  const filter = toFilter(options);
   await withAdmin(options, async (admin) => {
     const { describeAcls } = await import("../admin/acls.js");
     await show(await describeAcls(admin, filter), options);
@@ -69,7 +69,7 @@ async function list(options: AclOptions): Promise<void> {
 }
 
 async function create(options: AclOptions): Promise<void> {
-  const { resourceType, resourceName } = filterOf(options);
+  const { resourceType, resourceName } = toFilter(options);
   const { principal, operation } = options;
   if (resourceName === null || principal === undefined || operation === undefined) {
     throw new Failure(
@@ -95,7 +95,7 @@ async function create(options: AclOptions): Promise<void> {
 }
 
 async function remove(options: AclOptions): Promise<void> {
-  const filter = filterOf(options);
+  const filter = toFilter(options);
   if (filter.resourceName === null && filter.principal === null)
     throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
@@ -119,7 +119,7 @@ async function show(acls: readonly Acl[], options: AclOptions): Promise<void> {
   print(table(["permission", "principal", "operation", "on", "name", "from"], rows));
 }
 
-function filterOf(options: AclOptions): Acl {
+function toFilter(options: AclOptions): Acl {
   const named: [string, string][] = [];
   if (options.topic !== undefined) named.push(["topic", options.topic]);
   if (options.group !== undefined) named.push(["group", options.group]);

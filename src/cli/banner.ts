@@ -1,6 +1,6 @@
-import { type ClusterSecurity, clientFileOf, clientSettings } from "../cluster/cluster-security.js";
+import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../cluster/cluster-security.js";
 import type { LocalCluster } from "../cluster/local-cluster.js";
-import { bracketed } from "../cluster/plan.js";
+import { bracketIpv6 } from "../cluster/plan.js";
 import { formatProperties } from "../core/config/properties.js";
 import { bold, counted, dim } from "./output.js";
 
@@ -20,7 +20,7 @@ export function banner(cluster: LocalCluster, consoleUrl: string | null, readyMs
     .map((broker) => `${plan.host}:${broker.httpPort}`);
   if (http.length > 0) lines.push(`  HTTP         ${http.join(",")}`);
   plan.advertise.forEach((listener, index) => {
-    const host = bracketed(listener.host);
+    const host = bracketIpv6(listener.host);
     lines.push(`  Also         ${plan.brokers.map((broker) => `${host}:${broker.advertisedPorts[index]}`).join(",")}`);
   });
   if (consoleUrl !== null) lines.push(`  Console      ${bold(consoleUrl)}`);
@@ -36,7 +36,7 @@ export function securityLines(security: ClusterSecurity): string[] {
   const indented = (line: string): string => `    ${line}`;
   const { mechanism, username, password } = kafkajs.sasl;
   return [
-    `  ${bold("Clients must use TLS and log in.")} Settings for Java, also in ${clientFileOf(security)}:`,
+    `  ${bold("Clients must use TLS and log in.")} Settings for Java, also in ${clientPropertiesPath(security)}:`,
     "",
     ...formatProperties(java).trimEnd().split("\n").map(indented),
     "",

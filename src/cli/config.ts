@@ -2,15 +2,15 @@ import { Command } from "commander";
 import type { ConfigChange, ConfigReport, Resource } from "../admin/configs.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { assignment, each, nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
 
 export function define(): Command {
   const config = new Command("config").description("read and change configs of topics, brokers and groups");
-  forCluster(config.command("list").description("list the resources that have configs")).action(list);
-  forCluster(
+  addCommonOptions(config.command("list").description("list the resources that have configs")).action(list);
+  addCommonOptions(
     config
       .command("describe")
       .description("show the configs that are set, or all of them with --all")
@@ -19,7 +19,7 @@ export function define(): Command {
     .option("--all", "include defaults")
     .addHelpText("after", `${RESOURCES}\n\nExample:\n  holdfast config describe topic/orders --all`)
     .action(describe);
-  forCluster(
+  addCommonOptions(
     config
       .command("alter")
       .alias("create")
@@ -39,7 +39,7 @@ Examples:
     .action((resource: string, words: readonly string[], options: CommonOptions & { delete: string[] }) =>
       alter(resource, words, options.delete, options),
     );
-  forCluster(
+  addCommonOptions(
     config
       .command("delete")
       .description("reset configs to their defaults")

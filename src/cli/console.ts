@@ -11,7 +11,7 @@ import {
   wholeNumber,
 } from "./options.js";
 
-interface ConsoleChoice extends ClusterChoice {
+interface ConsoleCommandOptions extends ClusterChoice {
   readonly host: string;
   readonly port: number;
   readonly readOnly?: boolean;
@@ -64,7 +64,7 @@ Examples:
   holdfast console --clusters clusters.properties             several clusters, each with its own login`,
     );
   for (const option of clusterOptions()) command.addOption(option);
-  return command.action(async (options: ConsoleChoice) => {
+  return command.action(async (options: ConsoleCommandOptions) => {
     const [{ serveConsoleOfAll }, output] = await Promise.all([
       import("../console/server/serve.js"),
       import("./output.js"),
@@ -83,7 +83,7 @@ Examples:
 }
 
 /** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
-async function singleCluster(options: ConsoleChoice): Promise<NamedCluster> {
+async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
   const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
     import("../admin/admin.js"),
     import("./which-cluster.js"),

@@ -6,8 +6,8 @@ import type { ReadRecord } from "../admin/record-reader.js";
 import { ASSIGNORS, type Assignor } from "../core/client/assignors.js";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "./number-keys.js";
 import { nonEmpty, separator, topicName, wholeNumber } from "./options.js";
-import { textOf, withExactTimestamp } from "./record-text.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { textOrBase64, withExactTimestamp } from "./record-text.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface ConsumeOptions extends CommonOptions {
   readonly follow?: boolean;
@@ -24,7 +24,7 @@ interface ConsumeOptions extends CommonOptions {
 }
 
 export function define(): Command {
-  return forCluster(
+  return addCommonOptions(
     new Command("consume")
       .description("read records: new ones, or all with --from-beginning")
       .argument("<topic>", "name of the topic", topicName),
@@ -229,8 +229,8 @@ function toJson(
     partition,
     offset,
     timestamp,
-    key: textOf(key === null ? null : formatKey(key, keyFormat)),
-    value: textOf(value),
-    headers: headers.map((header) => ({ key: textOf(header.key), value: textOf(header.value) })),
+    key: textOrBase64(key === null ? null : formatKey(key, keyFormat)),
+    value: textOrBase64(value),
+    headers: headers.map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) })),
   };
 }

@@ -27,15 +27,15 @@ const CARRIAGE_RETURN = 13;
  * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
  * `Failure` if the separator is ambiguous.
  */
-export function detectLayout(bytes: Buffer, isEnd: boolean, separator: string | null): CsvLayout | null {
-  const end = isEnd ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
+export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: string | null): CsvLayout | null {
+  const end = isLastChunk ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
   const lines = bytes.subarray(0, end);
   // The first line may be `sep=` and a separator, which tells Excel how to read the file.
   const [named = "", fileSeparator = null] =
     /^"?sep=(.)"?(?:\r\n|\n|\r)/i.exec(lines.subarray(0, 16).toString("latin1")) ?? [];
   const givenSeparator = separator ?? fileSeparator;
   const candidates = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) =>
-    tableFor(each, firstRows(lines.subarray(named.length), each), isEnd),
+    tableFor(each, firstRows(lines.subarray(named.length), each), isLastChunk),
   );
   const found = chooseTable(candidates);
   if (found === null) return null;
@@ -69,7 +69,7 @@ interface Table {
   readonly lastLine: number;
 }
 
-function tableFor(separator: string, rows: readonly Row[], isEnd: boolean): Table {
+function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean): Table {
   const filled = rows.filter(({ cells }) => countFilled(cells) > 0);
   const at = filled.findIndex(({ cells }) => countFilled(cells) > 1);
   const [header = null, nextRow] = at < 0 ? [] : filled.slice(at);
@@ -78,7 +78,7 @@ function tableFor(separator: string, rows: readonly Row[], isEnd: boolean): Tabl
     header,
     first: filled[0] ?? null,
     fits: header !== null && (nextRow === undefined || nextRow.cells.length === header.cells.length),
-    isOpen: nextRow === undefined && !isEnd && rows.length < MAX_ROWS,
+    isOpen: nextRow === undefined && !isLastChunk && rows.length < MAX_ROWS,
     lastLine: rows.at(-1)?.line ?? 0,
   };
 }
@@ -94,7 +94,7 @@ function chooseTable(tables: readonly Table[]): { readonly separator: string; re
   if (header === null) return first === null ? null : { separator, header: first };
   if (second !== undefined && lineOf(second) === header.line)
     throw new Failure(
-      `line ${header.line} can be split at ${nameOf(separator)} or at ${nameOf(second.separator)}.`,
+      `line ${header.line} can be split at ${separatorName(separator)} or at ${separatorName(second.separator)}.`,
       "Use --separator to choose one.",
     );
   return { separator, header };
@@ -138,7 +138,7 @@ export function countLines(cells: readonly string[]): number {
 }
 
 /** Returns a printable name for the separator, for messages. */
-export function nameOf(separator: string): string {
+export function separatorName(separator: string): string {
   return separator === "\t" ? "tabs" : JSON.stringify(separator);
 }
 

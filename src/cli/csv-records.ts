@@ -1,7 +1,7 @@
 import { Failure } from "../admin/failure.js";
 import { concatBytes, EMPTY_BYTES } from "../core/base/bytes.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
-import { type CsvLayout, detectLayout, nameOf } from "./csv-layout.js";
+import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.js";
 import { type CsvRow, CsvTable } from "./csv-table.js";
 import { withEnd } from "./input-encoding.js";
 import { type KeyFormat, keyBytes } from "./number-keys.js";
@@ -31,11 +31,11 @@ export async function* recordsOfCsv(
   let table: CsvTable | null = null;
   let columns: Columns | null = null;
   for await (const chunk of withEnd(input)) {
-    const isEnd = chunk === null;
+    const isLastChunk = chunk === null;
     let bytes = chunk ?? EMPTY_BYTES;
     if (table === null) {
       start = concatBytes([start, bytes]);
-      const layout = detectLayout(Buffer.from(start.buffer, start.byteOffset, start.length), isEnd, format.separator);
+      const layout = detectLayout(Buffer.from(start.buffer, start.byteOffset, start.length), isLastChunk, format.separator);
       if (layout === null) {
         if (start.length > format.maxBytes)
           throw new Failure(`No header row was found in the first ${start.length} bytes.`);
@@ -45,7 +45,7 @@ export async function* recordsOfCsv(
       columns = new Columns(layout, format);
       bytes = start.subarray(layout.headerOffset);
     }
-    const { rows, problem } = await table.read(bytes, isEnd);
+    const { rows, problem } = await table.read(bytes, isLastChunk);
     const records: RecordInput[] = [];
     const failure = (columns as Columns).addRecords(rows, records) ?? problem;
     if (records.length > 0) yield records;
@@ -75,7 +75,7 @@ class Columns {
     for (const { cells, line } of rows) {
       try {
         if (this.names === null) this.readHeader(cells);
-        else if (cells.some((cell) => cell.trim() !== "")) records.push(this.recordOf(cells, this.names));
+        else if (cells.some((cell) => cell.trim() !== "")) records.push(this.toRecord(cells, this.names));
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         return new Failure(`line ${line}: ${error.message}`, error.advice);
@@ -107,16 +107,16 @@ class Columns {
     this.keyIndex = keyColumn === null ? -1 : columnIndex(keyColumn, names);
     this.names = names;
     this.fieldPrefixes = names.map((name, at) => `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`);
-    const split = names.length === 1 ? "" : `, separated by ${nameOf(layout.separator)}`;
+    const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
     format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.join(", ")}.`);
   }
 
-  private recordOf(cells: readonly string[], names: readonly string[]): RecordInput {
+  private toRecord(cells: readonly string[], names: readonly string[]): RecordInput {
     const { keyIndex, format } = this;
     if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
-      const separator = nameOf(this.layout.separator);
+      const separator = separatorName(this.layout.separator);
       throw new Failure(
-        `this row has ${cells.length === 1 ? "1 cell" : `${cells.length} cells`}, but the header in line ${this.layout.headerLine} has ${names.length}: ${shortened(cells.join(this.layout.separator))}`,
+        `this row has ${cells.length === 1 ? "1 cell" : `${cells.length} cells`}, but the header in line ${this.layout.headerLine} has ${names.length}: ${abbreviate(cells.join(this.layout.separator))}`,
         `Put values that contain ${separator} in quotation marks, or choose another --separator.`,
       );
     }
@@ -145,6 +145,6 @@ function columnIndex(column: string, names: readonly string[]): number {
 
 const SHOWN_CHARACTERS = 200;
 
-function shortened(text: string): string {
+function abbreviate(text: string): string {
   return text.length <= SHOWN_CHARACTERS ? text : `${text.slice(0, SHOWN_CHARACTERS)}…`;
 }

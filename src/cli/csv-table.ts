@@ -1,6 +1,6 @@
 import { type CsvError, type Parser, parse } from "csv-parse";
 import { Failure } from "../admin/failure.js";
-import { type CsvLayout, countLines, LINE_ENDS, nameOf } from "./csv-layout.js";
+import { type CsvLayout, countLines, LINE_ENDS, separatorName } from "./csv-layout.js";
 
 /** A table row and the line number at which it starts. */
 export interface CsvRow {
@@ -40,8 +40,8 @@ export class CsvTable {
   }
 
   /** Returns the rows completed by `bytes`, and the error that follows those rows, if any. */
-  async read(bytes: Uint8Array, isEnd: boolean): Promise<{ rows: CsvRow[]; problem: Failure | null }> {
-    const error = (await this.write(bytes)) ?? (isEnd ? await this.end() : null);
+  async read(bytes: Uint8Array, isLastChunk: boolean): Promise<{ rows: CsvRow[]; problem: Failure | null }> {
+    const error = (await this.write(bytes)) ?? (isLastChunk ? await this.end() : null);
     const { rows } = this;
     this.rows = [];
     return { rows, problem: error === null ? null : this.toFailure(error as CsvError) };
@@ -71,7 +71,7 @@ export class CsvTable {
         );
       case "CSV_INVALID_CLOSING_QUOTE":
         return new Failure(
-          `line ${line}: a closing quotation mark must be followed by ${nameOf(layout.separator)} or the end of the row.`,
+          `line ${line}: a closing quotation mark must be followed by ${separatorName(layout.separator)} or the end of the row.`,
           advice,
         );
       case "INVALID_OPENING_QUOTE":

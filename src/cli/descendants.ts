@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
-import { identityOf, isAlive, type ProcessIdentity } from "../cluster/process-identity.js";
+import { identifyProcess, isAlive, type ProcessIdentity } from "../cluster/process-identity.js";
 import { readAncestor } from "./ancestors.js";
 
 /** A snapshot of a process's descendants, taken when this object is created. */
@@ -13,7 +13,7 @@ export class Descendants {
     // around.
     for (const [each, parent] of processesWithParents()) if (below.has(parent)) below.add(each);
     below.delete(pid);
-    this.found = [...below].map(identityOf);
+    this.found = [...below].map(identifyProcess);
   }
 
   /** Sends SIGTERM to the descendants that are still running. */

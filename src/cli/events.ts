@@ -3,7 +3,7 @@ import type { StreamedEvent } from "../admin/event-source.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { brokerListeners } from "./broker-listeners.js";
 import { addresses, each, nonEmpty, wholeNumber } from "./options.js";
-import { type CommonOptions, forCluster } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions } from "./with-admin.js";
 
 interface EventsOptions extends CommonOptions {
   readonly http?: string;
@@ -46,7 +46,7 @@ export const KINDS = [
 const SORT_DELAY_MS = 50;
 
 export function define(): Command {
-  return forCluster(
+  return addCommonOptions(
     new Command("events").description("print events about records, replicas and leaders as they happen"),
   )
     .option(

@@ -1,19 +1,19 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
-import { clientFileOf } from "../cluster/cluster-security.js";
+import { clientPropertiesPath } from "../cluster/cluster-security.js";
 import type { Guardian } from "../cluster/guardian.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
 import type { ClusterObserver, LocalCluster, LocalClusterOptions } from "../cluster/local-cluster.js";
 import { bootstrapServersOf, type ClusterPlan } from "../cluster/plan.js";
 import type { StopSignal, StopSignals } from "./stop-signals.js";
-import { addClusterShape, explicitOptionChecker, type UpOptions } from "./up.js";
+import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
 
 interface ExecOptions extends UpOptions {
   readonly inProcess?: boolean;
 }
 
 export function define(): Command {
-  return addClusterShape(
+  return addClusterShapeOptions(
     new Command("exec")
       .description(
         "start a cluster, run a command with KAFKA_BROKERS set, and stop the cluster; returns the command's exit code",
@@ -160,7 +160,7 @@ async function runWith(
     ...process.env,
     KAFKA_BROKERS: bootstrapServers,
     KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
-    ...(plan.security ? { HOLDFAST_COMMAND_CONFIG: clientFileOf(plan.security) } : {}),
+    ...(plan.security ? { HOLDFAST_COMMAND_CONFIG: clientPropertiesPath(plan.security) } : {}),
   };
   const child = spawn(file, args, { stdio: "inherit", env });
   const { pid } = child;
@@ -177,7 +177,7 @@ async function runWith(
     descendants = new Descendants(pid);
     // At a terminal, Ctrl-C already reaches the command, because the terminal sends SIGINT to all
     // foreground processes.
-    if (signal !== "SIGINT" || !isAtTerminal()) child.kill(signal);
+    if (signal !== "SIGINT" || !hasTerminal()) child.kill(signal);
   });
   stop.onSecondRequest = () => child.kill("SIGKILL");
   const code = await ended;
@@ -187,7 +187,7 @@ async function runWith(
   return code;
 }
 
-function isAtTerminal(): boolean {
+function hasTerminal(): boolean {
   return process.stdin.isTTY || process.stdout.isTTY || process.stderr.isTTY;
 }
 

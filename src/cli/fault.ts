@@ -123,7 +123,7 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
   await Promise.all(
     started.map(async ({ broker }) => {
       const address = cluster.brokers.find(({ id }) => id === broker);
-      if (address !== undefined && (await startsListening(address))) listening.add(broker);
+      if (address !== undefined && (await waitUntilListening(address))) listening.add(broker);
     }),
   );
   for (const each of processes) {
@@ -137,7 +137,7 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
 const LISTEN_LIMIT_MS = 10_000;
 
 /** Waits until a broker accepts connections. Returns false on timeout. */
-async function startsListening({ host, port }: { host: string; port: number }): Promise<boolean> {
+async function waitUntilListening({ host, port }: { host: string; port: number }): Promise<boolean> {
   const [{ acceptsConnections }, { pause }] = await Promise.all([
     import("../cluster/port-plan.js"),
     import("../admin/readiness.js"),

@@ -4,7 +4,7 @@ import { withFormerNames } from "../admin/former-names.js";
 import type { ResetTarget } from "../admin/groups.js";
 import { formatTime, timeParser } from "./instant.js";
 import { assignment, each, integer, nonEmptyName } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface ResetOptions extends CommonOptions {
   readonly topic: string[];
@@ -19,15 +19,15 @@ interface ResetOptions extends CommonOptions {
 
 export function define(): Command {
   const group = new Command("group").description("manage consumer groups and their offsets");
-  forCluster(group.command("list").description("list all groups")).action(list);
-  forCluster(
+  addCommonOptions(group.command("list").description("list all groups")).action(list);
+  addCommonOptions(
     group
       .command("describe")
       .description("show members, committed offsets, lag and the last rebalance")
       .argument("<group...>", "names of the groups", each(nonEmptyName("group")))
       .addHelpText("after", '\nExample:\n  holdfast group describe billing --json | jq ".[0].offsets[].lag"'),
   ).action(describe);
-  forCluster(
+  addCommonOptions(
     group
       .command("create")
       .description("commit the initial offsets of a new group, before its consumers start")
@@ -38,7 +38,7 @@ export function define(): Command {
     .option("--to-latest", "start at the end (default)")
     .addHelpText("after", "\nExample:\n  holdfast group create billing --topic orders --to-earliest")
     .action(create);
-  forCluster(
+  addCommonOptions(
     group
       .command("alter")
       .description("set configs of a group; NAME= resets one to its default")
@@ -47,7 +47,7 @@ export function define(): Command {
   )
     .addHelpText("after", "\nExample:\n  holdfast group alter billing consumer.session.timeout.ms=60000")
     .action(alter);
-  forCluster(
+  addCommonOptions(
     group
       .command("delete")
       .description("delete groups, or with --topic only their offsets in that topic")
@@ -55,7 +55,7 @@ export function define(): Command {
   )
     .option("--topic <topic>", "TOPIC or TOPIC:0,1: delete only these offsets; repeatable", each(checkTopicOption), [])
     .action(remove);
-  forCluster(
+  addCommonOptions(
     group
       .command("reset")
       .description("change the committed offsets of a group without members")
@@ -128,7 +128,7 @@ async function create(name: string, options: ResetOptions): Promise<void> {
 }
 
 async function reset(name: string, options: ResetOptions): Promise<void> {
-  const target = targetOf(options);
+  const target = toResetTarget(options);
   if (options.topic.length === 0 && !options.allTopics)
     throw new Failure("No topics were given.", "Use --topic TOPIC, or --all-topics.", ExitCode.usage);
   if (options.topic.length > 0 && options.allTopics)
@@ -146,7 +146,7 @@ async function resetOffsets(
   target: ResetTarget,
   mustBeNew: boolean,
 ): Promise<void> {
-  const topics = options.topic.length === 0 ? null : options.topic.map(topicAndPartitions);
+  const topics = options.topic.length === 0 ? null : options.topic.map(parseTopicAndPartitions);
   await withAdmin(options, async (admin) => {
     const [{ planReset, commitOffsets, groupNotEmptyFailure, listGroups }, { note, print, printJson, table }] =
       await loadModules();
@@ -181,7 +181,7 @@ async function alter(name: string, words: readonly string[], options: CommonOpti
 }
 
 async function remove(names: readonly string[], options: CommonOptions & { readonly topic: string[] }): Promise<void> {
-  const topics = options.topic.map(topicAndPartitions);
+  const topics = options.topic.map(parseTopicAndPartitions);
   await withAdmin(options, async (admin) => {
     const [{ deleteGroup, deleteOffsets }, { print, printJson }] = await loadModules();
     for (const name of names) {
@@ -198,7 +198,7 @@ function loadModules() {
   return Promise.all([import("../admin/groups.js"), import("./output.js")]);
 }
 
-function targetOf(options: ResetOptions): ResetTarget {
+function toResetTarget(options: ResetOptions): ResetTarget {
   const targets: ResetTarget[] = [];
   if (options.toEarliest) targets.push({ kind: "earliest" });
   if (options.toLatest) targets.push({ kind: "latest" });
@@ -214,7 +214,7 @@ function targetOf(options: ResetOptions): ResetTarget {
 }
 
 function checkTopicOption(text: string): string {
-  topicAndPartitions(text);
+  parseTopicAndPartitions(text);
   return text;
 }
 
@@ -222,7 +222,7 @@ function checkTopicOption(text: string): string {
  * Parses `TOPIC` or `TOPIC:0,2`, where the numbers are partitions. Throws a usage `Failure` if
  * `text` is invalid.
  */
-function topicAndPartitions(text: string): { topic: string; partitions: number[] | null } {
+function parseTopicAndPartitions(text: string): { topic: string; partitions: number[] | null } {
   const at = text.lastIndexOf(":");
   if (at < 0 && text !== "") return { topic: text, partitions: null };
   const words = text.slice(at + 1).split(",");

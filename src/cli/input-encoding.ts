@@ -21,10 +21,10 @@ const UTF8_MARK = [0xef, 0xbb, 0xbf];
 const MAX_FIRST_LINE_BYTES = 64 * 1024;
 
 /**
- * Converts the next chunk to UTF-8. Unless `isEnd` is true, it may buffer an incomplete character
+ * Converts the next chunk to UTF-8. Unless `isLastChunk` is true, it may buffer an incomplete character
  * or line.
  */
-type Decode = (bytes: Uint8Array, isEnd: boolean) => Uint8Array;
+type Decode = (bytes: Uint8Array, isLastChunk: boolean) => Uint8Array;
 
 /**
  * Yields the input as UTF-8 without a byte order mark. UTF-16 is detected by its byte order mark or
@@ -35,16 +35,16 @@ export async function* toUtf8(input: AsyncIterable<Uint8Array>, options: Encodin
   let start: Uint8Array = EMPTY_BYTES;
   let decode: Decode | null = null;
   for await (const chunk of withEnd(input)) {
-    const isEnd = chunk === null;
+    const isLastChunk = chunk === null;
     let bytes = chunk ?? EMPTY_BYTES;
     if (decode === null) {
       start = concatBytes([start, bytes]);
-      const found = encodingOf(start, isEnd, options);
+      const found = detectEncoding(start, isLastChunk, options);
       if (found === null) continue;
       decode = decoderFor(found.name, options);
-      bytes = start.subarray(found.markBytes);
+      bytes = start.subarray(found.bomBytes);
     }
-    const decoded = decode(bytes, isEnd);
+    const decoded = decode(bytes, isLastChunk);
     if (decoded.length > 0) yield decoded;
   }
 }
@@ -58,30 +58,30 @@ export async function* withEnd<T>(input: AsyncIterable<T>): AsyncGenerator<T | n
 interface DetectedEncoding {
   /** Name of the encoding; null for UTF-8, or if the first bytes do not reveal the encoding. */
   readonly name: string | null;
-  readonly markBytes: number;
+  readonly bomBytes: number;
 }
 
 /** Returns the encoding of an input that begins with these bytes; null if more bytes are needed. */
-function encodingOf(bytes: Uint8Array, isEnd: boolean, { form, encoding }: EncodingOptions): DetectedEncoding | null {
+function detectEncoding(bytes: Uint8Array, isLastChunk: boolean, { form, encoding }: EncodingOptions): DetectedEncoding | null {
   // The chosen decoder removes the byte order mark itself.
-  if (encoding !== null) return { name: encoding, markBytes: 0 };
-  if (bytes.length < UTF8_MARK.length && !isEnd) return null;
+  if (encoding !== null) return { name: encoding, bomBytes: 0 };
+  if (bytes.length < UTF8_MARK.length && !isLastChunk) return null;
   const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return { name: "utf-16le", markBytes: 2 };
-  if (first === 0xfe && second === 0xff) return { name: "utf-16be", markBytes: 2 };
-  if (UTF8_MARK.every((byte, at) => bytes[at] === byte)) return { name: null, markBytes: UTF8_MARK.length };
+  if (first === 0xff && second === 0xfe) return { name: "utf-16le", bomBytes: 2 };
+  if (first === 0xfe && second === 0xff) return { name: "utf-16be", bomBytes: 2 };
+  if (UTF8_MARK.every((byte, at) => bytes[at] === byte)) return { name: null, bomBytes: UTF8_MARK.length };
   // The first character is nearly always ASCII, which has one zero byte in UTF-16.
   const isWide = bytes.length > 1 && (first === 0) !== (second === 0);
-  if (!isWide) return { name: null, markBytes: 0 };
-  const wide = { name: first === 0 ? "utf-16be" : "utf-16le", markBytes: 0 };
+  if (!isWide) return { name: null, bomBytes: 0 };
+  const wide = { name: first === 0 ? "utf-16be" : "utf-16le", bomBytes: 0 };
   if (form !== "text") return wide;
   // A binary value may also begin with a zero byte. In UTF-16, however, the first line break is two
   // bytes long.
   const lineFeed = bytes.indexOf(10);
   const isCut = lineFeed < 0 ? bytes.length < MAX_FIRST_LINE_BYTES : lineFeed === bytes.length - 1;
-  if (isCut && !isEnd) return null;
+  if (isCut && !isLastChunk) return null;
   const isWideBreak = first === 0 ? lineFeed % 2 === 1 && bytes[lineFeed - 1] === 0 : isWideAt(bytes, lineFeed);
-  return isWideBreak ? wide : { name: null, markBytes: 0 };
+  return isWideBreak ? wide : { name: null, bomBytes: 0 };
 }
 
 function isWideAt(bytes: Uint8Array, lineFeed: number): boolean {
@@ -95,7 +95,7 @@ function decoderFor(name: string | null, { form, encoding, onNote }: EncodingOpt
   }
   if (form !== "csv") return (bytes) => bytes;
   const decoder = new Utf8OrWindows1252(onNote);
-  return (bytes, isEnd) => decoder.decode(bytes, isEnd);
+  return (bytes, isLastChunk) => decoder.decode(bytes, isLastChunk);
 }
 
 /**
@@ -108,10 +108,10 @@ function strictDecoder(name: string): Decode {
   const decoder = new TextDecoder(name, { fatal: true });
   let line = 1;
   const lineBreaksIn = (text: string): number => text.split("\n").length - 1;
-  return (bytes, isEnd) => {
+  return (bytes, isLastChunk) => {
     let text: string;
     try {
-      text = decoder.decode(bytes, { stream: !isEnd });
+      text = decoder.decode(bytes, { stream: !isLastChunk });
     } catch {
       // The error does not contain the position, so decode again and look for the first replacement
       // character.

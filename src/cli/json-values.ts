@@ -82,7 +82,7 @@ class JsonSplitter {
       values.push(this.completeValue(chunk.subarray(from, end)));
       // The value ended before this byte, so the byte must be read again as part of the text that
       // follows.
-      if (end === at && !isWhiteSpace(byte)) at--;
+      if (end === at && !isWhitespace(byte)) at--;
     }
     if (this.valueLine !== 0) {
       this.parts.push(chunk.subarray(from));
@@ -114,7 +114,7 @@ class JsonSplitter {
   private isBetweenValues(byte: number): boolean {
     if (byte === ARRAY && this.arrayLine === 0) this.arrayLine = this.line;
     else if (byte === ARRAY_END && this.arrayLine !== 0) this.arrayLine = 0;
-    else return byte === COMMA || isWhiteSpace(byte);
+    else return byte === COMMA || isWhitespace(byte);
     return true;
   }
 
@@ -131,7 +131,7 @@ class JsonSplitter {
       } else if (byte === LINE_FEED || byte === CARRIAGE_RETURN) return at;
       return -1;
     }
-    if (isWhiteSpace(byte)) return this.depth === 0 ? at : -1;
+    if (isWhitespace(byte)) return this.depth === 0 ? at : -1;
     const { lastByte } = this;
     this.lastByte = byte;
     switch (byte) {
@@ -180,6 +180,6 @@ function skipCharacters(bytes: Uint8Array, from: number): number {
   return at;
 }
 
-function isWhiteSpace(byte: number): boolean {
+function isWhitespace(byte: number): boolean {
   return byte === SPACE || byte === LINE_FEED || byte === CARRIAGE_RETURN || byte === TAB;
 }

@@ -10,7 +10,7 @@ const HELP = `
 `;
 
 /** Handles key presses in the terminal. Returns a function that restores the terminal. */
-export function listenToKeys(
+export function listenForKeys(
   cluster: LocalCluster,
   consoleUrl: string | null,
   open: (url: string) => Promise<void>,

@@ -7,9 +7,9 @@ export async function warnAboutMisspelledVariables(command: Command): Promise<vo
   const known = command.options.flatMap(({ envVar }) => (envVar === undefined ? [] : [envVar]));
   const unknown = Object.keys(process.env).filter((name) => name.startsWith(PREFIX) && !known.includes(name));
   if (unknown.length === 0) return;
-  const { similarName } = await import("../core/config/similar-name.js");
+  const { findSimilarName } = await import("../core/config/similar-name.js");
   for (const name of unknown) {
-    const meant = similarName(name, known);
+    const meant = findSimilarName(name, known);
     if (meant !== null) command.configureOutput().writeErr?.(`${name} has no effect. Did you mean ${meant}?\n`);
   }
 }

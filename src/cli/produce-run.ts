@@ -12,8 +12,8 @@ import { keyBytes } from "./number-keys.js";
 import { counted, note, printJson } from "./output.js";
 import { ACKS, CODECS, type ProduceOptions } from "./produce.js";
 import { recordsOf } from "./record-input.js";
-import { type LineFormat, recordOfLine } from "./record-lines.js";
-import { textOf } from "./record-text.js";
+import { type LineFormat, parseLineRecord } from "./record-lines.js";
+import { textOrBase64 } from "./record-text.js";
 import { withAdmin } from "./with-admin.js";
 
 type Batches = AsyncIterable<RecordInput[]> | Iterable<RecordInput[]>;
@@ -30,10 +30,10 @@ const OUTCOME_BY_ACKS = {
 
 /** Sends the values on the command line or, if there are none, the records from standard input. */
 export async function produce(topic: string, values: readonly string[], options: ProduceOptions): Promise<void> {
-  if (options.dryRun) return printRecords(batchesOf(values, options, REQUEST_LIMIT));
+  if (options.dryRun) return printRecords(readBatches(values, options, REQUEST_LIMIT));
   await withAdmin(options, async (admin) => {
     const isInput = values.length === 0 && options.tombstone !== true;
-    const batches = batchesOf(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT);
+    const batches = readBatches(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT);
     const { transactionalId } = options;
     if (transactionalId !== undefined) return sendInTransaction(admin, topic, options, transactionalId, batches);
     const run = new ProduceRun(admin, topic, options, undefined);
@@ -75,8 +75,8 @@ async function printRecords(batches: Batches): Promise<void> {
   let count = 0;
   for await (const records of batches) {
     for (const { key, value, headers, timestamp } of records) {
-      const shown = (headers ?? []).map((header) => ({ key: textOf(header.key), value: textOf(header.value) }));
-      printJson({ key: textOf(key), value: textOf(value), headers: shown, timestamp });
+      const shown = (headers ?? []).map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) }));
+      printJson({ key: textOrBase64(key), value: textOrBase64(value), headers: shown, timestamp });
     }
     count += records.length;
   }
@@ -186,11 +186,11 @@ class ProduceRun {
   }
 }
 
-function batchesOf(values: readonly string[], options: ProduceOptions, limits: LineLimits): Batches {
-  const format = formatOf(options);
+function readBatches(values: readonly string[], options: ProduceOptions, limits: LineLimits): Batches {
+  const format = toLineFormat(options);
   if (options.tombstone) return [[{ key: format.key, value: null, headers: format.headers }]];
   const encoder = new TextEncoder();
-  if (values.length > 0) return [values.map((value) => recordOfLine(encoder.encode(value), format))];
+  if (values.length > 0) return [values.map((value) => parseLineRecord(encoder.encode(value), format))];
   return recordsOf(process.stdin, {
     form: options.input,
     encoding: options.encoding ?? null,
@@ -202,7 +202,7 @@ function batchesOf(values: readonly string[], options: ProduceOptions, limits: L
   });
 }
 
-function formatOf({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {
+function toLineFormat({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {
   const encoder = new TextEncoder();
   return {
     // In CSV input, the keys come from a column.

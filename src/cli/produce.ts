@@ -3,7 +3,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import type { InputFormat } from "./input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "./number-keys.js";
 import { assignment, each, encodingName, nonEmpty, separator, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, forCluster } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions } from "./with-admin.js";
 
 export interface ProduceOptions extends CommonOptions {
   readonly key?: string;
@@ -25,7 +25,7 @@ export const CODECS = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export const ACKS = { "0": 0, "1": 1, all: -1 } as const;
 
 export function define(): Command {
-  return forCluster(
+  return addCommonOptions(
     new Command("produce")
       .description("send a record for each line, table row or JSON value from standard input")
       .argument("<topic>", "name of the topic", topicName)

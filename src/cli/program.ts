@@ -65,15 +65,15 @@ export async function programFor(words: readonly string[]): Promise<{ program: C
   return { program, args: [...args] };
 }
 
-function pathOf(command: Command): string {
-  return command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
+function commandPath(command: Command): string {
+  return command.parent === null ? command.name() : `${commandPath(command.parent)} ${command.name()}`;
 }
 
 /** Makes a command and its subcommands exit with the documented code on usage errors. */
 function configureErrors(command: Command): void {
   command.exitOverride();
   command.configureHelp({ optionDescription });
-  const path = pathOf(command);
+  const path = commandPath(command);
   command.configureOutput({
     writeOut: (text) => void process.stdout.write(withCommandPrefix(text)),
     outputError: (text, write) => write(suggestUp(text).replace(/^error: /, "holdfast: ")),

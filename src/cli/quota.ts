@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { QuotaChange, QuotaClient } from "../admin/reports.js";
 import { assignment, each, nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface QuotaOptions extends CommonOptions {
   readonly user?: string;
@@ -20,8 +20,8 @@ The name '*' sets the default, which applies to each client without a quota of i
 
 export function define(): Command {
   const quota = new Command("quota").description("limit how much clients may use");
-  forCluster(quota.command("list").alias("describe").description("list all quotas")).action(list);
-  withClient(quota.command("set").alias("create").alias("alter").description("set quotas of a client"))
+  addCommonOptions(quota.command("list").alias("describe").description("list all quotas")).action(list);
+  addClientOptions(quota.command("set").alias("create").alias("alter").description("set quotas of a client"))
     .argument("<name=value...>", "the quotas", each(assignment("")))
     .addHelpText(
       "after",
@@ -31,15 +31,15 @@ Examples:
   holdfast quota set --user '*' request_percentage=50`,
     )
     .action(set);
-  withClient(quota.command("delete").description("delete quotas of a client"))
+  addClientOptions(quota.command("delete").description("delete quotas of a client"))
     .argument("<name...>", "the quotas to delete", each(nonEmptyName("quota")))
     .addHelpText("after", `${NAMES}\n\nExample:\n  holdfast quota delete --client-id billing producer_byte_rate`)
     .action(remove);
   return quota;
 }
 
-function withClient(command: Command): Command {
-  return forCluster(command)
+function addClientOptions(command: Command): Command {
+  return addCommonOptions(command)
     .option("--user <name>", "quotas of this user", nonEmpty("--user"))
     .option("--client-id <id>", "quotas of this client id, or with --user only of this user's", nonEmpty("--client-id"))
     .option("--ip <address>", "quotas of this IP address", parseAddress);
@@ -88,7 +88,7 @@ async function remove(names: readonly string[], options: QuotaOptions): Promise<
 }
 
 async function change(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
-  const clients = clientsOf(options);
+  const clients = selectedClients(options);
   await withAdmin(options, async (admin) => {
     const { alterQuotas } = await import("../admin/quotas.js");
     await alterQuotas(admin, clients, limits);
@@ -96,7 +96,7 @@ async function change(limits: readonly QuotaChange[], options: QuotaOptions): Pr
   });
 }
 
-function clientsOf({ user, clientId, ip }: QuotaOptions): QuotaClient[] {
+function selectedClients({ user, clientId, ip }: QuotaOptions): QuotaClient[] {
   const named = [
     { type: "user", name: user },
     { type: "client-id", name: clientId },

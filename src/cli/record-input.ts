@@ -4,7 +4,7 @@ import { type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
 import { counted } from "./output.js";
-import { type IgnoredInput, type LineFormat, recordOfJson, recordOfLine } from "./record-lines.js";
+import { type IgnoredInput, type LineFormat, parseJsonRecord, parseLineRecord } from "./record-lines.js";
 
 export interface RecordInputOptions {
   readonly form: InputFormat;
@@ -29,7 +29,7 @@ export async function* recordsOf(
   const { form, format, limits } = options;
   const text = toUtf8(input, options);
   if (form === "text")
-    yield* recordsOfParts(withoutLastBlanks(linesOf(text, limits), format), (line) => recordOfLine(line, format));
+    yield* recordsOfParts(withoutLastBlanks(linesOf(text, limits), format), (line) => parseLineRecord(line, format));
   else if (form === "json") yield* recordsOfJson(text, options);
   else {
     const { recordsOfCsv } = await import("./csv-records.js");
@@ -100,7 +100,7 @@ async function* recordsOfJson(
   { limits, onNote }: RecordInputOptions,
 ): AsyncGenerator<RecordInput[]> {
   const ignored: IgnoredInput = { timestamps: 0, fields: new Set() };
-  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), (value) => recordOfJson(value, ignored));
+  yield* recordsOfParts(jsonValuesOf(text, limits.maxBytes), (value) => parseJsonRecord(value, ignored));
   if (ignored.timestamps > 0)
     onNote(`Ignored ${counted(ignored.timestamps, "timestamp")} not given as milliseconds since 1970.`);
   if (ignored.fields.size > 0) onNote(`Ignored unknown fields: ${[...ignored.fields].slice(0, 10).join(", ")}.`);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type IgnoredInput, recordOfJson } from "./record-lines.js";
+import { type IgnoredInput, parseJsonRecord } from "./record-lines.js";
 
 const nothingIgnored = (): IgnoredInput => ({ timestamps: 0, fields: new Set() });
-const read = (text: string, ignored = nothingIgnored()) => recordOfJson(new TextEncoder().encode(text), ignored);
+const read = (text: string, ignored = nothingIgnored()) => parseJsonRecord(new TextEncoder().encode(text), ignored);
 const text = (bytes: Uint8Array | null | undefined) => (bytes ? Buffer.from(bytes).toString("latin1") : bytes);
 const headersOf = (json: string) =>
   read(`{"value":"x","headers":${json}}`).headers?.map(({ key, value }) => [text(key), text(value)]);
@@ -69,5 +69,5 @@ test("an invalid record is rejected with an explanation", () => {
     ['{"value":"x","timestamp":"noon"}', /"timestamp" must be a whole number/],
   ] as const)
     assert.throws(() => read(line), why, line);
-  assert.throws(() => recordOfJson(Uint8Array.of(0x7b, 0xfc), nothingIgnored()), /invalid UTF-8/);
+  assert.throws(() => parseJsonRecord(Uint8Array.of(0x7b, 0xfc), nothingIgnored()), /invalid UTF-8/);
 });

@@ -12,7 +12,7 @@ export interface LineFormat {
 }
 
 /** Converts a line of text to a record. Throws a `Failure` if the key separator is missing. */
-export function recordOfLine(line: Uint8Array, { key, keySeparator, keyFormat, headers }: LineFormat): RecordInput {
+export function parseLineRecord(line: Uint8Array, { key, keySeparator, keyFormat, headers }: LineFormat): RecordInput {
   if (keySeparator === null) return { key, value: line, headers };
   const at = Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(keySeparator);
   if (at < 0)
@@ -41,8 +41,8 @@ const FIELDS: ReadonlySet<string> = new Set([
  * numbers exactly as written. Topic, partition and offset are ignored. Throws a `Failure` if the
  * record is invalid.
  */
-export function recordOfJson(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
-  const text = textOf(bytes);
+export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
+  const text = decodeText(bytes);
   const found = parseJson(text);
   if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
     throw new Failure(
@@ -58,14 +58,14 @@ export function recordOfJson(bytes: Uint8Array, ignored: IgnoredInput): RecordIn
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("value", value, originalText("value")),
-    headers: headersOf(headers, originalText("headers")),
+    headers: parseHeaders(headers, originalText("headers")),
     ...(hasTime ? { timestamp: timestamp as number } : {}),
   };
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-function textOf(bytes: Uint8Array): string {
+function decodeText(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch {
@@ -85,7 +85,7 @@ function parseJson(text: string): unknown {
  * Returns a record's headers. The input is either an object that maps names to values, or an array
  * of headers, in which names may repeat.
  */
-function headersOf(headers: unknown, originalText: () => string): NonNullable<RecordInput["headers"]> {
+function parseHeaders(headers: unknown, originalText: () => string): NonNullable<RecordInput["headers"]> {
   if (headers === null) return [];
   if (typeof headers !== "object") throw new Failure('"headers" must be an object or an array.');
   if (!Array.isArray(headers))

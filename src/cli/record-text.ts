@@ -2,7 +2,7 @@
  * Returns a record's key, value or header as a JSON value: a string, or an object with Base64 if
  * the bytes are not UTF-8.
  */
-export function textOf(bytes: Uint8Array | null): string | null | { base64: string } {
+export function textOrBase64(bytes: Uint8Array | null): string | null | { base64: string } {
   if (bytes === null) return null;
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);

@@ -1,13 +1,13 @@
-import { clientFileOf } from "../cluster/cluster-security.js";
+import { clientPropertiesPath } from "../cluster/cluster-security.js";
 import { serveControl } from "../cluster/control.js";
 import type { Guardian } from "../cluster/guardian.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
 import type { LocalCluster } from "../cluster/local-cluster.js";
 import { bootstrapServersOf } from "../cluster/plan.js";
-import { identityOf } from "../cluster/process-identity.js";
+import { identifyProcess } from "../cluster/process-identity.js";
 import {
   type ClusterRecord,
-  controlSocketOf,
+  controlSocketPath,
   forgetCluster,
   recordCluster,
   runningClusters,
@@ -35,13 +35,13 @@ export async function registerCluster(
   const record: ClusterRecord = {
     clusterId,
     engine: cluster.engine.name,
-    supervisor: identityOf(process.pid),
+    supervisor: identifyProcess(process.pid),
     bootstrapServers: bootstrapServersOf(plan),
     brokers: plan.brokers.map(({ id, port, httpPort, dataDir }) => ({ id, host: plan.host, port, httpPort, dataDir })),
     ephemeral: plan.ephemeral,
     directory: plan.directory,
-    ...(plan.security ? { clientProperties: clientFileOf(plan.security) } : {}),
-    controlSocket: await controlSocketOf(name),
+    ...(plan.security ? { clientProperties: clientPropertiesPath(plan.security) } : {}),
+    controlSocket: await controlSocketPath(name),
     ...details,
   };
   guardian.removeFile(record.controlSocket);

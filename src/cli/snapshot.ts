@@ -78,9 +78,9 @@ async function saveTo(file: string, options: SaveOptions): Promise<SnapshotSumma
     ]);
     return saveSnapshot((await chosenCluster(options)).controlSocket, file);
   }
-  const [{ snapshotOfDirectory }, { writeSnapshotFile }] = await Promise.all([
+  const [{ snapshotFromDirectory }, { writeSnapshotFile }] = await Promise.all([
     import("../cluster/snapshots/stored-cluster.js"),
     import("../cluster/snapshots/snapshot-file.js"),
   ]);
-  return writeSnapshotFile(await snapshotOfDirectory(resolve(options.dataDir)), file);
+  return writeSnapshotFile(await snapshotFromDirectory(resolve(options.dataDir)), file);
 }

@@ -102,8 +102,8 @@ export class Starter {
     if (this.script !== "" && /^\S+ (-\w+ )*-\w*c /.test(command) && command.includes(this.script)) return true;
     // This matches a shell that runs this program's command line, or the wrapper of a Node version
     // manager.
-    const words = normalized(process.argv.slice(2).join(" "));
-    return ["holdfast", "cli.js"].some((name) => `${normalized(command)} `.includes(` ${name}${words} `));
+    const words = normalizeCommand(process.argv.slice(2).join(" "));
+    return ["holdfast", "cli.js"].some((name) => `${normalizeCommand(command)} `.includes(` ${name}${words} `));
   }
 
   /**
@@ -131,7 +131,7 @@ export class Starter {
  * Removes quotation marks from a command line, and replaces command separators and path separators
  * with spaces.
  */
-function normalized(command: string): string {
+function normalizeCommand(command: string): string {
   return ` ${command.replaceAll(/['"]/g, "").replaceAll(/[/\\;&|()<>]/g, " ")}`.trimEnd();
 }
 

@@ -4,7 +4,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { confirmLoss } from "./confirm.js";
 import { timeParser } from "./instant.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface DeleteRecordsOptions extends CommonOptions {
   readonly all?: boolean;
@@ -16,8 +16,8 @@ interface DeleteRecordsOptions extends CommonOptions {
 }
 
 /** Adds the subcommand `topic delete-records`. */
-export function addDeleteRecords(topic: Command): void {
-  forCluster(
+export function addDeleteRecordsCommand(topic: Command): void {
+  addCommonOptions(
     topic
       .command("delete-records")
       .description("delete the oldest records of a topic, or all")
@@ -54,7 +54,7 @@ Examples:
 }
 
 async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise<void> {
-  const target = targetOf(options);
+  const target = toDeletionTarget(options);
   await withAdmin(options, async (admin) => {
     const [{ deleteRecords, planDeletion }, { note, print, printJson }] = await Promise.all([
       import("../admin/delete-records.js"),
@@ -75,7 +75,7 @@ async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise
   });
 }
 
-function targetOf({ all, beforeOffset, beforeDatetime }: DeleteRecordsOptions): DeletionTarget {
+function toDeletionTarget({ all, beforeOffset, beforeDatetime }: DeleteRecordsOptions): DeletionTarget {
   const targets: DeletionTarget[] = [];
   if (all === true) targets.push({ kind: "all" });
   if (beforeOffset !== undefined) targets.push({ kind: "offset", offset: beforeOffset });

@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { Failure } from "../admin/failure.js";
 import { confirmLoss } from "./confirm.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface ElectOptions extends CommonOptions {
   readonly partition: number[];
@@ -11,8 +11,8 @@ interface ElectOptions extends CommonOptions {
 }
 
 /** Adds the subcommand `topic elect`. */
-export function addElect(topic: Command): void {
-  forCluster(
+export function addElectCommand(topic: Command): void {
+  addCommonOptions(
     topic
       .command("elect")
       .description("elect preferred leaders, or with --unclean a leader that may lack records")

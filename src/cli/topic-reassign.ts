@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Placement } from "../admin/reassignments.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface ReassignOptions extends CommonOptions {
   readonly brokers?: readonly number[];
@@ -16,8 +16,8 @@ interface ReassignOptions extends CommonOptions {
 const POLL_MS = 200;
 
 /** Adds the subcommand `topic reassign`. */
-export function addReassign(topic: Command): void {
-  forCluster(
+export function addReassignCommand(topic: Command): void {
+  addCommonOptions(
     topic
       .command("reassign")
       .description("move the replicas of a topic to other brokers, and wait until they are in sync")

@@ -2,10 +2,10 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { withCommandPrefix } from "./invocation.js";
 import { assignment, each, topicName, wholeNumber } from "./options.js";
-import { addDeleteRecords } from "./topic-delete-records.js";
-import { addElect } from "./topic-elect.js";
-import { addReassign } from "./topic-reassign.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { addDeleteRecordsCommand } from "./topic-delete-records.js";
+import { addElectCommand } from "./topic-elect.js";
+import { addReassignCommand } from "./topic-reassign.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface TopicOptions extends CommonOptions {
   readonly partitions?: number;
@@ -16,14 +16,14 @@ interface TopicOptions extends CommonOptions {
 
 export function define(): Command {
   const topic = new Command("topic").description("list, describe, create, alter and delete topics");
-  forCluster(topic.command("list").description("list all topics")).action(list);
-  forCluster(
+  addCommonOptions(topic.command("list").description("list all topics")).action(list);
+  addCommonOptions(
     topic
       .command("describe")
       .description("show partitions, leaders and replicas")
       .argument("[topic...]", "names of topics (default: all)", each(topicName)),
   ).action(describe);
-  forCluster(
+  addCommonOptions(
     topic
       .command("create")
       .description("create a topic")
@@ -49,7 +49,7 @@ Examples:
   holdfast topic create prices --partitions 1 --config cleanup.policy=compact`,
     )
     .action(create);
-  forCluster(
+  addCommonOptions(
     topic
       .command("alter")
       .description("add partitions, or change configs")
@@ -69,15 +69,15 @@ Examples:
   holdfast topic alter orders --config retention.ms=60000`,
     )
     .action(alter);
-  forCluster(
+  addCommonOptions(
     topic
       .command("delete")
       .description("delete topics and all their records")
       .argument("<topic...>", "names of the topics", each(topicName)),
   ).action(remove);
-  addDeleteRecords(topic);
-  addElect(topic);
-  addReassign(topic);
+  addDeleteRecordsCommand(topic);
+  addElectCommand(topic);
+  addReassignCommand(topic);
   return topic;
 }
 

@@ -6,11 +6,11 @@ import type { RecordPorts } from "../admin/record-sender.js";
 import type { PartitionTrace } from "../admin/trace.js";
 import { formatTimestampIso } from "../console/moment.js";
 import { addresses, nonEmpty } from "./options.js";
-import { textOf, withExactTimestamp } from "./record-text.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { textOrBase64, withExactTimestamp } from "./record-text.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 export function define(): Command {
-  return forCluster(
+  return addCommonOptions(
     new Command("trace")
       .description("show which replicas have a partition or a record, and whether it is safe")
       .argument("<where>", "TOPIC, TOPIC:PARTITION or TOPIC:PARTITION@OFFSET"),
@@ -143,9 +143,9 @@ function toJson({ record, ...others }: PartitionTrace): object {
   const replicas = others.replicas.map((each) => withFormerNames(each, { crcHolds: "crcValid" }));
   const rest = { ...others, replicas };
   if (record === null) return { ...rest, record };
-  const headers = record.headers.map(({ key, value }) => ({ key: textOf(key), value: textOf(value) }));
+  const headers = record.headers.map(({ key, value }) => ({ key: textOrBase64(key), value: textOrBase64(value) }));
   const { timestamp } = record;
-  return { ...rest, record: { timestamp, key: textOf(record.key), value: textOf(record.value), headers } };
+  return { ...rest, record: { timestamp, key: textOrBase64(record.key), value: textOrBase64(record.value), headers } };
 }
 
 async function formatTrace(trace: PartitionTrace): Promise<string> {
@@ -176,7 +176,7 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
   }
   if (record !== null) {
     lines.push(
-      `Record timestamped ${record.exactTimestamp ?? formatTimestampIso(record.timestamp)}: key ${abbreviated(record.key)}, value ${abbreviated(record.value)}.`,
+      `Record timestamped ${record.exactTimestamp ?? formatTimestampIso(record.timestamp)}: key ${abbreviate(record.key)}, value ${abbreviate(record.value)}.`,
     );
   }
   if (trace.groups === null)
@@ -190,7 +190,7 @@ async function formatTrace(trace: PartitionTrace): Promise<string> {
 
 const MAX_VALUE_LENGTH = 200;
 
-function abbreviated(bytes: Uint8Array | null): string {
-  const text = JSON.stringify(textOf(bytes));
+function abbreviate(bytes: Uint8Array | null): string {
+  const text = JSON.stringify(textOrBase64(bytes));
   return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}… (${bytes?.length} bytes)` : text;
 }

@@ -4,11 +4,11 @@ import { withFormerNames } from "../admin/former-names.js";
 import type { OpenTransaction } from "../admin/transactions.js";
 import { formatTime } from "./instant.js";
 import { each } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 export function define(): Command {
   const transaction = new Command("transaction").description("list, inspect and abort transactions");
-  forCluster(transaction.command("list").description("list all transactional ids and hanging transactions"))
+  addCommonOptions(transaction.command("list").description("list all transactional ids and hanging transactions"))
     .addHelpText(
       "after",
       `
@@ -16,13 +16,13 @@ A transaction hangs if it is open in a partition for longer than transaction.max
 Consumers with read_committed wait at its first record until the transaction is aborted.`,
     )
     .action(list);
-  forCluster(
+  addCommonOptions(
     transaction
       .command("describe")
       .description("show state, producer and partitions")
       .argument("<transactional-id...>", "the transactional.id of the producers", each(parseTransactionalId)),
   ).action(describe);
-  forCluster(
+  addCommonOptions(
     transaction
       .command("abort")
       .description("abort a hanging transaction")
@@ -39,10 +39,10 @@ Consumers with read_committed wait at its first record until the transaction is 
 
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ hangingTransactions, listTransactions, placeName }, { note, print, printJson, table }] =
+    const [{ findHangingTransactions, listTransactions, formatTransactionStart }, { note, print, printJson, table }] =
       await loadModules();
     const transactions = await listTransactions(admin);
-    const { hanging, unreportedPartitions } = await hangingTransactions(admin);
+    const { hanging, unreportedPartitions } = await findHangingTransactions(admin);
     if (options.json) {
       const report = { transactions, hanging, unreportedPartitions };
       return printJson(withFormerNames(report, { untold: "unreportedPartitions" }));
@@ -52,7 +52,7 @@ async function list(options: CommonOptions): Promise<void> {
       print(table(["transactional id", "state", "producer", "coordinator"], rows));
     }
     if (hanging.length > 0) {
-      const rows = hanging.map((each) => [placeName(each), each.producerId, formatTime(each.lastWrite)]);
+      const rows = hanging.map((each) => [formatTransactionStart(each), each.producerId, formatTime(each.lastWrite)]);
       print(`${transactions.length > 0 ? "\n" : ""}${table(["hangs at", "producer", "last write"], rows)}`);
       note("`holdfast transaction abort TOPIC:PARTITION@OFFSET` aborts a hanging transaction.");
     }
@@ -80,10 +80,10 @@ async function describe(ids: readonly string[], options: CommonOptions): Promise
 
 async function abort(begin: TransactionStart, options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ abortHanging, placeName }, { print, printJson }] = await loadModules();
-    const ended = await abortHanging(admin, begin);
+    const [{ abortHangingTransaction, formatTransactionStart }, { print, printJson }] = await loadModules();
+    const ended = await abortHangingTransaction(admin, begin);
     if (options.json) printJson(ended);
-    else print(`Aborted the transaction of producer ${ended.producerId} at ${placeName(ended)}.`);
+    else print(`Aborted the transaction of producer ${ended.producerId} at ${formatTransactionStart(ended)}.`);
   });
 }
 

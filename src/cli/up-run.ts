@@ -72,8 +72,8 @@ async function runCluster(
     }
     if (options.open && consoleUrl !== null) await openInBrowser(consoleUrl);
     if (!options.json && process.stdin.isTTY) {
-      const { listenToKeys } = await import("./keys.js");
-      cleanUp.push(listenToKeys(cluster, consoleUrl, openInBrowser, () => stop.request("SIGINT")));
+      const { listenForKeys } = await import("./keys.js");
+      cleanUp.push(listenForKeys(cluster, consoleUrl, openInBrowser, () => stop.request("SIGINT")));
     }
     await waitUntilStopped(stop, endReporter);
     note("Stopping …");

@@ -34,7 +34,7 @@ export interface UpOptions {
 }
 
 export function define(): Command {
-  return addClusterShape(new Command("up").description("start a cluster with a console, and run until stopped"))
+  return addClusterShapeOptions(new Command("up").description("start a cluster with a console, and run until stopped"))
     .addOption(
       new Option("--console-port <port>", "port of the console")
         .env("HOLDFAST_CONSOLE_PORT")
@@ -82,9 +82,9 @@ export function explicitOptionChecker(command: Command): IsExplicit {
 }
 
 /**
- * Adds the options that `up` and `exec` share. `usualPort` is the default port to show in the help.
+ * Adds the options that `up` and `exec` share. `defaultPort` is the default port to show in the help.
  */
-export function addClusterShape(command: Command, usualPort?: string): Command {
+export function addClusterShapeOptions(command: Command, defaultPort?: string): Command {
   return command
     .hook("preAction", async (_, called) => {
       if (!Object.keys(process.env).some((name) => name.startsWith("HOLDFAST_"))) return;
@@ -104,7 +104,7 @@ export function addClusterShape(command: Command, usualPort?: string): Command {
     .addOption(
       new Option("--port <port>", "port of the first broker; the others use the next ones")
         .env("HOLDFAST_PORT")
-        .default(9092, usualPort)
+        .default(9092, defaultPort)
         .argParser(wholeNumber("--port", 1, 65_535, "HOLDFAST_PORT")),
     )
     .option("--from <file>", "start with the data of a snapshot file, which `snapshot save` wrote", nonEmpty("--from"))

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface PasswordOptions extends CommonOptions {
   readonly mechanism: string;
@@ -14,15 +14,15 @@ const PASSWORD_BYTES = 18;
 
 export function define(): Command {
   const user = new Command("user").description("manage users that log in with SCRAM");
-  forCluster(user.command("list").alias("describe").description("list the users")).action(list);
-  forCluster(user.command("create").alias("alter").description("create a user, or change the password"))
+  addCommonOptions(user.command("list").alias("describe").description("list the users")).action(list);
+  addCommonOptions(user.command("create").alias("alter").description("create a user, or change the password"))
     .argument("<name>", "name of the user", nonEmptyName("user"))
     .addOption(new Option("--mechanism <mechanism>", "SASL mechanism").choices(MECHANISMS).default(MECHANISMS[0]))
     .option("--password <password>", "the password (default: a random one, which is printed)", nonEmpty("--password"))
     .option("--password-stdin", "read the password from standard input")
     .addHelpText("after", "\nExample:\n  holdfast user create alice --password-stdin < alice.txt")
     .action(create);
-  forCluster(user.command("delete").description("delete a user"))
+  addCommonOptions(user.command("delete").description("delete a user"))
     .argument("<name>", "name of the user", nonEmptyName("user"))
     .action(remove);
   return user;
@@ -43,7 +43,7 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
   const { mechanism } = options;
   if (options.password !== undefined && options.passwordStdin)
     throw new Failure("--password and --password-stdin cannot be combined.", "", ExitCode.usage);
-  const given = options.passwordStdin ? await passwordFromInput() : options.password;
+  const given = options.passwordStdin ? await readPasswordFromStdin() : options.password;
   const { randomBytes } = await import("node:crypto");
   const password = given ?? randomBytes(PASSWORD_BYTES).toString("base64url");
   await withAdmin(options, async (admin) => {
@@ -56,7 +56,7 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
   });
 }
 
-async function passwordFromInput(): Promise<string> {
+async function readPasswordFromStdin(): Promise<string> {
   let input = "";
   for await (const chunk of process.stdin) input += String(chunk);
   const password = input.replace(/\r?\n$/, "");

@@ -23,15 +23,15 @@ export class Utf8OrWindows1252 {
   }
 
   /**
-   * Returns the lines completed by `bytes`, as UTF-8. If `isEnd` is true, also returns an
+   * Returns the lines completed by `bytes`, as UTF-8. If `isLastChunk` is true, also returns an
    * unterminated last line. Throws a `Failure` that names the line if the encoding is ambiguous.
    */
-  decode(bytes: Uint8Array, isEnd: boolean): Uint8Array {
+  decode(bytes: Uint8Array, isLastChunk: boolean): Uint8Array {
     // A carriage return at the end does not end the line yet, because the next bytes may begin with
     // a line feed.
     const carriageReturn = bytes.subarray(0, -1).lastIndexOf(CARRIAGE_RETURN);
-    const end = isEnd ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), carriageReturn) + 1;
-    if (end === 0 && !isEnd) {
+    const end = isLastChunk ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), carriageReturn) + 1;
+    if (end === 0 && !isLastChunk) {
       this.pending.push(bytes);
       return EMPTY_BYTES;
     }

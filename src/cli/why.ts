@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty } from "./options.js";
-import { type CommonOptions, forCluster, withAdmin } from "./with-admin.js";
+import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
 
 interface WhyOptions extends CommonOptions {
   readonly group: string;
@@ -12,7 +12,7 @@ export function define(): Command {
     .description("explain why a consumer group has not received a record")
     .argument("<record>", "TOPIC:PARTITION@OFFSET")
     .requiredOption("--group <name>", "the consumer group", nonEmpty("--group"));
-  return forCluster(why)
+  return addCommonOptions(why)
     .addHelpText(
       "after",
       `

@@ -7,7 +7,7 @@ export interface CommonOptions extends ClusterChoice {
 }
 
 /** Adds the options shared by all commands that use a running cluster. */
-export function forCluster(command: Command): Command {
+export function addCommonOptions(command: Command): Command {
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
   return command;
 }

@@ -177,13 +177,13 @@ export class BrokerProcess implements RunningBroker {
       plan,
       exitStatus,
       report: report === "" ? null : (JSON.parse(report.split("\n")[0]) as EndReport),
-      log: await this.readLogEnd(),
+      log: await this.readLogTail(),
       hadOomKill,
     };
   }
 
   /** Returns the end of the last process's log. */
-  private async readLogEnd(): Promise<string> {
+  private async readLogTail(): Promise<string> {
     try {
       const file = await open(this.plan.logFile, "r");
       try {

@@ -36,7 +36,7 @@ export class CertificateAuthority {
     const { publicKey, privateKey } = generateKeys();
     this.name = name;
     this.privateKey = privateKey;
-    this.keyId = keyIdOf(publicKey);
+    this.keyId = computeKeyId(publicKey);
     this.certificate = this.createCertificate(name, publicKey, VALID_DAYS, [
       extension(BASIC_CONSTRAINTS, true, sequence(encodeDer(0x01, Buffer.from([0xff])))),
       // The key may sign certificates and revocation lists.
@@ -81,7 +81,7 @@ export class CertificateAuthority {
         0xa3,
         sequence(
           ...extensions,
-          extension(SUBJECT_KEY_ID, false, encodeDer(0x04, keyIdOf(publicKey))),
+          extension(SUBJECT_KEY_ID, false, encodeDer(0x04, computeKeyId(publicKey))),
           extension(AUTHORITY_KEY_ID, false, sequence(encodeDer(0x80, this.keyId))),
         ),
       ),
@@ -97,7 +97,7 @@ function generateKeys(): { publicKey: KeyObject; privateKey: KeyObject } {
   return generateKeyPairSync("ec", { namedCurve: "P-256" });
 }
 
-function keyIdOf(publicKey: KeyObject): Buffer {
+function computeKeyId(publicKey: KeyObject): Buffer {
   return createHash("sha1")
     .update(publicKey.export({ type: "spki", format: "der" }))
     .digest();

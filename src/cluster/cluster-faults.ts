@@ -22,11 +22,11 @@ export type ClusterFault =
     };
 
 /** A broker with the ports on which it accepts connections. */
-type FaultyBroker = Pick<BrokerPlan, "id" | "port" | "controllerPort">;
+type FaultTarget = Pick<BrokerPlan, "id" | "port" | "controllerPort">;
 
 /** Tracks the active faults of a cluster, and derives the fault state of each broker from them. */
 export class ClusterFaults {
-  private readonly brokers: readonly FaultyBroker[];
+  private readonly brokers: readonly FaultTarget[];
   private readonly apply: (broker: number, state: FaultState) => Promise<void>;
   private readonly active: Map<number, ClusterFault>;
   private lastId: number;
@@ -35,7 +35,7 @@ export class ClusterFaults {
    * `apply` sends a broker its complete fault state. A stopped broker receives the state when it
    * starts.
    */
-  constructor(brokers: readonly FaultyBroker[], apply: (broker: number, state: FaultState) => Promise<void>) {
+  constructor(brokers: readonly FaultTarget[], apply: (broker: number, state: FaultState) => Promise<void>) {
     this.brokers = brokers;
     this.apply = apply;
     this.active = new Map();

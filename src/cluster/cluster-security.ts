@@ -101,7 +101,7 @@ function isCertificateFor(pem: string, hosts: readonly string[]): boolean {
 }
 
 /** Returns the path of a cluster's client properties file. The cluster must have a directory. */
-export function clientFileOf({ directory }: ClusterSecurity): string {
+export function clientPropertiesPath({ directory }: ClusterSecurity): string {
   return join(directory as string, CLIENT_FILE);
 }
 

@@ -12,7 +12,7 @@ import { makeDirectories } from "../runtime/disk/make-directories.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import type { EngineName } from "./engine.js";
 import type { ClusterPorts } from "./port-plan.js";
-import { identityOf, isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
+import { identifyProcess, isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
 import { asFailure } from "./system-failure.js";
 
 /** The cluster state that is saved in a persistent data directory. */
@@ -137,7 +137,7 @@ export async function openPersistentDirectory(
   }
   // Without process start times, a reused process id cannot be distinguished from the owner's, so
   // use a lock to detect whether the directory is in use.
-  if (!isExact(identityOf(process.pid))) lock(directory, owner);
+  if (!isExact(identifyProcess(process.pid))) lock(directory, owner);
   await writeOwner(directory);
   return { directory, saved };
 }
@@ -187,7 +187,7 @@ export async function saveClusterState(directory: string, saved: SavedClusterSta
 }
 
 async function writeOwner(directory: string): Promise<void> {
-  await writeFile(join(directory, OWNER_FILE), JSON.stringify(identityOf(process.pid)));
+  await writeFile(join(directory, OWNER_FILE), JSON.stringify(identifyProcess(process.pid)));
 }
 
 /** Releases a persistent cluster's directory for the next start. */

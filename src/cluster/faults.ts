@@ -29,7 +29,7 @@ export interface ProcessReport {
 
 /** Runs one command on a cluster that this process supervises. */
 export async function executeCommand(cluster: RunningCluster, request: ControlRequest): Promise<ProcessReport[]> {
-  const targets = targetsOf(cluster, request);
+  const targets = targetBrokers(cluster, request);
   const before = targets.map((broker) => ({ broker: broker.plan.id, pid: broker.pid }));
   if (request.verb === "slow-disk" && request.msPerWrite === undefined) {
     throw new Failure("The slow-disk fault requires a number of milliseconds.", "", ExitCode.usage);
@@ -83,7 +83,7 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
   }
 }
 
-function targetsOf(cluster: RunningCluster, { broker, partition }: ControlRequest): readonly RunningBroker[] {
+function targetBrokers(cluster: RunningCluster, { broker, partition }: ControlRequest): readonly RunningBroker[] {
   if (partition !== undefined) return [...partition.a, ...partition.b].map((id) => cluster.broker(id));
   return broker === null ? cluster.brokers : [cluster.broker(broker)];
 }

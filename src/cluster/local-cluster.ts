@@ -20,9 +20,9 @@ import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-optio
 import { hasLogBytes } from "./log-bytes.js";
 import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
 import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
-import { brokerOf, type RunningCluster } from "./running-cluster.js";
+import { requireBroker, type RunningCluster } from "./running-cluster.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
-import { stopInOrder } from "./stop-in-order.js";
+import { stopCleanly } from "./stop-in-order.js";
 import { asFailure } from "./system-failure.js";
 
 export { type ClusterObserver, DEFAULT_OPTIONS, type LocalClusterOptions } from "./local-cluster-options.js";
@@ -153,7 +153,7 @@ export class LocalCluster implements RunningCluster {
   }
 
   broker(id: number): BrokerProcess {
-    return brokerOf(this.brokers, id);
+    return requireBroker(this.brokers, id);
   }
 
   /**
@@ -231,11 +231,11 @@ export class LocalCluster implements RunningCluster {
         ExitCode.usage,
       );
     }
-    const { snapshotOfFiles } = await import("./snapshots/stored-cluster.js");
+    const { snapshotFromFiles } = await import("./snapshots/stored-cluster.js");
     const { clusterId, properties, brokers } = this.plan;
     const resumes = this.brokers.filter(({ state }) => state === "running").map((broker) => broker.pause());
     try {
-      return snapshotOfFiles({
+      return snapshotFromFiles({
         clusterId,
         properties,
         directories: brokers.map(({ dataDir }) => dataDir),
@@ -253,8 +253,8 @@ export class LocalCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findOnlyCopies } = await import("./losses.js");
-    this.losses.push(...(await findOnlyCopies(this, id)));
+    const { findSoleReplicas } = await import("./losses.js");
+    this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
   async wipe(id: number): Promise<void> {
@@ -320,7 +320,7 @@ export class LocalCluster implements RunningCluster {
 
   /** Performs a controlled shutdown of all brokers, and deletes temporary data. Idempotent. */
   stop(): Promise<void> {
-    this.stopping ??= stopInOrder(this.brokers).then(() => this.cleanUp());
+    this.stopping ??= stopCleanly(this.brokers).then(() => this.cleanUp());
     return this.stopping;
   }
 

@@ -7,7 +7,7 @@ import { describeTopics } from "../admin/topics.js";
 
 const RESPONSE_TIMEOUT_MS = 2_000;
 
-/** The part of a cluster that `findOnlyCopies` uses. */
+/** The part of a cluster that `findSoleReplicas` uses. */
 export interface InspectedCluster {
   readonly plan: { readonly host: string };
   /** Client runtime with credentials, if the brokers require authentication. */
@@ -27,7 +27,7 @@ export interface InspectedCluster {
  * Returns the non-empty partitions whose only complete replica is on `broker`. The list is empty if
  * no broker is running.
  */
-export async function findOnlyCopies(cluster: InspectedCluster, broker: number): Promise<Loss[]> {
+export async function findSoleReplicas(cluster: InspectedCluster, broker: number): Promise<Loss[]> {
   const up = cluster.brokers.filter(({ state }) => state === "running");
   if (up.length === 0) return [];
   const found: Loss[] = [];

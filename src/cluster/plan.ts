@@ -66,16 +66,16 @@ export function brokerProperties(plan: Omit<ClusterPlan, "ports">, broker: Broke
   const protocol = security === null ? "PLAINTEXT" : "SASL_SSL";
   const mainListener = [`${protocol}://${plan.host}:${broker.port}`];
   const secondListener =
-    plan.secondHost === null ? [] : [`${SECOND_LISTENER}://${bracketed(plan.secondHost)}:${broker.port}`];
+    plan.secondHost === null ? [] : [`${SECOND_LISTENER}://${bracketIpv6(plan.secondHost)}:${broker.port}`];
   // Clients that connect to the second address receive the main address in responses, like all
   // other clients.
   const secondAdvertised = secondListener.map(() => `${SECOND_LISTENER}://${plan.host}:${broker.port}`);
   const listeners = [protocol, "CONTROLLER", ...secondListener.map(() => SECOND_LISTENER), ...names];
   const additionalListeners = names.map(
-    (name, index) => `${name}://${bracketed(plan.advertise[index].bind)}:${broker.advertisedPorts[index]}`,
+    (name, index) => `${name}://${bracketIpv6(plan.advertise[index].bind)}:${broker.advertisedPorts[index]}`,
   );
   const additionalAdvertised = names.map(
-    (name, index) => `${name}://${bracketed(plan.advertise[index].host)}:${broker.advertisedPorts[index]}`,
+    (name, index) => `${name}://${bracketIpv6(plan.advertise[index].host)}:${broker.advertisedPorts[index]}`,
   );
   return {
     "process.roles": "broker,controller",
@@ -98,6 +98,6 @@ export function brokerProperties(plan: Omit<ClusterPlan, "ports">, broker: Broke
 }
 
 /** Formats a host for use in `HOST:PORT`, with brackets around IPv6 addresses. */
-export function bracketed(host: string): string {
+export function bracketIpv6(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }

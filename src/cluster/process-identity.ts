@@ -20,8 +20,8 @@ export function isExact(identity: ProcessIdentity): boolean {
   return identity.started !== "";
 }
 
-export function identityOf(pid: number): ProcessIdentity {
-  const { started } = statOf(pid);
+export function identifyProcess(pid: number): ProcessIdentity {
+  const { started } = readProcessStat(pid);
   return started === "" ? { pid, started } : { pid, started, boot: bootId() };
 }
 
@@ -33,7 +33,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
     // EPERM means that the process exists and belongs to another user.
     if ((error as NodeJS.ErrnoException).code !== "EPERM") return false;
   }
-  const { state, started } = statOf(identity.pid);
+  const { state, started } = readProcessStat(identity.pid);
   // The process has exited, but its parent has not collected its exit code yet.
   if (state === "Z" || state === "X") return false;
   return started === "" || identity.started === "" || started === identity.started;
@@ -43,7 +43,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
  * Returns the state and start time of a process; both are "" if it does not exist or the system
  * does not provide them.
  */
-function statOf(pid: number): { readonly state: string; readonly started: string } {
+function readProcessStat(pid: number): { readonly state: string; readonly started: string } {
   if (process.platform !== "linux") return { state: "", started: "" };
   let stat: string;
   try {

@@ -114,7 +114,7 @@ export interface RunningCluster {
  * Returns the broker with this id. Throws a `Failure` that lists the existing brokers if no broker
  * has this id.
  */
-export function brokerOf<B extends RunningBroker>(brokers: readonly B[], id: number): B {
+export function requireBroker<B extends RunningBroker>(brokers: readonly B[], id: number): B {
   const found = brokers.find(({ plan }) => plan.id === id);
   if (found !== undefined) return found;
   const ids = brokers.map(({ plan }) => plan.id).join(", ");

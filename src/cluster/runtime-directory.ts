@@ -87,7 +87,7 @@ async function requireUsable(directory: string, base = directory): Promise<strin
  * Returns the path of a cluster's control socket. The socket is next to the cluster's record, or in
  * `/tmp` if that path is too long, which is common on macOS. On Windows it is a named pipe.
  */
-export async function controlSocketOf(name: string): Promise<string> {
+export async function controlSocketPath(name: string): Promise<string> {
   if (process.platform === "win32") return `\\\\.\\pipe\\holdfast-${name}`;
   const file = `${name}.sock`;
   const path = join(await runtimeDirectory(), file);

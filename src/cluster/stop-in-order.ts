@@ -5,7 +5,7 @@ import { type RunningBroker, STOP_LIMIT_MS } from "./running-cluster.js";
  * Shuts down all running brokers within `STOP_LIMIT_MS`. Stops them one at a time while a majority
  * remains, and then stops the rest in parallel.
  */
-export async function stopInOrder(brokers: readonly RunningBroker[]): Promise<void> {
+export async function stopCleanly(brokers: readonly RunningBroker[]): Promise<void> {
   const deadline = wallMs() + STOP_LIMIT_MS;
   const running = brokers.filter((broker) => broker.isUp);
   for (let i = 0; i < running.length; i++) {

@@ -43,7 +43,7 @@ export class AccessControl {
     const addresses = brokers.map(({ port }) => ({ host, port }));
     const watch = { runtime, deadline: wallMs() + this.timeoutMs, check: async () => undefined };
     const reason = await waitForBrokers(addresses, watch);
-    if (reason !== null) throw this.notReady(`The user ${username}`, reason);
+    if (reason !== null) throw this.notReadyError(`The user ${username}`, reason);
   }
 
   async createAcl(acl: Acl): Promise<void> {
@@ -67,7 +67,7 @@ export class AccessControl {
       );
       const reason = reasons.find((each) => each !== null);
       if (reason === undefined) return;
-      if (wallMs() > deadline) throw this.notReady("The change of the ACL", reason);
+      if (wallMs() > deadline) throw this.notReadyError("The change of the ACL", reason);
       await pause(POLL_MS);
     }
   }
@@ -86,7 +86,7 @@ export class AccessControl {
     }
   }
 
-  private notReady(subject: string, reason: string): HoldfastError {
+  private notReadyError(subject: string, reason: string): HoldfastError {
     return new HoldfastError(
       "NOT_READY",
       `${subject} did not reach all brokers within ${this.timeoutMs} ms: ${reason}.`,

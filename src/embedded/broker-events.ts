@@ -2,7 +2,7 @@ import { EventSource, type StreamedEvent } from "../admin/event-source.js";
 import type { RunningCluster } from "../cluster/running-cluster.js";
 import type { BrokerEvent } from "../core/base/events.js";
 
-const SOURCE_OPTIONS = { retryMs: 20, keepsAwake: false };
+const SOURCE_OPTIONS = { retryMs: 20, keepsProcessAlive: false };
 
 /**
  * Subscribes to the events of all brokers. Resolves with an unsubscribe function once every running
@@ -33,7 +33,7 @@ async function openEventSources(
         onLost: () => undefined,
       };
       const address = { host: plan.host, port: httpPort as number };
-      const source = new EventSource(id, address, streamListener, { ...SOURCE_OPTIONS, processOf: () => broker.pid });
+      const source = new EventSource(id, address, streamListener, { ...SOURCE_OPTIONS, getProcessId: () => broker.pid });
       sources.push(source);
       source.open();
       if (broker.state !== "running") resolve();

@@ -135,7 +135,7 @@ const FIELDS: Readonly<Record<FaultSpec["type"], readonly string[]>> = {
 };
 
 function checkRequestFault(spec: ErrorFault | DelayFault | ResetFault, brokers: readonly number[]): void {
-  const apis = apisOf(spec);
+  const apis = listApis(spec);
   if (apis.length === 0) throw invalidValue("The fault's `api`", spec.api, "at least one API", "INVALID_ARGUMENT");
   for (const api of apis) {
     if (typeof api === "string" && Object.hasOwn(Apis, api) && Apis[api].listeners.includes("broker")) continue;
@@ -184,7 +184,7 @@ function checkMilliseconds(name: string, ms: unknown): void {
   throw invalidValue(`The fault's \`${name}\``, ms, "a number of milliseconds from 0 to 3600000", "INVALID_ARGUMENT");
 }
 
-function apisOf({ api }: RequestMatch): readonly ApiName[] {
+function listApis({ api }: RequestMatch): readonly ApiName[] {
   return typeof api === "string" || !Array.isArray(api) ? [api as ApiName] : api;
 }
 
@@ -196,7 +196,7 @@ export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFa
     case "slow-disk":
       return [{ kind: "slow-disk", broker: spec.broker, msPerWrite: spec.msPerWrite }];
     default:
-      return apisOf(spec).map((api) => ({
+      return listApis(spec).map((api) => ({
         kind: "requests",
         broker: spec.broker ?? null,
         fault: {

@@ -8,7 +8,7 @@ import { type ClientSettings, clientSettings } from "../cluster/cluster-security
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
-import { nodeProblem } from "../runtime/node-version.js";
+import { nodeVersionProblem } from "../runtime/node-version.js";
 import { performance } from "../runtime/time/real-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
@@ -21,7 +21,7 @@ import type { TopicSpec } from "./options.js";
 import {
   type ClusterOptions,
   invalidValue,
-  namedOptions,
+  checkOptionNames,
   type ResolvedOptions,
   resolveOptions,
   resolveTopic,
@@ -41,8 +41,8 @@ import {
   waitForCaughtUp,
   waitForRecord,
 } from "./records.js";
-import { type AclSpec, type ResolvedSecure, resolveAcl, resolveSecure } from "./secure-options.js";
-import { readSnapshot, type Snapshot, snapshotOf, stateOf } from "./snapshot.js";
+import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
+import { readSnapshot, type Snapshot, wrapSnapshot, unwrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
 
@@ -143,7 +143,7 @@ export class Holdfast implements AsyncDisposable {
   private constructor(
     cluster: LocalOrInProcessCluster,
     options: ResolvedOptions,
-    secure: ResolvedSecure | null,
+    secure: ResolvedSecureOptions | null,
     console: ConsoleHandle | null,
   ) {
     const { host, brokers, clusterId, security } = cluster.plan;
@@ -168,10 +168,10 @@ export class Holdfast implements AsyncDisposable {
    * sync. On failure, rejects with a `HoldfastError` and leaves nothing running.
    */
   static async start(options: ClusterOptions = {}): Promise<Holdfast> {
-    const problem = nodeProblem();
+    const problem = nodeVersionProblem();
     if (problem !== null) throw new HoldfastError("UNSUPPORTED", problem);
     const resolved = resolveOptions(await withSnapshot(options));
-    const secure = resolveSecure(options.secure);
+    const secure = resolveSecureOptions(options.secure);
     const running = await withHoldfastErrors(() => startCluster(resolved, secure !== null));
     let console: ConsoleHandle | null = null;
     try {
@@ -237,13 +237,13 @@ export class Holdfast implements AsyncDisposable {
     records: readonly (string | NewRecord)[],
     options: ProduceOptions = {},
   ): Promise<readonly ProducedRecord[]> {
-    const { transaction } = namedOptions(options, "transaction");
+    const { transaction } = checkOptionNames(options, "transaction");
     return this.#run(async () => produceRecords(await this.#connectedAdmin(), topic, records, { transaction }));
   }
 
   /** Returns the records of a topic, ordered by partition and offset. */
   records(topic: string, options: RecordsOptions = {}): Promise<readonly TopicRecord[]> {
-    const named = namedOptions(options, "partition", "from", "isolation");
+    const named = checkOptionNames(options, "partition", "from", "isolation");
     return this.#run(async () => readRecords(await this.#connectedAdmin(), topic, named));
   }
 
@@ -252,7 +252,7 @@ export class Holdfast implements AsyncDisposable {
    * current state gives no explanation.
    */
   why(question: WhyQuestion): Promise<Explanation> {
-    const { topic, partition = 0, offset, group } = namedOptions(question, "topic", "partition", "offset", "group");
+    const { topic, partition = 0, offset, group } = checkOptionNames(question, "topic", "partition", "offset", "group");
     return this.#run(async () => {
       const [{ why }, { recordPorts }] = await Promise.all([
         import("../admin/why.js"),
@@ -267,7 +267,7 @@ export class Holdfast implements AsyncDisposable {
    * client that uses these settings will fail to connect, but other clients are not affected.
    */
   async login(options: LoginOptions = {}): Promise<Login> {
-    const named = namedOptions(options, "user", "problem");
+    const named = checkOptionNames(options, "user", "problem");
     return this.#run(() => this.#requireSecured("login").create(named));
   }
 
@@ -367,7 +367,7 @@ export class Holdfast implements AsyncDisposable {
    * everything that was acknowledged before the call.
    */
   snapshot(): Promise<Snapshot> {
-    return this.#run(async () => snapshotOf(await this.#cluster.snapshot()), "UNSUPPORTED");
+    return this.#run(async () => wrapSnapshot(await this.#cluster.snapshot()), "UNSUPPORTED");
   }
 
   /**
@@ -376,7 +376,7 @@ export class Holdfast implements AsyncDisposable {
    */
   async restore(snapshot: Snapshot | string): Promise<void> {
     await this.#run(async () => {
-      const state = stateOf(typeof snapshot === "string" ? await readSnapshot(snapshot) : snapshot);
+      const state = unwrapSnapshot(typeof snapshot === "string" ? await readSnapshot(snapshot) : snapshot);
       if (state === null) {
         throw invalidValue("The snapshot", snapshot, "one that `snapshot()` returned, or its file", "INVALID_ARGUMENT");
       }
@@ -421,7 +421,7 @@ export class Holdfast implements AsyncDisposable {
    */
   events(options: { since?: number; signal?: AbortSignal } = {}): AsyncIterable<HoldfastEvent> {
     this.#requireRunning();
-    const { since = this.#log.newestSeq, signal = null } = namedOptions(options, "since", "signal");
+    const { since = this.#log.newestSeq, signal = null } = checkOptionNames(options, "since", "signal");
     if (!Number.isInteger(since) || since < 0) {
       throw invalidValue("`since`", since, "the number of an event", "INVALID_ARGUMENT");
     }
@@ -441,7 +441,7 @@ export class Holdfast implements AsyncDisposable {
    * calls do nothing.
    */
   async stop(options: { keepData?: boolean } = {}): Promise<void> {
-    const { keepData } = namedOptions(options, "keepData");
+    const { keepData } = checkOptionNames(options, "keepData");
     if (keepData !== undefined && typeof keepData !== "boolean") {
       throw invalidValue("`keepData`", keepData, "true or false", "INVALID_ARGUMENT");
     }
@@ -498,7 +498,7 @@ export class Holdfast implements AsyncDisposable {
     }
   }
 
-  async #createUsersAndAcls({ users, acls }: ResolvedSecure): Promise<void> {
+  async #createUsersAndAcls({ users, acls }: ResolvedSecureOptions): Promise<void> {
     const access = await this.#accessControl(this.#options.readyTimeoutMs);
     await Promise.all([...users].map(([name, password]) => access.createUser(name, password)));
     await Promise.all(acls.map((acl) => access.createAcl(acl)));

@@ -59,17 +59,17 @@ export class Logins {
     const valid = { ...this.security, username: user, password };
     switch (problem) {
       case undefined:
-        return loginOf(valid, this.brokerList);
+        return createLogin(valid, this.brokerList);
       case "wrong-password":
-        return loginOf({ ...valid, password: password === "wrong" ? "incorrect" : "wrong" }, this.brokerList);
+        return createLogin({ ...valid, password: password === "wrong" ? "incorrect" : "wrong" }, this.brokerList);
       case "untrusted-certificate": {
         const authority = new CertificateAuthority("Another CA").certificate;
-        return loginOf({ ...valid, authority, directory: null }, this.brokerList);
+        return createLogin({ ...valid, authority, directory: null }, this.brokerList);
       }
       case "expired-certificate": {
         this.expired ??= openExpiredEndpoint(this.host);
         const { address, authority } = await this.expired;
-        return loginOf({ ...valid, authority, directory: null }, [address]);
+        return createLogin({ ...valid, authority, directory: null }, [address]);
       }
       default:
         throw invalidValue("`problem`", problem, `one of ${PROBLEMS.join(", ")}`, "INVALID_ARGUMENT");
@@ -82,6 +82,6 @@ export class Logins {
   }
 }
 
-function loginOf(security: ClusterSecurity, brokerList: readonly string[]): Login {
+function createLogin(security: ClusterSecurity, brokerList: readonly string[]): Login {
   return { ...clientSettings(security), bootstrapServers: brokerList.join(","), brokerList: [...brokerList] };
 }

@@ -3,7 +3,7 @@ import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topic-sp
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
 import type { SecureOptions } from "./secure-options.js";
-import { readSnapshot, type Snapshot, stateOf } from "./snapshot.js";
+import { readSnapshot, type Snapshot, unwrapSnapshot } from "./snapshot.js";
 
 /**
  * A topic to create. By default, it has one partition and one replica per broker, up to a maximum
@@ -65,7 +65,7 @@ export interface ResolvedTopic extends ParsedTopic {
   readonly configs: Readonly<Record<string, string>>;
 }
 
-/** Validated options, including defaults. `resolveSecure` validates the `secure` option. */
+/** Validated options, including defaults. `resolveSecureOptions` validates the `secure` option. */
 export interface ResolvedOptions {
   /**
    * Number of brokers; null to use the number found in the data directory, or three if the
@@ -256,7 +256,7 @@ export async function withSnapshot(options: ClusterOptions): Promise<ClusterOpti
 
 function resolveSnapshot({ from, dataDir }: ClusterOptions, engine: string): ClusterSnapshot | null {
   if (from === undefined) return null;
-  const state = stateOf(from);
+  const state = unwrapSnapshot(from);
   if (state === null)
     throw invalidValue("The option `from`", from, "a snapshot that `snapshot()` returned, or its file");
   if (engine !== "holdfast") {
@@ -355,7 +355,7 @@ export function invalidValue(
  * Validates and returns the options of a method call. Throws a `HoldfastError` if any option is not
  * in `names`.
  */
-export function namedOptions<T extends object>(given: T, ...names: readonly (keyof T & string)[]): T {
+export function checkOptionNames<T extends object>(given: T, ...names: readonly (keyof T & string)[]): T {
   const allowed = `{ ${names.join(", ")} }`;
   const isKnown = isPlainObject(given) && Object.keys(given).every((name) => names.some((known) => known === name));
   if (!isKnown) throw invalidValue("`options`", given, allowed, "INVALID_ARGUMENT");

@@ -256,7 +256,7 @@ export async function waitForCaughtUp(
       known.add(name);
     }
     if (found !== null && committed.length > 0) {
-      const left = await firstUnread(admin, committed, [...ends.values()]);
+      const left = await findFirstUnread(admin, committed, [...ends.values()]);
       if (left !== null) last = `it has not committed ${left}`;
       else if (topic === undefined && isRebalancing(found)) last = "it is rebalancing, so its topics are not known";
       else return { group, offsets: committed.filter((each) => known.has(each.topic)) };
@@ -282,7 +282,7 @@ async function fetchEndOffsets(admin: Admin, topic: string) {
  * Returns the first record that the group has not committed yet, as `topic-partition@offset`.
  * Offsets without a record, such as transaction markers, do not count.
  */
-async function firstUnread(
+async function findFirstUnread(
   admin: Admin,
   committed: CaughtUpGroup["offsets"],
   ends: readonly (TopicPartition & { readonly end: number })[],

@@ -37,7 +37,7 @@ export interface AclSpec {
 }
 
 /** The validated `secure` option. */
-export interface ResolvedSecure {
+export interface ResolvedSecureOptions {
   /** Passwords by username. */
   readonly users: ReadonlyMap<string, string>;
   readonly acls: readonly Acl[];
@@ -54,10 +54,10 @@ const CLUSTER_NAME = "kafka-cluster";
  * Validates the `secure` option. Returns null if security is off. Throws a `HoldfastError` if the
  * option is invalid; the message never contains a password.
  */
-export function resolveSecure(given: unknown): ResolvedSecure | null {
+export function resolveSecureOptions(given: unknown): ResolvedSecureOptions | null {
   if (given === undefined || given === false) return null;
   if (given === true) return { users: new Map(), acls: [] };
-  if (!isPlainObject(given)) throw invalidSecret("The option `secure`", given, "true, false or { users, acls }");
+  if (!isPlainObject(given)) throw invalidRedactedValue("The option `secure`", given, "true, false or { users, acls }");
   requireFields("The option `secure`", given, ["users", "acls"], "INVALID_OPTION");
   const users = resolveUsers(given.users);
   const { acls = [] } = given;
@@ -71,7 +71,7 @@ export function resolveSecure(given: unknown): ResolvedSecure | null {
 function resolveUsers(given: unknown = {}): ReadonlyMap<string, string> {
   const subject = "The option `secure.users`";
   if (!isPlainObject(given) || given instanceof Map) {
-    throw invalidSecret(subject, given, 'an object with passwords by name, such as { billing: "secret" }');
+    throw invalidRedactedValue(subject, given, 'an object with passwords by name, such as { billing: "secret" }');
   }
   const users = new Map<string, string>();
   for (const [name, password] of Object.entries(given)) {
@@ -83,7 +83,7 @@ function resolveUsers(given: unknown = {}): ReadonlyMap<string, string> {
       throw new HoldfastError("INVALID_OPTION", text);
     }
     if (typeof password !== "string" || password === "") {
-      throw invalidSecret(`${subject}, for ${name},`, password, "a password of at least one character");
+      throw invalidRedactedValue(`${subject}, for ${name},`, password, "a password of at least one character");
     }
     users.set(name, password);
   }
@@ -147,7 +147,7 @@ function requireFields(subject: string, given: object, fields: readonly string[]
 /**
  * Like `invalidValue`, but reports only the value's type, because the value may contain passwords.
  */
-function invalidSecret(subject: string, value: unknown, allowed: string): HoldfastError {
+function invalidRedactedValue(subject: string, value: unknown, allowed: string): HoldfastError {
   if (value === "" || value === null || value === undefined) return invalidValue(subject, value, allowed);
   const type = value instanceof Map ? "Map" : Array.isArray(value) ? "array" : typeof value;
   return new HoldfastError("INVALID_OPTION", `${subject} has the type ${type}, but must be ${allowed}.`);

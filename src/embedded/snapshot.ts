@@ -18,7 +18,7 @@ export interface Snapshot {
 
 const SNAPSHOT_STATES = new WeakMap<object, ClusterSnapshot>();
 
-export function snapshotOf(state: ClusterSnapshot): Snapshot {
+export function wrapSnapshot(state: ClusterSnapshot): Snapshot {
   const save = async (file: string): Promise<void> => {
     if (typeof file !== "string" || file === "") {
       throw new HoldfastError("INVALID_ARGUMENT", `Invalid snapshot file: ${formatValue(file)}. It must be a path.`);
@@ -34,12 +34,12 @@ export function snapshotOf(state: ClusterSnapshot): Snapshot {
 }
 
 /** Returns the cluster state in a snapshot, or null if `given` is not a snapshot. */
-export function stateOf(given: unknown): ClusterSnapshot | null {
+export function unwrapSnapshot(given: unknown): ClusterSnapshot | null {
   return typeof given === "object" && given !== null ? (SNAPSHOT_STATES.get(given) ?? null) : null;
 }
 
 /** Reads a snapshot from a file. Throws a `HoldfastError` if the file cannot be used. */
 export async function readSnapshot(file: string): Promise<Snapshot> {
   const { readSnapshotFile } = await import("../cluster/snapshots/snapshot-file.js");
-  return snapshotOf(await readSnapshotFile(resolve(file)));
+  return wrapSnapshot(await readSnapshotFile(resolve(file)));
 }

@@ -5,7 +5,7 @@ import { wallMs } from "../runtime/time/real-time.js";
 import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { Holdfast } from "./holdfast.js";
 import { Namespace } from "./namespace.js";
-import { type ClusterOptions, invalidValue, isPlainObject, namedOptions } from "./options.js";
+import { type ClusterOptions, invalidValue, isPlainObject, checkOptionNames } from "./options.js";
 import { type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
 
 /**
@@ -80,7 +80,7 @@ export async function openNamespace(
   options?: string | NamespaceOptions,
 ): Promise<{ namespace: Namespace; close(): Promise<void> }> {
   const { prefix, commandConfig }: NamespaceOptions = isPlainObject(options)
-    ? namedOptions(options as NamespaceOptions, "prefix", "commandConfig")
+    ? checkOptionNames(options as NamespaceOptions, "prefix", "commandConfig")
     : { prefix: options as string | undefined };
   const runtime = await withHoldfastErrors(() => runtimeFor(commandConfig));
   const admin = await withHoldfastErrors(() => Admin.connect(bootstrapServers, undefined, undefined, runtime));

@@ -1,6 +1,6 @@
 import type { BrokerViews } from "../admin/broker-views.js";
 import { Failure } from "../admin/failure.js";
-import { membersOf } from "../admin/group-description.js";
+import { fetchMembers } from "../admin/group-description.js";
 import { findCoordinator } from "../admin/groups.js";
 import { LATEST, listOffsets } from "../admin/partition-offsets.js";
 import { counted } from "../core/base/text.js";
@@ -262,7 +262,7 @@ export class Wait<N extends StateName> {
   private async queryGroup({ group, state, members }: GroupMatch, stamp: EventStamp): Promise<GroupEvent | null> {
     const coordinator = await findCoordinator(await this.views.any(), group);
     if (coordinator.errorCode !== ErrorCode.NONE) return null;
-    const { errorCode, found } = await membersOf(await this.views.link(coordinator.nodeId), group);
+    const { errorCode, found } = await fetchMembers(await this.views.link(coordinator.nodeId), group);
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return null;
     const now = { group, state: found?.state ?? "Dead", members: found?.members.length ?? 0 };
     this.lastState = `the group is ${now.state} and has ${counted(now.members, "member")}`;

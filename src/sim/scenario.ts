@@ -264,7 +264,7 @@ function baseScenario(seed: number): Scenario {
     chaosFromMs,
     chaosToMs,
     endMs: 60_500,
-    faults: [...drawFaults(random, chaosFromMs, chaosToMs), ...drawSuccessions(seed, chaosFromMs, chaosToMs)].sort(
+    faults: [...drawFaults(random, chaosFromMs, chaosToMs), ...drawLeaderSuccessions(seed, chaosFromMs, chaosToMs)].sort(
       (x, y) => x.atMs - y.atMs,
     ),
     groups: [
@@ -424,7 +424,7 @@ function drawFaults(random: SeededRandom, fromMs: number, toMs: number): Fault[]
  * fetched its records. The rules for leader epochs exist for this case, but random faults rarely
  * cause it. Like `drawGroups`, this function uses a separate random source.
  */
-function drawSuccessions(seed: number, fromMs: number, toMs: number): Fault[] {
+function drawLeaderSuccessions(seed: number, fromMs: number, toMs: number): Fault[] {
   const random = new SeededRandom(seed + 2_000_003).fork();
   const faults: Fault[] = [];
   for (let n = random.chance(0.15) ? random.between(1, 2) : 0; n > 0; n--) {

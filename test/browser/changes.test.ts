@@ -7,7 +7,7 @@ import { Failure } from "../../src/admin/failure.js";
 import { commitOffsets } from "../../src/admin/groups.js";
 import { reassign } from "../../src/admin/reassignments.js";
 import { clusterStatus } from "../../src/admin/status.js";
-import { groupsOfTopic } from "../../src/admin/topic-figures.js";
+import { fetchTopicGroups } from "../../src/admin/topic-figures.js";
 import { describeTopics } from "../../src/admin/topics.js";
 import type { Slice } from "../../src/console/shapes.js";
 import { Apis } from "../../src/core/protocol/apis.js";
@@ -321,7 +321,7 @@ test("Topics: all groups of a topic are listed, even if there are more than 1,00
   await withAdmin(stage.cluster, async (admin) => {
     for (let from = 0; from < 1050; from += 50)
       await Promise.all(Array.from({ length: 50 }, (_, at) => commitOffsets(admin, `reader-${from + at}`, offsets)));
-    assert.equal((await groupsOfTopic(admin, topic)).groups.length, 1050);
+    assert.equal((await fetchTopicGroups(admin, topic)).groups.length, 1050);
   });
 });
 
@@ -334,7 +334,7 @@ test("Topics: a topic's page names the groups whose coordinator does not return 
         request[0] === Apis.OffsetFetch ? Promise.reject(new Failure("The connection was closed.")) : call(...request),
       );
     }
-    return groupsOfTopic(admin, "popular");
+    return fetchTopicGroups(admin, "popular");
   });
   const page = await stage.page("topics?topic=popular");
   await page.route("**/popular/groups?*", (route) => route.fulfill({ json: { ...report, offlinePartitions: 0 } }));

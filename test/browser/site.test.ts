@@ -8,7 +8,7 @@ import { extname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { gzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
-import { movesTo } from "../../src/learn/chapters/chapter.js";
+import { movesUpTo } from "../../src/learn/chapters/chapter.js";
 import { CHAPTERS, EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { late } from "../../src/learn/chapters/machines.js";
 import { readLink } from "../../src/learn/tab/link.js";
@@ -149,7 +149,7 @@ async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
   const player = new ChapterPlayer(1);
   for (const chapter of EVERY_CHAPTER) {
     const run = await player.begin(chapter);
-    for (const move of movesTo(chapter)) await player.take(run, move);
+    for (const move of movesUpTo(chapter)) await player.take(run, move);
   }
   return player.linkTo(null);
 }
@@ -176,7 +176,7 @@ test("every chapter runs the same in Chromium as in Node", async () => {
 test("the link of a chapter opens its last scene, and runs the same with a slow processor", async () => {
   const player = new ChapterPlayer(2);
   const run = await player.begin(late);
-  for (const move of movesTo(late)) {
+  for (const move of movesUpTo(late)) {
     await player.take(run, move);
     await player.settle(late);
   }

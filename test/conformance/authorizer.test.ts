@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { SeededRandom } from "../../src/core/base/random.js";
-import { type Acl, AclOperation, AclPattern, AclResource, selectsAcl } from "../../src/core/metadata/acls.js";
+import { type Acl, AclOperation, AclPattern, AclResource, matchesAcl } from "../../src/core/metadata/acls.js";
 import { authorizerWith } from "../../src/core/security/authorizer.test.support.js";
 import { KafkaClasses } from "./kafka-classes.js";
 import { skipReason } from "./kafka-jars.js";
@@ -86,7 +86,7 @@ test("ACL filters select the same entries as in Apache Kafka", { skip }, async (
       operation: random.chance(0.7) ? AclOperation.any : drawn.operation,
       permissionType: random.pick([1, 1, 2, 3]),
     };
-    const selected = acls.flatMap((acl, at) => (selectsAcl(filter, acl) ? [at] : []));
+    const selected = acls.flatMap((acl, at) => (matchesAcl(filter, acl) ? [at] : []));
     await expect(["select", JSON.stringify(filter)], JSON.stringify(selected), JSON.stringify(filter));
   }
 });

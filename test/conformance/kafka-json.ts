@@ -1,4 +1,4 @@
-import { defaultOf } from "../../src/core/protocol/layout.js";
+import { defaultValue } from "../../src/core/protocol/layout.js";
 import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive } from "../../src/core/protocol/schema.js";
 
 // Converts values to and from the JSON format of Kafka's JsonConverter classes.
@@ -50,7 +50,7 @@ function primitiveToJson(type: Primitive, value: unknown): string {
 export function fromKafkaJson(fields: Fields, json: Struct): Struct {
   const value: Struct = {};
   for (const [name, field] of Object.entries(fields)) {
-    value[name] = name in json ? fieldFromJson(field as Field, json[name]) : defaultOf(field as Field);
+    value[name] = name in json ? fieldFromJson(field as Field, json[name]) : defaultValue(field as Field);
   }
   return value;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Api, Apis } from "../../src/core/protocol/apis.js";
-import { defaultOf } from "../../src/core/protocol/layout.js";
+import { defaultValue } from "../../src/core/protocol/layout.js";
 import { type Field, type Fields, INT64_MAX, type Schema } from "../../src/core/protocol/schema.js";
 import { SCHEMAS_BY_JAR } from "../../src/core/protocol/testing/schemas.js";
 import { skipReason } from "./kafka-jars.js";
@@ -89,7 +89,7 @@ function kafkaType(type: Field["type"]): string {
 }
 
 function kafkaDefault(field: Field): unknown {
-  return field.type === "hash64" ? Number(`0x${field.default}`) : defaultOf(field);
+  return field.type === "hash64" ? Number(`0x${field.default}`) : defaultValue(field);
 }
 
 function kafkaSchema(json: MessageJson): ComparableSchema {

@@ -7,7 +7,7 @@ import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { explainSystemError } from "../../src/core/base/system-error.js";
 import { openFilesAdvice } from "../../src/runtime/disk/open-file-limit.js";
-import { nodeProblem } from "../../src/runtime/node-version.js";
+import { nodeVersionProblem } from "../../src/runtime/node-version.js";
 import { read } from "../house/source.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Running } from "../support/main-process.js";
@@ -113,7 +113,7 @@ test("the troubleshooting guide quotes the error for a cluster that is not ready
 
 test("the troubleshooting guide quotes the errors for too few open files, an old Node version and a full disk", () => {
   assertQuoted(openFilesAdvice(50) ?? "");
-  assertQuoted(nodeProblem("18.20.8") ?? "");
+  assertQuoted(nodeVersionProblem("18.20.8") ?? "");
   const { problem, remedy } = explainSystemError("ENOSPC", "/srv/kafka-data") ?? {};
   const details = "(ENOSPC: no space left on device, write; /dev/sdb1 mounted at /srv)";
   assertQuoted(`Broker 2 died (exit code 1). ${problem} ${details}. ${remedy}`);

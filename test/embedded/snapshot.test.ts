@@ -7,7 +7,7 @@ import { Admin } from "../../src/admin/admin.js";
 import { retry } from "../../src/admin/groups.js";
 import { writeSnapshotFile } from "../../src/cluster/snapshots/snapshot-file.js";
 import { Apis } from "../../src/core/protocol/apis.js";
-import { stateOf } from "../../src/embedded/snapshot.js";
+import { unwrapSnapshot } from "../../src/embedded/snapshot.js";
 import { Holdfast, type Snapshot } from "../../src/index.js";
 import { consume, produce } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
@@ -118,7 +118,7 @@ describe("snapshots", () => {
       await cluster.restore(seeded);
       await cluster.createTopic("reports");
       await cluster.produce("reports", [{ value: "old", timestamp: Date.now() - MONTH_MS }]);
-      const state = stateOf(await cluster.snapshot());
+      const state = unwrapSnapshot(await cluster.snapshot());
       assert.ok(state !== null);
       const file = join(folder, "old.snapshot");
       await writeSnapshotFile({ ...state, takenAt: state.takenAt - MONTH_MS }, file);

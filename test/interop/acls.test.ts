@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
 import { setPassword } from "../../src/admin/users.js";
-import { type ClusterSecurity, clientFileOf, clientSettings } from "../../src/cluster/cluster-security.js";
+import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../src/cluster/cluster-security.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
@@ -66,7 +66,7 @@ test("AclCommand: a user can produce to a topic only while an ACL allows it", as
   const topic = await makeTopic(cluster, "orders:1:3");
   const acls = (...args: string[]): Promise<string> =>
     tools.run("org.apache.kafka.tools.AclCommand", [
-      ...["--bootstrap-server", cluster.bootstrapServers, "--command-config", clientFileOf(security)],
+      ...["--bootstrap-server", cluster.bootstrapServers, "--command-config", clientPropertiesPath(security)],
       ...args,
     ]);
   const rule = ["--allow-principal", `User:${USER}`, "--producer", "--topic", topic];
@@ -81,7 +81,7 @@ test("AclCommand: a user can produce to a topic only while an ACL allows it", as
 test("`holdfast acl` creates, lists and deletes ACLs, and the changes take effect", async () => {
   const topic = await makeTopic(cluster, "payments-2026:1:3");
   const acl = (...args: string[]): Promise<string> =>
-    cli.out("acl", ...args, "--bootstrap-server", cluster.bootstrapServers, "--command-config", clientFileOf(security));
+    cli.out("acl", ...args, "--bootstrap-server", cluster.bootstrapServers, "--command-config", clientPropertiesPath(security));
   const entry = ["--topic", "payments-", "--prefixed", "--principal", `User:${USER}`, "--operation", "write"];
   await acl("create", ...entry);
   await untilOutcome(topic, "sent");

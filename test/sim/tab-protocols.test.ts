@@ -6,7 +6,7 @@ import {
   buildGroupStates,
   currentPhase,
   observedAnswer,
-  ownersOf,
+  partitionOwners,
   type Phase,
 } from "../../src/learn/lessons/protocols.js";
 import { readLink, writeLink } from "../../src/learn/tab/link.js";
@@ -44,7 +44,7 @@ test("after a consumer dies, only the classic group revokes partitions from the 
   );
   assert.equal(observedAnswer(sides), "consumer");
   for (const side of sides) {
-    assert.deepEqual(ownersOf(side).sort(), ["Ben", "Ben", "Ben", "Cat", "Cat", "Cat"]);
+    assert.deepEqual(partitionOwners(side).sort(), ["Ben", "Ben", "Ben", "Cat", "Cat", "Cat"]);
     const [killed, rebalanced] = side.lines;
     assert.deepEqual(
       [killed.text, rebalanced.text],

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { type ChapterRun, topicOf } from "../../src/learn/chapters/chapter.js";
+import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
-import { buildLogView, newestPerOffset, watermarkIn } from "../../src/learn/story/log-cells.js";
+import { buildLogView, newestPerOffset, findWatermark } from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answerQuestions } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
@@ -147,7 +147,7 @@ function checkAnswers(scene: Scene): void {
   if (view === null) return;
   if (inSync.question === "In-sync replicas (ISR)") assert.deepEqual(inSync.brokers, [...view.isr].sort(), "the ISR");
   if (view.leader !== null && isRunning(view.leader))
-    assert.equal(watermarkIn(story, newestPerOffset(player.play))?.offset, view.highWatermark, "the high watermark");
+    assert.equal(findWatermark(story, newestPerOffset(player.play))?.offset, view.highWatermark, "the high watermark");
 }
 
 /**
@@ -160,7 +160,7 @@ function countLostMessages({ run, disks, view, isDeleted, isCompacted }: Scene):
   const leader = view?.leader ?? null;
   const isUnclean = disks.events.some(({ detail }) => detail?.unclean === true);
   const made = run.completedMoves.flatMap((move) => move.do).flatMap((each) => (each.do === "make" ? each.topic : []));
-  const copies = brokers.flatMap(({ plan }) => made.flatMap((name) => disks.on(plan.id, topicOf(name))));
+  const copies = brokers.flatMap(({ plan }) => made.flatMap((name) => disks.on(plan.id, lessonTopicName(name))));
   return disks.acknowledged.filter((record) => {
     if (copies.some(({ value }) => value === record.value)) return false;
     if (!brokers.some(({ plan }) => disks.has(plan.id, record))) return true;
@@ -205,7 +205,7 @@ function checkHeading(scene: Scene): void {
 
 for (const chapter of EVERY_CHAPTER) {
   test(`each scene of “${chapter.title}” is consistent with the brokers' logs`, async () => {
-    const topic = topicOf(chapter.id);
+    const topic = lessonTopicName(chapter.id);
     for (const moves of moveSequencesOf(chapter)) {
       const disks = new DiskHistory(topic);
       const run = await player.begin(chapter, (event) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { assignRoles, type Chapter, ChapterRun, type Move, topicOf } from "../../src/learn/chapters/chapter.js";
+import { assignRoles, type Chapter, ChapterRun, type Move, lessonTopicName } from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
@@ -63,7 +63,7 @@ export class ChapterPlayer implements ChapterHost {
   async begin(chapter: Chapter, onEvent?: (event: ConsoleEvent) => void): Promise<ChapterRun> {
     const { world } = this;
     const { id, copies, configs = {} } = chapter;
-    const topic = topicOf(id);
+    const topic = lessonTopicName(id);
     const partition = 0;
     if (world.us < SERVING_US) await world.runTo(SERVING_US);
     this.leave();
@@ -115,7 +115,7 @@ export class ChapterPlayer implements ChapterHost {
    */
   async settle(chapter: Chapter): Promise<StoryBase> {
     await this.world.runTo(this.world.us + READING_US);
-    const { body } = await this.world.query("GET", `/api/story?topic=${topicOf(chapter.id)}&partition=0`);
+    const { body } = await this.world.query("GET", `/api/story?topic=${lessonTopicName(chapter.id)}&partition=0`);
     return body as StoryBase;
   }
 

@@ -152,7 +152,7 @@ export class InProcessBroker implements RunningBroker {
     }
     const network = networkOf(result.config, shared);
     this.recentLines = new RecentLines();
-    const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${stackOf(error)}`));
+    const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${formatStack(error)}`));
     const gated = {
       clock: shared.clock,
       timers: new GatedTimers(shared.timers, gate),
@@ -356,7 +356,7 @@ ${this.recentLines.tail(12)}`);
   }
 }
 
-function stackOf(error: unknown): string {
+function formatStack(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 

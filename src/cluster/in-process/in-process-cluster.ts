@@ -18,7 +18,7 @@ import { newUuid } from "../engines/meta-properties.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
 import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
-import { brokerOf, type RunningCluster, subscribeToAll } from "../running-cluster.js";
+import { requireBroker, type RunningCluster, subscribeToAll } from "../running-cluster.js";
 import {
   type ClusterSnapshot,
   MEMORY_DIRECTORY,
@@ -26,9 +26,9 @@ import {
   memoryDirectoryOf,
   restoredDisks,
 } from "../snapshots/cluster-snapshot.js";
-import { stopInOrder } from "../stop-in-order.js";
+import { stopCleanly } from "../stop-in-order.js";
 import { InProcessBroker, SharedPorts } from "./in-process-broker.js";
-import { hasOutOfSyncReplicas, latestImage, membersOf, missingMembers, removeFromGroups } from "./restored-brokers.js";
+import { hasOutOfSyncReplicas, latestImage, groupMembers, missingMembers, removeFromGroups } from "./restored-brokers.js";
 
 export interface InProcessOptions {
   /**
@@ -134,7 +134,7 @@ export class InProcessCluster implements RunningCluster {
       const created = !isSecure ? null : opened === null ? newSecurity(HOSTS) : await openSecurity(directory, HOSTS);
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
-      const plan = { ...planOf(clusterId, directory, opened === null, ports, properties), security };
+      const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security };
       const shared = new SharedPorts();
       const disks = opened === null ? plan.brokers.map(() => new MemoryDisk(clusterId)) : null;
       const brokers = plan.brokers.map((each, index) => {
@@ -162,7 +162,7 @@ export class InProcessCluster implements RunningCluster {
   }
 
   broker(id: number): InProcessBroker {
-    return brokerOf(this.brokers, id);
+    return requireBroker(this.brokers, id);
   }
 
   subscribe(listener: (broker: number, event: BrokerEvent) => void): () => void {
@@ -192,7 +192,7 @@ export class InProcessCluster implements RunningCluster {
   /** Removes all members from their groups, as if their sessions had timed out. They may rejoin. */
   async expireSessions(): Promise<void> {
     this.requireNotStopped();
-    const expired = this.removeMembers(membersOf(this.brokers), "the session expired in skipped time");
+    const expired = this.removeMembers(groupMembers(this.brokers), "the session expired in skipped time");
     await withTimeout(this.readyTimeoutMs, "The sessions of group members did not expire", expired);
   }
 
@@ -238,15 +238,15 @@ export class InProcessCluster implements RunningCluster {
     const { plan, disks, shared, brokers } = this;
     const { clusterId, properties, security = null } = plan;
     if (disks === null) {
-      const { snapshotOfFiles } = await import("../snapshots/stored-cluster.js");
+      const { snapshotFromFiles } = await import("../snapshots/stored-cluster.js");
       this.requireNotStopped();
       // All files are read within one task of the event loop, so the brokers cannot acknowledge
       // anything in the meantime.
       const directories = plan.brokers.map(({ dataDir }) => dataDir);
       const { clock } = shared;
       const time = { takenAt: clock.wallMs(), skips: clock.skips };
-      const stored = snapshotOfFiles({ ...time, clusterId, properties, directories });
-      return { ...stored, security, members: membersOf(brokers) };
+      const stored = snapshotFromFiles({ ...time, clusterId, properties, directories });
+      return { ...stored, security, members: groupMembers(brokers) };
     }
     // Checkpoint first, because each restore must verify all records after the last checkpoint. The
     // first round saves the logs' indexes and epochs, and the second round records that they have
@@ -266,7 +266,7 @@ export class InProcessCluster implements RunningCluster {
       takenAt: shared.clock.wallMs(),
       skips: shared.clock.skips,
       disks: disks.map((disk) => disk.snapshot()),
-      members: membersOf(brokers),
+      members: groupMembers(brokers),
       image,
     };
   }
@@ -292,7 +292,7 @@ export class InProcessCluster implements RunningCluster {
         ExitCode.usage,
       );
     }
-    const connected = membersOf(brokers);
+    const connected = groupMembers(brokers);
     for (const broker of brokers) {
       if (broker.image !== null) this.floors.raiseTo(broker.image);
       broker.kill();
@@ -349,8 +349,8 @@ export class InProcessCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findOnlyCopies } = await import("../losses.js");
-    this.losses.push(...(await findOnlyCopies(this, id)));
+    const { findSoleReplicas } = await import("../losses.js");
+    this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
   async wipe(id: number): Promise<void> {
@@ -370,7 +370,7 @@ export class InProcessCluster implements RunningCluster {
    * Performs a controlled shutdown of all brokers, and closes persistent data cleanly. Idempotent.
    */
   stop(): Promise<void> {
-    this.stopping ??= stopInOrder(this.brokers).then(() => this.end());
+    this.stopping ??= stopCleanly(this.brokers).then(() => this.end());
     return this.stopping;
   }
 
@@ -421,7 +421,7 @@ function checkSavedState(directory: string, saved: SavedClusterState, options: I
   }
 }
 
-function planOf(
+function buildPlan(
   clusterId: string,
   directory: string,
   ephemeral: boolean,

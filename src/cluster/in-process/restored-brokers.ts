@@ -16,7 +16,7 @@ export function latestImage(brokers: readonly InProcessBroker[]): MetadataImage 
 }
 
 /** Returns the member ids of all groups. */
-export function membersOf(brokers: readonly InProcessBroker[]): Members {
+export function groupMembers(brokers: readonly InProcessBroker[]): Members {
   return new Map(brokers.flatMap(({ node }) => [...(node?.groups?.memberIds() ?? [])]));
 }
 

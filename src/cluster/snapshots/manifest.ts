@@ -59,16 +59,16 @@ export function parseManifest(line: string): Manifest {
   }
   const { brokers, contents: lengths, files } = manifest;
   const checks: Readonly<Record<string, boolean>> = {
-    clusterId: isText(manifest.clusterId),
+    clusterId: isString(manifest.clusterId),
     brokers: isCount(brokers) && brokers > 0 && brokers <= MAX_BROKERS,
     takenAt: isCount(manifest.takenAt),
     skips: isListOf(manifest.skips, ({ atMs, ms }) => Number.isFinite(atMs) && Number.isFinite(ms)),
-    properties: isRecordOf(manifest.properties, isText),
-    members: isRecordOf(manifest.members, (ids) => isListOf(ids, isText)),
+    properties: isRecordOf(manifest.properties, isString),
+    members: isRecordOf(manifest.members, (ids) => isListOf(ids, isString)),
     contents: isListOf(lengths, isCount) && lengths.length > 0 && sumOf(lengths) <= MAX_CONTENT_BYTES,
     files: isListOf(files, (file) => {
       const isOfBroker = isCount(file.broker) && file.broker > 0 && file.broker <= brokers;
-      return isOfBroker && isInnerPath(file.path) && isIndexOf(lengths, file.content) && isCount(file.modifiedMs);
+      return isOfBroker && isSafeRelativePath(file.path) && isValidIndex(lengths, file.content) && isCount(file.modifiedMs);
     }),
   };
   const invalid = Object.keys(checks).find((name) => !checks[name]);
@@ -80,7 +80,7 @@ export function sumOf(numbers: readonly number[]): number {
   return numbers.reduce((sum, each) => sum + each, 0);
 }
 
-function isText(value: unknown): boolean {
+function isString(value: unknown): boolean {
   return typeof value === "string";
 }
 
@@ -88,7 +88,7 @@ function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-function isIndexOf(list: readonly unknown[], value: unknown): boolean {
+function isValidIndex(list: readonly unknown[], value: unknown): boolean {
   return isCount(value) && value < list.length;
 }
 
@@ -101,6 +101,6 @@ function isRecordOf<T>(value: Readonly<Record<string, T>>, isValid: (each: T) =>
 }
 
 /** Returns whether a relative path stays inside its directory. */
-function isInnerPath(path: unknown): boolean {
+function isSafeRelativePath(path: unknown): boolean {
   return typeof path === "string" && path.split("/").every((name) => /^[\w.-]+$/.test(name) && !/^\.+$/.test(name));
 }

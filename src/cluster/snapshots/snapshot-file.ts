@@ -224,14 +224,14 @@ class SnapshotReader {
       security: null,
       takenAt,
       skips: [...skips, { atMs, ms: takenAt - skippedMs - atMs }],
-      disks: disksOf(manifest, contents),
+      disks: buildDisks(manifest, contents),
       members: new Map(Object.entries(manifest.members)),
       image: imageFromSnapshot(records.filter(isPortableRecord), 0, 0),
     };
   }
 }
 
-function disksOf({ brokers, files }: Manifest, contents: readonly FileBytes[]): MemoryTree[] {
+function buildDisks({ brokers, files }: Manifest, contents: readonly FileBytes[]): MemoryTree[] {
   const disks = Array.from({ length: brokers }, () => new MemoryTree());
   disks.forEach((disk, index) => {
     disk.makeDirectory(memoryDirectoryOf(index + 1));

@@ -31,7 +31,7 @@ export interface StoredCluster {
  * Reads the state of a cluster from its files. The brokers must not change the files during the
  * call.
  */
-export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
+export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
   const { clusterId, properties, directories, skips } = cluster;
   const bytes = directories.reduce((sum, directory) => sum + directorySize(directory), 0);
   // Most files are identical on all brokers and are stored only once, so only the average size per
@@ -62,7 +62,7 @@ export function snapshotOfFiles(cluster: StoredCluster): ClusterSnapshot {
 }
 
 /** Reads the state of a stopped cluster from its data directory. */
-export async function snapshotOfDirectory(path: string): Promise<ClusterSnapshot> {
+export async function snapshotFromDirectory(path: string): Promise<ClusterSnapshot> {
   if (!existsSync(join(path, "cluster.json"))) {
     const text = `The directory ${path} is not a data directory of \`holdfast up\`, because cluster.json is missing.`;
     throw new Failure(text, "Use the directory that you passed to `up --data-dir`.", ExitCode.usage);
@@ -76,9 +76,9 @@ export async function snapshotOfDirectory(path: string): Promise<ClusterSnapshot
       );
     }
     const ids = saved.ports.brokers.map((_, index) => index + 1);
-    return snapshotOfFiles({
+    return snapshotFromFiles({
       clusterId: saved.clusterId,
-      properties: propertiesOf(directory, ids.length),
+      properties: readProperties(directory, ids.length),
       directories: ids.map((id) => join(directory, `broker-${id}`)),
       takenAt: null,
       skips: [],
@@ -89,7 +89,7 @@ export async function snapshotOfDirectory(path: string): Promise<ClusterSnapshot
 }
 
 /** Returns the broker properties that the user set at the last start. */
-function propertiesOf(directory: string, brokers: number): Record<string, string> {
+function readProperties(directory: string, brokers: number): Record<string, string> {
   const file = join(directory, "config", "broker-1.properties");
   if (!existsSync(file)) return {};
   const defaults: Record<string, string> = { ...clusterDefaults(brokers), "metadata.max.idle.interval.ms": "5000" };

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { connectToBroker } from "../../admin/admin.js";
-import { versionsOf } from "../../admin/broker-versions.js";
+import { fetchVersions } from "../../admin/broker-versions.js";
 import { alterConfigs, configEntries } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
 import { clusterStatus } from "../../admin/status.js";
@@ -31,7 +31,7 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
   });
   app.get("/api/brokers/:id/versions", async (context) => {
     const id = Number(context.req.param("id"));
-    return context.json(await target.ask(async (admin) => versionsOf(await connectToBroker(admin, id))));
+    return context.json(await target.ask(async (admin) => fetchVersions(await connectToBroker(admin, id))));
   });
   app.get("/api/brokers/:id/configs", async (context) => {
     const name = context.req.param("id");

@@ -47,9 +47,9 @@ export class BrokerStream implements EventSourceListener {
     this.broker = broker;
     this.shifts = shifts;
     this.emit = emit;
-    const { id, address, pid: processOf } = broker;
+    const { id, address, pid: getProcessId } = broker;
     const admit = (clock: string): Promise<boolean> => this.ensureClockKnown(clock);
-    this.source = new EventSource(id, address, this, { retryMs: RETRY_MS, keepsAwake: false, processOf, admit });
+    this.source = new EventSource(id, address, this, { retryMs: RETRY_MS, keepsProcessAlive: false, getProcessId, admit });
     this.source.open();
   }
 

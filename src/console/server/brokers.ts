@@ -1,6 +1,6 @@
 import { type Admin, connectToBroker } from "../../admin/admin.js";
 import type { BrokerLink } from "../../admin/broker-link.js";
-import { versionsOf } from "../../admin/broker-versions.js";
+import { fetchVersions } from "../../admin/broker-versions.js";
 import { Failure } from "../../admin/failure.js";
 import { describeLogDirectories } from "../../admin/log-directories.js";
 import type { BrokerReport } from "../shapes.js";
@@ -46,7 +46,7 @@ async function describeBroker(
     const [dirs, software, { features }] = await Promise.all([
       directories(link),
       detectSoftware(admin, id, target),
-      versionsOf(link),
+      fetchVersions(link),
     ]);
     return { dirs, problem: null, software, features };
   } catch (error) {

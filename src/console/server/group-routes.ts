@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
-import { fetchGroupLags, type WantedGroup } from "../../admin/group-lags.js";
+import { fetchGroupLags, type RequestedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
 import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
@@ -13,7 +13,7 @@ export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void
   const rebalances = new GroupRebalances(target, feed);
   app.get("/api/groups", async (context) => context.json(await target.ask(listGroups)));
   app.post("/api/group-lags", async (context) => {
-    const { groups } = await context.req.json<{ groups: WantedGroup[] }>();
+    const { groups } = await context.req.json<{ groups: RequestedGroup[] }>();
     if (!Array.isArray(groups)) throw new Failure("`groups` must be a list.");
     const wanted = groups.map(({ group, coordinator }) => ({ group: String(group), coordinator: Number(coordinator) }));
     return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, MAX_GROUPS_PER_ROUND)));

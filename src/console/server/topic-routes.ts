@@ -4,7 +4,7 @@ import { alterConfigs } from "../../admin/configs.js";
 import { type DeletionTarget, deleteRecords, planDeletion } from "../../admin/delete-records.js";
 import { electLeaders, planElections } from "../../admin/elections.js";
 import { Failure } from "../../admin/failure.js";
-import { groupsOfTopic, topicFigures } from "../../admin/topic-figures.js";
+import { fetchTopicGroups, topicFigures } from "../../admin/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
@@ -38,7 +38,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.get("/api/topics/:name/groups", async (context) => {
     const name = context.req.param("name");
-    const found = await target.ask((admin) => groupsOfTopic(admin, name));
+    const found = await target.ask((admin) => fetchTopicGroups(admin, name));
     if (context.req.query("problems") !== "1") return context.json(found.groups);
     return context.json({ ...found, offlinePartitions: await target.ask(countOfflineOffsetsPartitions) });
   });

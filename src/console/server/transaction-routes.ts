@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { reportTransactions } from "../../admin/transaction-report.js";
-import { abortHanging, placeName } from "../../admin/transactions.js";
+import { abortHangingTransaction, formatTransactionStart } from "../../admin/transactions.js";
 import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
@@ -16,8 +16,8 @@ export function addTransactionRoutes(app: Hono, { target, feed }: ServedCluster)
     }>();
     requireTypedName(typed, topic, "topic");
     const place = { topic: String(topic), partition: Number(partition), startOffset: Number(startOffset) };
-    const ended = await target.ask((admin) => abortHanging(admin, place));
-    audit(feed, `aborted the transaction of producer ${ended.producerId} at ${placeName(ended)}`);
+    const ended = await target.ask((admin) => abortHangingTransaction(admin, place));
+    audit(feed, `aborted the transaction of producer ${ended.producerId} at ${formatTransactionStart(ended)}`);
     return context.json(ended);
   });
 }

@@ -117,8 +117,8 @@ export class IdPattern {
     return fork;
   }
 
-  private fail(why: string): never {
-    throw new PatternError(`${why}, at position ${this.at} of "${this.text}"`);
+  private fail(reason: string): never {
+    throw new PatternError(`${reason}, at position ${this.at} of "${this.text}"`);
   }
 
   private get next(): string | undefined {

@@ -7,14 +7,14 @@ export interface ExplainedError {
   readonly remedy: string;
 }
 
-type Explain = (path: string) => ExplainedError;
+type Explainer = (path: string) => ExplainedError;
 
-const notPermitted: Explain = (path) => ({
+const notPermitted: Explainer = (path) => ({
   problem: `This user may not use ${path}`,
   remedy: "Give this user permission to read and write it (chown or chmod).",
 });
 
-const EXPLANATIONS: Readonly<Record<string, Explain>> = {
+const EXPLANATIONS: Readonly<Record<string, Explainer>> = {
   ENOSPC: (path) => ({
     problem: `The disk that holds ${path} is full`,
     remedy: "Free some space on it, or keep the data on another disk.",

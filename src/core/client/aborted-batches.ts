@@ -1,5 +1,5 @@
 import { isControl, isTransactional, lastOffset, producerId } from "../protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../protocol/records/control.js";
+import { ControlType, parseControlType } from "../protocol/records/control.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 
 export interface AbortedTransaction {
@@ -37,7 +37,7 @@ export class AbortedBatches {
     if (!this.abortedProducers.has(producer)) return false;
     if (!isControl(batches, at)) return isTransactional(batches, at);
     this.cursor.reset(batches, at);
-    if (this.cursor.next() && controlTypeOf(this.cursor.key) === ControlType.ABORT)
+    if (this.cursor.next() && parseControlType(this.cursor.key) === ControlType.ABORT)
       this.abortedProducers.delete(producer);
     return false;
   }

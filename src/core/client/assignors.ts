@@ -80,7 +80,7 @@ function assignSticky(
   counts: ReadonlyMap<string, number>,
 ): Map<string, TopicPartition[]> {
   const assignment = emptyAssignment(members);
-  const owners = ownersOf(members, counts);
+  const owners = currentOwners(members, counts);
   const all = allPartitions(counts);
   const share = Math.floor(all.length / members.length);
   let remainder = all.length % members.length;
@@ -95,7 +95,7 @@ function assignSticky(
   for (const each of unassigned) {
     const subscribers = members.filter(({ topics }) => topics.includes(each.topic)).map(({ memberId }) => memberId);
     if (subscribers.length === 0) continue;
-    const least = subscribers.reduce((a, b) => (sizeOf(assignment, b) < sizeOf(assignment, a) ? b : a));
+    const least = subscribers.reduce((a, b) => (assignedCount(assignment, b) < assignedCount(assignment, a) ? b : a));
     assignment.get(least)?.push(each);
   }
   return withoutOwnedPartitions(assignment, owners);
@@ -117,7 +117,7 @@ export function withoutOwnedPartitions(
   );
 }
 
-function sizeOf(assignment: ReadonlyMap<string, TopicPartition[]>, memberId: string): number {
+function assignedCount(assignment: ReadonlyMap<string, TopicPartition[]>, memberId: string): number {
   return assignment.get(memberId)?.length ?? 0;
 }
 
@@ -125,7 +125,7 @@ function sizeOf(assignment: ReadonlyMap<string, TopicPartition[]>, memberId: str
  * Returns the owner of each partition; the claim from the newest generation wins. Members that no
  * longer subscribe to the topic are ignored.
  */
-export function ownersOf(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, string> {
+export function currentOwners(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, string> {
   const owners = new Map<string, string>();
   const generations = new Map<string, number>();
   for (const { memberId, topics, owned, generation } of members) {

@@ -168,7 +168,7 @@ export class ControllerLink implements TimerTask {
       port,
       clientId: this.clientId,
       requestTimeoutMs: 30000,
-      negotiates: true,
+      negotiateVersions: true,
       isUrgent: true,
     });
     return this.peer;

@@ -37,7 +37,7 @@ export interface PeerLinkOptions {
   /**
    * Whether to start each connection with ApiVersions, so that `callNewest` can choose versions.
    */
-  readonly negotiates?: boolean;
+  readonly negotiateVersions?: boolean;
   /**
    * Whether to abandon a connection attempt after 1 s and let the next call try again, because the
    * operating system retries only rarely after a network partition. On such a link, a call does not
@@ -131,11 +131,11 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
    */
   connect(): void {
     if (this.session !== null) return;
-    const { clientId, maxResponseBytes = MAX_RESPONSE_BYTES, requestTimeoutMs, negotiates } = this.options;
+    const { clientId, maxResponseBytes = MAX_RESPONSE_BYTES, requestTimeoutMs, negotiateVersions } = this.options;
     const peer = { host: this.host, port: this.port, clientId, maxResponseBytes };
     this.session = new Session<PendingCall>(this.ports.network, peer, this);
     if (this.options.isUrgent === true) this.startConnectTimeout();
-    if (negotiates === true) {
+    if (negotiateVersions === true) {
       const body = { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" };
       this.send(Apis.ApiVersions, 3, body, new Negotiation(this), requestTimeoutMs);
     }
@@ -155,7 +155,7 @@ export class PeerLink implements TimerTask, SessionOwner<PendingCall> {
 
   /**
    * Sends a request using the newest common version between `minVersion` and `maxVersion`. Requires
-   * `negotiates`.
+   * `negotiateVersions`.
    */
   callNewest<A extends Api>(
     api: A,

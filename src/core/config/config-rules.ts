@@ -20,7 +20,7 @@ import {
   NO_OVERRIDES,
   type Overrides,
 } from "./settings.js";
-import { isListenerTlsStore, isTlsStore, listenerOverrideOf } from "./synonyms.js";
+import { isListenerTlsStore, isTlsStore, baseConfigName } from "./synonyms.js";
 import { parseValue } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */
@@ -224,7 +224,7 @@ function definitionsForType(type: number): Definitions {
 
 function findDefinition(type: number, key: string) {
   if (type !== BROKER) return definitionsForType(type).get(key);
-  const base = listenerOverrideOf(key) ?? key;
+  const base = baseConfigName(key) ?? key;
   return brokerDefinitions.get(base) ?? dynamicOnlyDefinitions.get(base);
 }
 
@@ -252,7 +252,7 @@ function validateBroker(resource: string, overrides: Overrides): string | null {
     if (isTlsStore(name)) {
       return `This security config can be updated dynamically only with a listener's prefix: ${name}`;
     }
-    const isOfListener = listenerOverrideOf(name) !== null;
+    const isOfListener = baseConfigName(name) !== null;
     if (resource === "" && (definition.updateMode === "per-broker" || isOfListener)) {
       return `This config can only be updated for one broker, so a broker id is required: ${name}`;
     }

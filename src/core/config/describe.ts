@@ -9,7 +9,7 @@ import { defaultReplicationFactor, defaultText } from "./defaults.js";
 import type { ConfigDefinition, ConfigType } from "./definition.js";
 import type { NodeConfig } from "./node-config.js";
 import { type BrokerOverrides, EffectiveBroker, EffectiveResource, type Overrides } from "./settings.js";
-import { brokerSynonyms, listenerOverrideOf } from "./synonyms.js";
+import { brokerSynonyms, baseConfigName } from "./synonyms.js";
 import { canonicalText } from "./values.js";
 
 /** Ids of DescribeConfigsResponse.ConfigSource. */
@@ -77,9 +77,9 @@ export function describeTopic(
   const effective = new EffectiveResource(topicDefinitions, topic, new EffectiveBroker(broker, node));
   return selectDefinitions(topicDefinitions.values(), topic, options).map((definition) => {
     const value = displayValue(definition, effective.textOf(definition));
-    // Kafka describes only the first synonym. `synonymsOf` returns that synonym and all other
+    // Kafka describes only the first synonym. `describeSynonyms` returns that synonym and all other
     // configs with the same meaning.
-    const synonyms = definition.synonyms.length === 0 ? [] : synonymsOf(definition.synonyms[0], broker, node, options);
+    const synonyms = definition.synonyms.length === 0 ? [] : describeSynonyms(definition.synonyms[0], broker, node, options);
     if (topic.has(definition.name)) {
       synonyms.unshift({ name: definition.name, value, source: ConfigSource.topic });
     }
@@ -93,12 +93,12 @@ export function describeBroker(broker: BrokerOverrides, node: NodeConfig, option
   const described = selectDefinitions(brokerDefinitions.values(), node.properties, options).map((definition) => {
     const text = definition.name === "default.replication.factor" ? replicationFactorText(node, options) : null;
     const value = displayValue(definition, text ?? effective.textOf(definition));
-    return describeBrokerConfig(definition, value, synonymsOf(definition.name, broker, node, options), options);
+    return describeBrokerConfig(definition, value, describeSynonyms(definition.name, broker, node, options), options);
   });
   const others = new Map([...node.properties, ...broker.cluster, ...broker.broker]);
   for (const [name, text] of others) {
     if (!brokerDefinitions.has(name) && isSelected(name, options)) {
-      described.push(describeUnlistedConfig(name, text, synonymsOf(name, broker, node, options), options));
+      described.push(describeUnlistedConfig(name, text, describeSynonyms(name, broker, node, options), options));
     }
   }
   return described;
@@ -139,7 +139,7 @@ export function describeGroup(
     const { name, defaultValue } = definition;
     const synonyms =
       definition.synonyms.length > 0
-        ? synonymsOf(definition.synonyms[0], broker, node, options)
+        ? describeSynonyms(definition.synonyms[0], broker, node, options)
         : [{ name, value: defaultValue, source: ConfigSource.default }];
     if (group.has(name)) synonyms.unshift({ name, value, source: ConfigSource.group });
     return describeConfig(definition, value, synonyms, false, options);
@@ -235,7 +235,7 @@ function describeUnlistedConfig(
 }
 
 function findDefinition(name: string): ConfigDefinition | null {
-  const base = listenerOverrideOf(name) ?? name;
+  const base = baseConfigName(name) ?? name;
   return brokerDefinitions.get(base) ?? dynamicOnlyDefinitions.get(base) ?? null;
 }
 
@@ -243,7 +243,7 @@ function findDefinition(name: string): ConfigDefinition | null {
  * Returns a broker config's values from all sources, in order of precedence. The first value
  * applies.
  */
-function synonymsOf(
+function describeSynonyms(
   name: string,
   broker: BrokerOverrides,
   node: NodeConfig,

@@ -4,8 +4,8 @@ import { listenerMechanisms, MECHANISMS, peerLogin, type SettingProblem, usesSas
 import type { NodeConfig } from "./node-config.js";
 import { PrincipalMapping } from "./principal-mapping.js";
 import type { Problems } from "./problems.js";
-import { similarName } from "./similar-name.js";
-import { listenerOverrideOf } from "./synonyms.js";
+import { findSimilarName } from "./similar-name.js";
+import { baseConfigName } from "./synonyms.js";
 import { parseValue } from "./values.js";
 
 const OVERRIDE = /^listener\.name\.([^.]*)\./;
@@ -48,13 +48,13 @@ function checkOverrides(config: NodeConfig, problems: Problems): void {
   const names = new Set([...config.protocols.keys()].map((name) => name.toLowerCase()));
   for (const [name, value] of config.properties) {
     const listener = OVERRIDE.exec(name)?.[1];
-    const base = listenerOverrideOf(name);
+    const base = baseConfigName(name);
     if (listener === undefined || base === null) continue;
     const definition = brokerDefinitions.get(base);
     if (!names.has(listener)) {
       problems.warn(name, `no listener has the lower-case name ${listener}; the config is ignored`);
     } else if (definition === undefined) {
-      const suggestion = similarName(base, brokerDefinitions.keys());
+      const suggestion = findSimilarName(base, brokerDefinitions.keys());
       problems.warn(
         name,
         `unknown config${suggestion === null ? "" : ` (did you mean ${suggestion}?)`}; it is ignored`,

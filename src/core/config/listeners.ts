@@ -92,7 +92,7 @@ function checkPorts(name: string, listeners: readonly ListenerConfig[], problems
   for (const port of new Set(listeners.map((listener) => listener.port))) {
     const same = listeners.filter((listener) => listener.port === port);
     if (port === 0 || same.length < 2) continue;
-    const versions = same.map((listener) => addressVersion(listener.host)).sort();
+    const versions = same.map((listener) => ipVersion(listener.host)).sort();
     if (versions.join() !== "4,6") {
       problems.error(name, `listener ports must be unique, unless one is IPv4 and one IPv6: ${port} is used twice`);
     }
@@ -100,7 +100,7 @@ function checkPorts(name: string, listeners: readonly ListenerConfig[], problems
 }
 
 /** Returns 4 or 6 for an IP address of that version, or 0 for a host name. */
-function addressVersion(host: string): number {
+function ipVersion(host: string): number {
   if (/^\d{1,3}(\.\d{1,3}){3}$/.test(host) && host.split(".").every((part) => Number(part) <= 255)) return 4;
   return host.includes(":") ? 6 : 0;
 }

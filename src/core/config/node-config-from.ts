@@ -6,7 +6,7 @@ import { checkNode } from "./node-checks.js";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.js";
 import { type ConfigProblem, Problems } from "./problems.js";
 import { badEscapeReason, type Property } from "./properties.js";
-import { checkSupported, warnAboutUnknown } from "./unsupported.js";
+import { checkSupported, warnAboutUnknownConfigs } from "./unsupported.js";
 import { parseValue } from "./values.js";
 
 export type { ConfigProblem } from "./problems.js";
@@ -93,7 +93,7 @@ function checkProperties(given: ReadonlyMap<string, Property>, problems: Problem
       problems.error(name, reason);
     }
   }
-  warnAboutUnknown(unknown, problems);
+  warnAboutUnknownConfigs(unknown, problems);
   for (const name of REQUIRED) if (!given.has(name)) problems.error(name, "it is required");
 }
 

@@ -1,6 +1,6 @@
 import { brokerDefinitions } from "./catalogue.js";
 import type { Property } from "./properties.js";
-import { listenerOverrideOf } from "./synonyms.js";
+import { baseConfigName } from "./synonyms.js";
 
 /** An error or a warning about one property. */
 export interface ConfigProblem {
@@ -59,7 +59,7 @@ export class Problems {
  */
 function isSecret(name: string): boolean {
   return (
-    brokerDefinitions.get(listenerOverrideOf(name) ?? name)?.isSensitive ??
+    brokerDefinitions.get(baseConfigName(name) ?? name)?.isSensitive ??
     /pass|secret|token|credential|jaas|key/i.test(name)
   );
 }

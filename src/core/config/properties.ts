@@ -26,7 +26,7 @@ export function parseProperties(text: string): Map<string, Property> {
     // A line that contains only a backslash is not a property.
     if (part === "" || part === "\\" || part.startsWith("#") || part.startsWith("!")) continue;
     const parts: string[] = [];
-    while (endsInBackslash(part)) {
+    while (endsWithBackslash(part)) {
       parts.push(part.slice(0, -1));
       part = at + 1 < lines.length ? withoutIndent(lines[++at]) : "";
     }
@@ -62,7 +62,7 @@ function withoutIndent(line: string): string {
   return line.replace(/^[ \t\f]+/, "");
 }
 
-function endsInBackslash(line: string): boolean {
+function endsWithBackslash(line: string): boolean {
   let count = 0;
   while (count < line.length && line[line.length - 1 - count] === "\\") count++;
   return count % 2 === 1;

@@ -1,7 +1,7 @@
 const MAX_DISTANCE = 2;
 
 /** Returns the known name that the user probably meant, or null if none is similar. */
-export function similarName(name: string, known: Iterable<string>): string | null {
+export function findSimilarName(name: string, known: Iterable<string>): string | null {
   let best: string | null = null;
   let bestDistance = MAX_DISTANCE + 1;
   for (const candidate of known) {

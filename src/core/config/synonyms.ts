@@ -26,7 +26,7 @@ export function brokerSynonyms(name: string): readonly string[] {
   for (const family of FAMILIES) if (family.includes(name)) return family;
   // `log.flush.interval.ms` defaults to `log.flush.scheduler.interval.ms`, but not vice versa.
   if (name === FLUSH[0]) return FLUSH;
-  const base = listenerOverrideOf(name);
+  const base = baseConfigName(name);
   return base === null ? [name] : [name, base];
 }
 
@@ -34,7 +34,7 @@ export function brokerSynonyms(name: string): readonly string[] {
  * Returns the config that a property of the form `listener.name.NAME.CONFIG` sets for one listener,
  * or null if the property has another form.
  */
-export function listenerOverrideOf(name: string): string | null {
+export function baseConfigName(name: string): string | null {
   const base = LISTENER_OVERRIDE.exec(name)?.[1] ?? null;
   if (base === null) return null;
   return MECHANISM_CONFIGS.find((one) => base.endsWith(one)) ?? base;
@@ -56,7 +56,7 @@ export function isTlsStore(name: string): boolean {
  * `listener.name.NAME.ssl.keystore.location`.
  */
 export function isListenerTlsStore(name: string): boolean {
-  return isTlsStore(listenerOverrideOf(name) ?? "");
+  return isTlsStore(baseConfigName(name) ?? "");
 }
 
 /**

@@ -32,12 +32,12 @@ export function validateThreadCounts(before: BrokerOverrides, after: BrokerOverr
   for (const { name: listener } of node.listeners) {
     if (node.controllerListenerNames.includes(listener)) continue;
     const name = `listener.name.${listener.toLowerCase()}.${NETWORK_THREADS}`;
-    const wanted = listenerThreadCount(name, after, node);
-    if (wanted === null) continue;
+    const requested = listenerThreadCount(name, after, node);
+    if (requested === null) continue;
     const reason = validateResize(
       name,
       listenerThreadCount(name, before, node) ?? current.number(NETWORK_THREADS),
-      wanted,
+      requested,
     );
     if (reason !== null) return reason;
   }
@@ -51,9 +51,9 @@ function listenerThreadCount(name: string, overrides: BrokerOverrides, node: Nod
   return Number.isInteger(count) ? count : null;
 }
 
-function validateResize(name: string, count: number, wanted: number): string | null {
+function validateResize(name: string, count: number, requested: number): string | null {
   const lowest = Math.max(1, Math.floor(count / 2));
   const highest = count * 2;
-  if (wanted === count || (wanted >= lowest && wanted <= highest)) return null;
-  return `Invalid value ${wanted} for configuration ${name}: it must be from ${lowest} to ${highest}, half to double the current value ${count}.`;
+  if (requested === count || (requested >= lowest && requested <= highest)) return null;
+  return `Invalid value ${requested} for configuration ${name}: it must be from ${lowest} to ${highest}, half to double the current value ${count}.`;
 }

@@ -2,7 +2,7 @@ import { brokerDefinitions } from "./catalogue.js";
 import { checkListenerSettings } from "./listener-checks.js";
 import type { NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
-import { similarName } from "./similar-name.js";
+import { findSimilarName } from "./similar-name.js";
 
 const REPLICA_SELECTORS = [
   "",
@@ -94,7 +94,7 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
 const MAX_UNKNOWN_WARNINGS = 20;
 
 /** Warns about names that are neither Kafka configs nor Holdfast configs. */
-export function warnAboutUnknown(names: readonly string[], problems: Problems): void {
+export function warnAboutUnknownConfigs(names: readonly string[], problems: Problems): void {
   const unreported: string[] = [];
   let reported = 0;
   for (const name of names) {
@@ -121,7 +121,7 @@ export function describeIgnoredConfigs(names: Iterable<string>): string | null {
 export function describeUnknownConfig(name: string): string | null {
   if (REMOVED.has(name)) return "Apache Kafka removed it";
   if (hasForeignPrefix(name)) return null;
-  const suggestion = similarName(name, brokerDefinitions.keys());
+  const suggestion = findSimilarName(name, brokerDefinitions.keys());
   return `unknown config${suggestion === null ? "" : `; did you mean ${suggestion}?`}`;
 }
 

@@ -49,15 +49,15 @@ export interface CoordinatorResult {
    * handler has already changed the state, which is only allowed for state outside the log, such as
    * waiting members. `completion` then updates the remaining state.
    */
-  readonly replays: boolean;
+  readonly shouldReplay: boolean;
   /** Whether all records must be in the same batch, because they are only meaningful together. */
   readonly isAtomic: boolean;
   readonly completion: Completion | null;
 }
 
-export const EMPTY_RESULT: CoordinatorResult = { records: [], replays: true, isAtomic: true, completion: null };
+export const EMPTY_RESULT: CoordinatorResult = { records: [], shouldReplay: true, isAtomic: true, completion: null };
 
 /** Returns a result whose only effect is the replay of its records. */
 export function resultOf(records: readonly CoordinatorRecord[], isAtomic = true): CoordinatorResult {
-  return { records, replays: true, isAtomic, completion: null };
+  return { records, shouldReplay: true, isAtomic, completion: null };
 }

@@ -223,8 +223,8 @@ export class ShardHost<S extends CoordinatorShard>
    * Appends a batch immediately. The caller must flush the pending batch first. Returns an
    * ErrorCode for the client.
    */
-  private appendNow(batch: Uint8Array, terms: TransactionOptions): number {
-    const appended = this.logs.append(this.options.topic, this.partition, this.leaderEpoch, batch, terms);
+  private appendNow(batch: Uint8Array, transactionOptions: TransactionOptions): number {
+    const appended = this.logs.append(this.options.topic, this.partition, this.leaderEpoch, batch, transactionOptions);
     if (appended.error !== 0) return coordinatorError(appended.error);
     if (appended.firstOffset !== this.nextOffset) {
       // Another writer has appended records that the shard has not replayed.
@@ -350,7 +350,7 @@ export class ShardHost<S extends CoordinatorShard>
       this.batch.push(record);
       this.batchBytes += size;
       const offset = this.nextOffset++;
-      if (result.replays) this.replay(record, offset);
+      if (result.shouldReplay) this.replay(record, offset);
     }
     if (!this.isFlushScheduled) {
       this.isFlushScheduled = true;

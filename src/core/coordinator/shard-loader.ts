@@ -9,7 +9,7 @@ import {
   producerEpoch,
   producerId,
 } from "../protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../protocol/records/control.js";
+import { ControlType, parseControlType } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import type { Log } from "../storage/log.js";
 import { LogRead } from "../storage/log-read.js";
@@ -133,7 +133,7 @@ export class ShardLoader extends LogRead implements TimerTask {
       this.recordCount++;
       const key = cursor.key;
       if (control) {
-        const type = controlTypeOf(key);
+        const type = parseControlType(key);
         if (type !== ControlType.COMMIT && type !== ControlType.ABORT) continue;
         shard.replayEndTransaction(record.producerId, record.producerEpoch, type === ControlType.COMMIT);
         continue;

@@ -26,7 +26,7 @@ import { heartbeatRejection } from "./consumer/request-checks.js";
 import { GroupConfigs } from "./group-configs.js";
 import {
   type DescribedGroup,
-  describeError,
+  errorDescription,
   describeGroup,
   type ListedGroup,
   matches,
@@ -338,7 +338,7 @@ export class GroupCoordinator implements Coordinator {
     return groupIds.map((groupId) => {
       const partition = this.partitionFor(groupId);
       const error = this.runtime.errorOf(partition);
-      if (error !== 0) return describeError(groupId, error);
+      if (error !== 0) return errorDescription(groupId, error);
       return describeGroup(this.runtime.shard(partition)?.groups.get(groupId), groupId, version);
     });
   }

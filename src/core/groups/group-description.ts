@@ -83,7 +83,7 @@ function describeClassicGroup(group: ClassicGroup): DescribedGroup {
   };
 }
 
-export function describeError(groupId: string, errorCode: number): DescribedGroup {
+export function errorDescription(groupId: string, errorCode: number): DescribedGroup {
   return {
     errorCode,
     errorMessage: null,
@@ -98,7 +98,7 @@ export function describeError(groupId: string, errorCode: number): DescribedGrou
 function notFound(groupId: string, version: number, reason: string): DescribedGroup {
   const isError = version >= GROUP_NOT_FOUND_VERSION;
   return {
-    ...describeError(groupId, isError ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE),
+    ...errorDescription(groupId, isError ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.NONE),
     errorMessage: isError ? `Group ${groupId} ${reason}.` : null,
     groupState: "Dead",
   };

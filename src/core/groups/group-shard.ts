@@ -171,7 +171,7 @@ export class GroupShard implements CoordinatorShard {
         else if (existing !== undefined) this.groups.set(request.groupId, existing);
       },
     };
-    return { records: [...tombstones, newGroupRecord(group)], replays: false, isAtomic: true, completion };
+    return { records: [...tombstones, newGroupRecord(group)], shouldReplay: false, isAtomic: true, completion };
   }
 
   sync(request: SyncRequest, reply: Reply<SyncResponse>): CoordinatorResult {

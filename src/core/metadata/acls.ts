@@ -74,18 +74,18 @@ export function filterError({ resourceType, patternType, operation, permissionTy
 }
 
 /** Returns whether the filter matches the ACL. */
-export function selectsAcl(filter: AclFilter, acl: Acl): boolean {
+export function matchesAcl(filter: AclFilter, acl: Acl): boolean {
   return (
     (filter.resourceType === AclResource.any || filter.resourceType === acl.resourceType) &&
     (filter.principal === null || filter.principal === acl.principal) &&
     (filter.host === null || filter.host === acl.host) &&
     (filter.operation === AclOperation.any || filter.operation === acl.operation) &&
     (filter.permissionType === AclPermission.any || filter.permissionType === acl.permissionType) &&
-    selectsPattern(filter, acl)
+    matchesPattern(filter, acl)
   );
 }
 
-function selectsPattern({ patternType, resourceName: name }: AclFilter, acl: Acl): boolean {
+function matchesPattern({ patternType, resourceName: name }: AclFilter, acl: Acl): boolean {
   if (patternType === AclPattern.match) return name === null || matchesResource(acl, name);
   if (patternType !== AclPattern.any && patternType !== acl.patternType) return false;
   return name === null || name === acl.resourceName;
@@ -107,16 +107,16 @@ export function aclKey(acl: Acl): string {
 export function aclText(acl: Acl): string {
   const name = `${acl.resourceName}${acl.patternType === AclPattern.prefixed ? "*" : ""}`;
   return [
-    nameOf(AclPermission, acl.permissionType),
+    codeName(AclPermission, acl.permissionType),
     acl.principal,
-    nameOf(AclOperation, acl.operation),
-    nameOf(AclResource, acl.resourceType),
+    codeName(AclOperation, acl.operation),
+    codeName(AclResource, acl.resourceType),
     name,
     "from",
     acl.host,
   ].join(" ");
 }
 
-function nameOf(codes: Readonly<Record<string, number>>, code: number): string {
+function codeName(codes: Readonly<Record<string, number>>, code: number): string {
   return Object.keys(codes).find((name) => codes[name] === code) ?? String(code);
 }

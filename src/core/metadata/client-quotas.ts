@@ -48,7 +48,7 @@ export function changedQuotas(
  * Returns the most specific quota for a client, or null if there is none. A user quota takes
  * precedence over a client id quota. A default quota applies to each user or client id separately.
  */
-export function clientQuotaOf(
+export function findClientQuota(
   quotas: MetadataImage["clientQuotas"],
   name: QuotaName,
   userName: string,

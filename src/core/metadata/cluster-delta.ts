@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.js";
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
-import { brokerOf, changedBroker, controllerFromRecord } from "./registration.js";
+import { brokerFromRecord, mergeBrokerChange, controllerFromRecord } from "./registration.js";
 
 /**
  * Registrations of brokers and controllers that changed since the previous image (Kafka:
@@ -29,7 +29,7 @@ export class ClusterDelta {
   }
 
   registerBroker(record: RegisterBrokerRecord): void {
-    this.put(brokerOf(record));
+    this.put(brokerFromRecord(record));
   }
 
   unregisterBroker(id: number, epoch: number): void {
@@ -43,7 +43,7 @@ export class ClusterDelta {
   }
 
   changeBroker(record: BrokerRegistrationChangeRecord): void {
-    this.put(changedBroker(this.requireBroker(record.brokerId, record.brokerEpoch), record));
+    this.put(mergeBrokerChange(this.requireBroker(record.brokerId, record.brokerEpoch), record));
   }
 
   registerController(record: RegisterControllerRecord): void {

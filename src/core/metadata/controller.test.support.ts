@@ -170,7 +170,7 @@ export class TestCluster {
       leaderImbalanceCheckMs: 300_000,
       uncleanElectionIntervalMs: 300_000,
       maxIdleIntervalMs: 500,
-      ignoresCase: false,
+      isDiskCaseInsensitive: false,
       isFetching: () => true,
       configs: {
         validate: (type, _name, overrides) => {

@@ -52,38 +52,38 @@ export function metadataChangedBetween(low: number, high: number): boolean {
   return LEVELS_WITH_NEW_METADATA.some((level) => level > low && level <= high);
 }
 
-export function hasLeaderEpochBumpOnShrink(metadataVersion: number): boolean {
+export function bumpsLeaderEpochOnShrink(metadataVersion: number): boolean {
   return metadataVersion < 12;
 }
 
-export function hasTransactions(metadataVersion: number): boolean {
+export function supportsTransactions(metadataVersion: number): boolean {
   return metadataVersion >= 13;
 }
 
-export function hasControllerRegistration(metadataVersion: number): boolean {
+export function supportsControllerRegistration(metadataVersion: number): boolean {
   return metadataVersion >= 15;
 }
 
-export function hasDirectories(metadataVersion: number): boolean {
+export function supportsDirectories(metadataVersion: number): boolean {
   return metadataVersion >= 17;
 }
 
-function hasElr(metadataVersion: number): boolean {
+function supportsElr(metadataVersion: number): boolean {
   return metadataVersion >= 23;
 }
 
-export function hasCordonedDirectories(metadataVersion: number): boolean {
+export function supportsCordonedDirectories(metadataVersion: number): boolean {
   return metadataVersion >= 30;
 }
 
 /** Returns the version of PartitionRecord and PartitionChangeRecord for a `metadata.version`. */
 export function partitionRecordVersion(metadataVersion: number): number {
-  if (hasElr(metadataVersion)) return 2;
-  return hasDirectories(metadataVersion) ? 1 : 0;
+  if (supportsElr(metadataVersion)) return 2;
+  return supportsDirectories(metadataVersion) ? 1 : 0;
 }
 
 export function registerBrokerRecordVersion(metadataVersion: number): number {
-  if (hasCordonedDirectories(metadataVersion)) return 4;
-  if (hasDirectories(metadataVersion)) return 3;
+  if (supportsCordonedDirectories(metadataVersion)) return 4;
+  if (supportsDirectories(metadataVersion)) return 3;
   return metadataVersion >= 8 ? 2 : 1;
 }

@@ -3,10 +3,10 @@ import type { Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "./delta.js";
 import { ConfigResource, type MetadataImage, type PartitionImage, parseConfigKey, RECOVERING } from "./image.js";
 import type { MetadataPublisher } from "./loader.js";
-import { causesOf } from "./partition-causes.js";
+import { inferCauses } from "./partition-causes.js";
 
 /** Identifies one run of a node by the ids in its registration. */
-export interface NodeRun {
+export interface NodeIncarnation {
   readonly nodeId: number;
   readonly incarnationId: Uuid;
 }
@@ -21,10 +21,10 @@ export interface NodeRun {
  */
 export class MetadataEvents implements MetadataPublisher {
   private readonly events: EventFeed;
-  private readonly run: NodeRun;
+  private readonly run: NodeIncarnation;
   private hasRegistered: boolean;
 
-  constructor(events: EventFeed, run: NodeRun) {
+  constructor(events: EventFeed, run: NodeIncarnation) {
     this.events = events;
     this.run = run;
     this.hasRegistered = false;
@@ -90,7 +90,7 @@ export class MetadataEvents implements MetadataPublisher {
     // The partition epoch identifies the newest state when events from several brokers are
     // combined.
     const detail = { partitionEpoch: after.partitionEpoch };
-    const causes = causesOf(before, after, delta, image);
+    const causes = inferCauses(before, after, delta, image);
     if (before?.leader !== leader || before.leaderEpoch !== epoch) {
       const isUnclean = after.leaderRecoveryState === RECOVERING && before?.leaderRecoveryState !== RECOVERING;
       const leaderDetail = isUnclean ? { ...detail, unclean: true } : detail;

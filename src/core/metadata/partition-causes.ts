@@ -15,7 +15,7 @@ export interface PartitionCauses {
  * committed records are used, every broker can report the same causes as the controller that made
  * the change.
  */
-export function causesOf(
+export function inferCauses(
   before: PartitionImage | undefined,
   after: PartitionImage,
   delta: MetadataDelta,

@@ -11,11 +11,11 @@ export const NO_RECOVERY_CHANGE = -1;
 
 const NO_IDS: readonly never[] = [];
 
-export function partitionOf(record: PartitionRecord): PartitionImage {
+export function partitionFromRecord(record: PartitionRecord): PartitionImage {
   return {
     index: record.partitionId,
     replicas: record.replicas,
-    directories: directoriesOf(record.directories, record.replicas.length),
+    directories: directoriesOrDefault(record.directories, record.replicas.length),
     isr: record.isr,
     elr: record.eligibleLeaderReplicas ?? NO_IDS,
     lastKnownElr: record.lastKnownElr ?? NO_IDS,
@@ -80,7 +80,7 @@ export function isReservedDirectory(id: Uuid): boolean {
   return id === DIRECTORY_MIGRATING || id === DIRECTORY_UNASSIGNED || id === DIRECTORY_LOST;
 }
 
-function directoriesOf(directories: readonly Uuid[], count: number): readonly Uuid[] {
+function directoriesOrDefault(directories: readonly Uuid[], count: number): readonly Uuid[] {
   if (directories.length === count) return directories;
   return new Array<Uuid>(count).fill(DIRECTORY_MIGRATING);
 }
@@ -94,5 +94,5 @@ function mergedDirectories(
   if (replicas === before.replicas || before.directories.some((id) => id !== DIRECTORY_MIGRATING)) {
     return before.directories;
   }
-  return directoriesOf(NO_IDS, replicas.length);
+  return directoriesOrDefault(NO_IDS, replicas.length);
 }

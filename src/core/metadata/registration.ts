@@ -9,7 +9,7 @@ export const UNFENCE = -1;
 /** Value of `BrokerRegistrationChangeRecord.inControlledShutdown`. */
 export const IN_CONTROLLED_SHUTDOWN = 1;
 
-export function brokerOf(record: RegisterBrokerRecord): BrokerRegistration {
+export function brokerFromRecord(record: RegisterBrokerRecord): BrokerRegistration {
   return {
     id: record.brokerId,
     epoch: record.brokerEpoch,
@@ -25,7 +25,7 @@ export function brokerOf(record: RegisterBrokerRecord): BrokerRegistration {
   };
 }
 
-export function changedBroker(before: BrokerRegistration, record: BrokerRegistrationChangeRecord): BrokerRegistration {
+export function mergeBrokerChange(before: BrokerRegistration, record: BrokerRegistrationChangeRecord): BrokerRegistration {
   const directories = record.logDirs !== null && record.logDirs.length > 0 ? record.logDirs.slice().sort() : null;
   return {
     ...before,

@@ -11,15 +11,15 @@ import { brokerRecord, controllerRecord, partitionRecord } from "./snapshot.js";
  */
 export function deltaToSnapshot(before: MetadataImage, loaded: MetadataImage): MetadataDelta {
   const delta = new MetadataDelta(before);
-  changeFeatures(delta, before, loaded);
-  changeCluster(delta, before, loaded);
-  changeTopics(delta, before, loaded);
-  changeConfigs(delta, before, loaded);
+  diffFeatures(delta, before, loaded);
+  diffCluster(delta, before, loaded);
+  diffTopics(delta, before, loaded);
+  diffConfigs(delta, before, loaded);
   delta.replaceWholeParts(loaded);
   return delta;
 }
 
-function changeFeatures(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
+function diffFeatures(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
   const setLevel = (name: string, featureLevel: number) =>
     delta.replay({ kind: "FeatureLevelRecord", version: 0, value: { name, featureLevel } });
   if (loaded.features.metadataVersion !== before.features.metadataVersion) {
@@ -31,7 +31,7 @@ function changeFeatures(delta: MetadataDelta, before: MetadataImage, loaded: Met
   }
 }
 
-function changeCluster(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
+function diffCluster(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
   const { metadataVersion } = loaded.features;
   for (const broker of before.cluster.brokers.values()) {
     if (!loaded.cluster.brokers.has(broker.id)) delta.cluster.unregisterBroker(broker.id, broker.epoch);
@@ -49,7 +49,7 @@ function changeCluster(delta: MetadataDelta, before: MetadataImage, loaded: Meta
   }
 }
 
-function changeTopics(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
+function diffTopics(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
   const { metadataVersion } = loaded.features;
   for (const topicId of before.topics.byId.keys()) {
     if (!loaded.topics.byId.has(topicId)) {
@@ -68,7 +68,7 @@ function changeTopics(delta: MetadataDelta, before: MetadataImage, loaded: Metad
   }
 }
 
-function changeConfigs(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
+function diffConfigs(delta: MetadataDelta, before: MetadataImage, loaded: MetadataImage): void {
   const set = (key: string, name: string, value: string | null) => {
     const { type, name: resourceName } = parseConfigKey(key);
     delta.replay({ kind: "ConfigRecord", version: 0, value: { resourceType: type, resourceName, name, value } });

@@ -1,7 +1,7 @@
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { MetadataDelta } from "./delta.js";
 import {
-  hasControllerRegistration,
+  supportsControllerRegistration,
   METADATA_VERSION,
   partitionRecordVersion,
   registerBrokerRecordVersion,
@@ -27,7 +27,7 @@ export function* snapshotRecords(image: MetadataImage): Generator<MetadataRecord
   if (features.metadataVersion > 0) yield featureLevelRecord(METADATA_VERSION, features.metadataVersion);
   for (const [name, level] of features.finalized) yield featureLevelRecord(name, level);
   for (const broker of image.cluster.brokers.values()) yield brokerRecord(broker, features.metadataVersion);
-  if (hasControllerRegistration(features.metadataVersion)) {
+  if (supportsControllerRegistration(features.metadataVersion)) {
     for (const controller of image.cluster.controllers.values()) yield controllerRecord(controller);
   }
   for (const topic of image.topics.byId.values()) {

@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import type { Uuid } from "../base/uuid.js";
 import type { PartitionImage, TopicImage, TopicsImage } from "./image.js";
-import { mergePartitionChange, partitionOf, withoutElr } from "./partition.js";
+import { mergePartitionChange, partitionFromRecord, withoutElr } from "./partition.js";
 import type { PartitionChangeRecord, PartitionRecord } from "./records.js";
 
 /** Changes to one topic. */
@@ -43,7 +43,7 @@ export class TopicsDelta {
   }
 
   setPartition(record: PartitionRecord): void {
-    this.getOrCreateDelta(record.topicId).changedPartitions.set(record.partitionId, partitionOf(record));
+    this.getOrCreateDelta(record.topicId).changedPartitions.set(record.partitionId, partitionFromRecord(record));
   }
 
   changePartition(record: PartitionChangeRecord): void {

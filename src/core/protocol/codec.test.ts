@@ -7,16 +7,16 @@ import { Apis } from "./apis.js";
 import {
   decode,
   decodeExact,
-  decoderOf,
+  getDecoder,
   encode,
   encodeChunks,
   encodeElements,
-  encoderOf,
+  getEncoder,
   ProtocolError,
 } from "./codec.js";
 import { interpretDecode, interpretEncode } from "./interpreter.js";
 import { FetchResponse } from "./messages/01-fetch.js";
-import { array, elementOf, INT64_MAX, int16, int32, int64, message, type Schema, string, uint16 } from "./schema.js";
+import { array, elementSchema, INT64_MAX, int16, int32, int64, message, type Schema, string, uint16 } from "./schema.js";
 import { randomBytes, randomValue } from "./testing/random-value.js";
 import { ALL_SCHEMAS, versionsOf } from "./testing/schemas.js";
 import { Writer } from "./wire.js";
@@ -111,7 +111,7 @@ test("the compiled and interpreted decoders agree on any input, including invali
       for (let i = 0; i < 12; i++) {
         const bytes = damage(random, encode(schema, version, randomValue(random, schema, version)));
         const end = random.chance(0.3) ? random.below(bytes.length + 1) : bytes.length;
-        const compiled = outcome(() => decoderOf(schema, version)(bytes, 0, end));
+        const compiled = outcome(() => getDecoder(schema, version)(bytes, 0, end));
         const interpreted = outcome(() => interpretDecode(schema, version)(bytes, 0, end));
         assert.deepEqual(compiled, interpreted, `${schema.name} v${version}`);
       }
@@ -181,7 +181,7 @@ test("a value that is out of range or of the wrong type fails an assertion", () 
     { name: 5 },
     { big: null },
   ]) {
-    assert.throws(() => encoderOf(Sample, 2)(value, new Writer(1)), AssertionError);
+    assert.throws(() => getEncoder(Sample, 2)(value, new Writer(1)), AssertionError);
     assert.throws(() => interpretEncode(Sample, 2)(value, new Writer(1)), AssertionError);
   }
 });
@@ -210,7 +210,7 @@ test("tagged fields with default values are omitted, and unknown tags are skippe
 test("both codecs accept an array of pre-encoded elements in every version", () => {
   const random = new SeededRandom(7);
   const schema = Apis.Metadata.response;
-  const element = elementOf(schema, "topics");
+  const element = elementSchema(schema, "topics");
   for (const version of versionsOf(schema)) {
     const value = randomValue(random, schema, version) as { topics: object[] };
     const encoded = { ...value, topics: encodeElements(element, version, value.topics) };

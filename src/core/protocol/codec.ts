@@ -29,7 +29,7 @@ export function decode<S extends Schema>(
   at = 0,
   end = bytes.length,
 ): Value<S> {
-  return decoderOf(schema, version)(bytes, at, end) as Value<S>;
+  return getDecoder(schema, version)(bytes, at, end) as Value<S>;
 }
 
 /** Like `decode`, but throws ProtocolError if there are trailing bytes. */
@@ -59,8 +59,8 @@ const decodeAt: typeof decode = decode;
  * or of the wrong type fail an assertion.
  */
 export function encode<S extends Schema>(schema: S, version: number, value: Input<S>): Uint8Array {
-  const w = lendWriter();
-  encoderOf(schema, version)(value, w);
+  const w = borrowWriter();
+  getEncoder(schema, version)(value, w);
   return takeCopy(w);
 }
 
@@ -70,23 +70,23 @@ export function encode<S extends Schema>(schema: S, version: number, value: Inpu
  * need to keep them for long.
  */
 export function encodeChunks<S extends Schema>(schema: S, version: number, value: Input<S>): Uint8Array[] {
-  const w = lendChunkWriter();
-  encoderOf(schema, version)(value, w);
+  const w = borrowChunkWriter();
+  getEncoder(schema, version)(value, w);
   return takeChunks(w);
 }
 
 /** Appends an encoded message to the writer's content. */
 export function encodeInto<S extends Schema>(schema: S, version: number, value: Input<S>, w: Writer): void {
-  encoderOf(schema, version)(value, w);
+  getEncoder(schema, version)(value, w);
 }
 
 /**
  * Encodes array elements once, so that several messages can contain them. `element` is a schema
- * from `elementOf`.
+ * from `elementSchema`.
  */
 export function encodeElements(element: Schema, version: number, values: readonly object[]): EncodedElements {
-  const w = lendWriter();
-  const encoder = encoderOf(element, version);
+  const w = borrowWriter();
+  const encoder = getEncoder(element, version);
   for (let i = 0; i < values.length; i++) encoder(values[i], w);
   return new EncodedElements(values.length, takeCopy(w));
 }
@@ -99,7 +99,7 @@ let scratch: Writer | null = new Writer(SCRATCH_BYTES);
  * Lends an empty writer that copies records. Release it with `takeCopy` after use. If encoding
  * throws, the writer is abandoned and the next call creates a new one.
  */
-export function lendWriter(): Writer {
+export function borrowWriter(): Writer {
   const w = scratch ?? new Writer(SCRATCH_BYTES);
   scratch = null;
   w.at = 0;
@@ -124,7 +124,7 @@ let slab: Writer | null = null;
  * Lends a writer that keeps views of records instead of copying them. Release it with `takeChunks`
  * after use.
  */
-export function lendChunkWriter(): Writer {
+export function borrowChunkWriter(): Writer {
   let w = slab;
   slab = null;
   if (w === null) {
@@ -155,12 +155,12 @@ function canCompile(): boolean {
   }
 }
 
-export function decoderOf(schema: Schema, version: number): Decoder {
+export function getDecoder(schema: Schema, version: number): Decoder {
   const codec = getCodec(schema, version);
   return (codec.decode ??= mayCompile ? compileDecode(schema, version) : interpretDecode(schema, version));
 }
 
-export function encoderOf(schema: Schema, version: number): Encoder {
+export function getEncoder(schema: Schema, version: number): Encoder {
   const codec = getCodec(schema, version);
   return (codec.encode ??= mayCompile ? compileEncode(schema, version) : interpretEncode(schema, version));
 }

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../base/bytes.js";
 import { compileFunction, Source } from "./compile-source.js";
-import { type FieldLayout, fixedBytes, layoutOf, type StructLayout } from "./layout.js";
+import { type FieldLayout, fixedBytes, getLayout, type StructLayout } from "./layout.js";
 import type { Field, Fields, Primitive, Schema } from "./schema.js";
 import { MAX_TEXT_BYTES, readText } from "./text.js";
 import {
@@ -41,7 +41,7 @@ const MAX_PREALLOCATED_ELEMENTS = 1024;
  */
 export function compileDecode(schema: Schema, version: number): (b: Uint8Array, at: number, end: number) => unknown {
   const s = new Source();
-  const value = decodeStruct(s, layoutOf(schema, version), "end");
+  const value = decodeStruct(s, getLayout(schema, version), "end");
   s.add("position.at = p;", `return ${value};`);
   return compileFunction(`decode${schema.name}V${version}`, "b, p, end", s, HELPERS) as ReturnType<
     typeof compileDecode

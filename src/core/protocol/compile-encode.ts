@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.js";
 import { EMPTY_BYTES, writeUvarint } from "../base/bytes.js";
 import { compileFunction, Source } from "./compile-source.js";
-import { type FieldLayout, fixedBytes, isDefault, layoutOf, type StructLayout } from "./layout.js";
+import { type FieldLayout, fixedBytes, isDefault, getLayout, type StructLayout } from "./layout.js";
 import type { Field, Primitive, Schema } from "./schema.js";
 import {
   bytesSize,
@@ -82,7 +82,7 @@ class EncodeSource extends Source {
 export function compileEncode(schema: Schema, version: number): (value: unknown, w: Writer) => void {
   const s = new EncodeSource();
   s.add("let b = w.bytes;", "let p = w.at;");
-  encodeStruct(s, layoutOf(schema, version), "o");
+  encodeStruct(s, getLayout(schema, version), "o");
   s.add("w.at = p;");
   const helpers = { ...HELPERS, FIELDS: s.fields };
   return compileFunction(`encode${schema.name}V${version}`, "o, w", s, helpers) as ReturnType<typeof compileEncode>;

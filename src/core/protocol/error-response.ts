@@ -84,7 +84,7 @@ function fillFields(
 }
 
 /** Returns the identifying fields that a response element copies from the request element. */
-function repeatedNames(
+function echoedFields(
   fields: Fields,
   version: number,
   requestFields: Fields,
@@ -120,7 +120,7 @@ function mapElements(
     if (elementFields !== null) {
       const requested = value as Struct;
       return {
-        ...repeatedNames(into, version, elementFields, requested),
+        ...echoedFields(into, version, elementFields, requested),
         ...fillFields(into, version, elementFields, requested, error),
       };
     }

@@ -1,7 +1,7 @@
 import { concatBytes, readInt16, readInt32, writeInt32 } from "../base/bytes.js";
 import type { Api } from "./apis.js";
 import { requireApi } from "./apis.js";
-import { decode, encodeInto, lendChunkWriter, takeChunks } from "./codec.js";
+import { decode, encodeInto, borrowChunkWriter, takeChunks } from "./codec.js";
 import { RequestHeader } from "./header/request-header.js";
 import { ResponseHeader } from "./header/response-header.js";
 import { ProtocolError } from "./protocol-error.js";
@@ -58,7 +58,7 @@ function encodeFrame(
   version: number,
   body: unknown,
 ): Uint8Array[] {
-  const w = lendChunkWriter();
+  const w = borrowChunkWriter();
   w.at += LENGTH_BYTES;
   encodeInto(headerSchema, headerVersion, header, w);
   encodeInto(schema, version, body as Input<Schema>, w);
@@ -121,7 +121,7 @@ function responseVersion(api: Api, version: number, bytes: Uint8Array, bodyAt: n
  * Returns an error message if the first four bytes show that the client is using another protocol,
  * or null otherwise.
  */
-function otherProtocolMessage(length: number): string | null {
+function wrongProtocolMessage(length: number): string | null {
   // These bytes begin a handshake in every version of TLS.
   if (length >>> 16 === 0x1603) {
     return "the client uses TLS, but this listener is not encrypted; check the client's security.protocol and port";
@@ -195,7 +195,7 @@ export class FrameReader {
       const length = readInt32(this.takeBytes(LENGTH_BYTES), 0);
       if (length < 0 || length > this.maxBytes) {
         throw new ProtocolError(
-          otherProtocolMessage(length) ?? `the frame length is ${length} bytes; the limit is ${this.maxBytes}`,
+          wrongProtocolMessage(length) ?? `the frame length is ${length} bytes; the limit is ${this.maxBytes}`,
         );
       }
       this.frameBytes = length;

@@ -8,7 +8,7 @@ import {
   writeInt32,
   writeUvarint,
 } from "../base/bytes.js";
-import { defaultOf, type FieldLayout, fixedBytes, isDefault, layoutOf, type StructLayout } from "./layout.js";
+import { defaultValue, type FieldLayout, fixedBytes, isDefault, getLayout, type StructLayout } from "./layout.js";
 import type { Primitive, RecordsInput, Schema } from "./schema.js";
 import { MAX_TEXT_BYTES, readText } from "./text.js";
 import {
@@ -49,7 +49,7 @@ import {
 type Struct = Record<string, unknown>;
 
 export function interpretDecode(schema: Schema, version: number): (b: Uint8Array, at: number, end: number) => unknown {
-  const layout = layoutOf(schema, version);
+  const layout = getLayout(schema, version);
   return (b, at, end) => {
     const cursor: Cursor = { b, at, end };
     const value = decodeStruct(layout, cursor);
@@ -59,7 +59,7 @@ export function interpretDecode(schema: Schema, version: number): (b: Uint8Array
 }
 
 export function interpretEncode(schema: Schema, version: number): (value: unknown, w: Writer) => void {
-  const layout = layoutOf(schema, version);
+  const layout = getLayout(schema, version);
   return (value, w) => encodeStruct(layout, value as Struct, w);
 }
 
@@ -84,7 +84,7 @@ function takeUvarint(c: Cursor, path: string): number {
 
 function decodeStruct(layout: StructLayout, c: Cursor): Struct {
   const value: Struct = {};
-  for (const each of layout.fields) value[each.name] = defaultOf(each.field);
+  for (const each of layout.fields) value[each.name] = defaultValue(each.field);
   for (const each of layout.plain) value[each.name] = decodeField(each, c);
   if (layout.isFlexible) decodeTagged(layout, value, c);
   return value;
@@ -205,7 +205,7 @@ function encodeStruct(layout: StructLayout, value: Struct, w: Writer): void {
   }
   for (const each of layout.plain) {
     const given = value[each.name];
-    encodeField(each, given === undefined ? defaultOf(each.field) : given, w);
+    encodeField(each, given === undefined ? defaultValue(each.field) : given, w);
   }
   if (!layout.isFlexible) return;
   const tagged = layout.tagged.filter((each) => !isDefault(each.field, value[each.name]));

@@ -50,7 +50,7 @@ export function fixedBytes(type: Field["type"]): number {
   return FIXED_BYTES[type as Primitive] ?? 0;
 }
 
-export function layoutOf(schema: Schema, version: number): StructLayout {
+export function getLayout(schema: Schema, version: number): StructLayout {
   return structLayout(schema.fields, version, hasVersion(schema.flexible, version), `${schema.name} v${version}: `);
 }
 
@@ -103,11 +103,11 @@ function minLengthBytes(type: Field["type"], isCompact: boolean): number {
 }
 
 /** Returns a field's default value. Mutable defaults are created afresh on each call. */
-export function defaultOf(field: Field): unknown {
+export function defaultValue(field: Field): unknown {
   if (field.default !== undefined) return field.default;
   switch (field.type) {
     case "struct":
-      return defaultsOf(field.fields!);
+      return defaultValues(field.fields!);
     case "array":
       return [];
     default:
@@ -115,9 +115,9 @@ export function defaultOf(field: Field): unknown {
   }
 }
 
-function defaultsOf(fields: Fields): Record<string, unknown> {
+function defaultValues(fields: Fields): Record<string, unknown> {
   const value: Record<string, unknown> = {};
-  for (const name of Object.keys(fields)) value[name] = defaultOf(fields[name]);
+  for (const name of Object.keys(fields)) value[name] = defaultValue(fields[name]);
   return value;
 }
 

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.js";
 import { writeUvarint } from "../base/bytes.js";
-import { decodeExact, encodeInto, lendWriter, takeCopy } from "./codec.js";
+import { decodeExact, encodeInto, borrowWriter, takeCopy } from "./codec.js";
 import { RegisterBrokerRecord } from "./metadata/00-register-broker-record.js";
 import { UnregisterBrokerRecord } from "./metadata/01-unregister-broker-record.js";
 import { TopicRecord } from "./metadata/02-topic-record.js";
@@ -95,7 +95,7 @@ export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   const { type, schema } = SCHEMAS[record.kind];
   const { version } = record;
   assert(version >= 0, "the version of a record must not be negative");
-  const w = lendWriter();
+  const w = borrowWriter();
   w.at = writeUvarint(w.bytes, 0, FRAME_VERSION);
   w.at = writeUvarint(w.bytes, w.at, type);
   w.at = writeUvarint(w.bytes, w.at, version);

@@ -268,7 +268,7 @@ export function encodableArray(versions: string): EncodableArrayOf {
  * Returns a schema for one element of the array of structs at `path`. The schema encodes the
  * element exactly as the array would.
  */
-export function elementOf(schema: Schema, ...path: string[]): Schema {
+export function elementSchema(schema: Schema, ...path: string[]): Schema {
   let { fields } = schema;
   for (const name of path) fields = fields[name].fields as Fields;
   return { ...schema, name: [schema.name, ...path].join("_"), fields, codecs: [] };

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { SeededRandom } from "../base/random.js";
 import { readText, textBytes, textSize } from "./text.js";
 
-function randomText(random: SeededRandom): string {
+function randomString(random: SeededRandom): string {
   let text = "";
   for (let i = random.below(random.chance(0.1) ? 9000 : 20); i > 0; i--) {
     const point = random.pick([random.below(0x80), random.below(0x800), random.below(0x10000), random.below(0x110000)]);
@@ -16,7 +16,7 @@ function randomText(random: SeededRandom): string {
 test("string encoding and decoding match the runtime's UTF-8 codec", () => {
   const random = new SeededRandom(9);
   for (let i = 0; i < 500; i++) {
-    const text = randomText(random);
+    const text = randomString(random);
     const bytes = new Uint8Array(new TextEncoder().encode(text));
     assert.deepEqual(textBytes(text), bytes);
     assert.equal(textSize(text), bytes.length);

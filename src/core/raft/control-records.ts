@@ -5,7 +5,7 @@ import { LeaderChangeMessage } from "../protocol/raft/leader-change.js";
 import { VotersRecord } from "../protocol/raft/voters.js";
 import { batchBytes, isControl } from "../protocol/records/batch.js";
 import type { RecordInput } from "../protocol/records/builder.js";
-import { ControlType, controlKey, controlTypeOf } from "../protocol/records/control.js";
+import { ControlType, controlKey, parseControlType } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { VoterSet } from "./voter-set.js";
 
@@ -66,7 +66,7 @@ export class ControlRecordReader {
     cursor.reset(bytes, at);
     while (cursor.next()) {
       const key = cursor.keyLength < 0 ? null : cursor.bytes.subarray(cursor.keyAt, cursor.keyAt + cursor.keyLength);
-      const type = controlTypeOf(key);
+      const type = parseControlType(key);
       if (type !== ControlType.KRAFT_VERSION && type !== ControlType.KRAFT_VOTERS) continue;
       if (cursor.valueLength < 0) return "a control record without a value";
       const end = cursor.valueAt + cursor.valueLength;

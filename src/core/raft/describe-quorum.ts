@@ -55,7 +55,7 @@ export function describeQuorum(node: DescribeQuorumOwner, request: DescribeReque
     currentVoters: state.voters.voters.map((voter) =>
       voter.id === node.localVoter.id
         ? localState(node, version, wallMs)
-        : replicaState(progressOf(state, voter.id), version),
+        : replicaState(voterProgress(state, voter.id), version),
     ),
     observers: state.liveObservers(node.clock.nowMs()).map((observer) => replicaState(observer, version)),
   };
@@ -67,7 +67,7 @@ export function describeQuorum(node: DescribeQuorumOwner, request: DescribeReque
   node.election.reply(request, version >= 2 ? { topics, nodes } : { topics });
 }
 
-function progressOf(leader: Leader, id: number): ReplicaProgress | { readonly id: number } {
+function voterProgress(leader: Leader, id: number): ReplicaProgress | { readonly id: number } {
   return leader.followers.get(id) ?? { id };
 }
 

@@ -44,7 +44,7 @@ function validatePartition<P extends PartitionLike>(
   request: RaftRequest<typeof Apis.Vote | typeof Apis.BeginQuorumEpoch | typeof Apis.EndQuorumEpoch>,
   topics: readonly { readonly topicName: string; readonly partitions: readonly P[] }[],
 ): P | null {
-  if (isForeignCluster(node, request.body.clusterId)) {
+  if (hasClusterIdMismatch(node, request.body.clusterId)) {
     node.election.reply(request, { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID });
     return null;
   }
@@ -53,7 +53,7 @@ function validatePartition<P extends PartitionLike>(
   return partition;
 }
 
-export function isForeignCluster(node: { readonly options: RaftOptions }, clusterId: string | null): boolean {
+export function hasClusterIdMismatch(node: { readonly options: RaftOptions }, clusterId: string | null): boolean {
   return clusterId !== null && clusterId !== node.options.clusterId;
 }
 
@@ -96,10 +96,10 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   if (isMisdirected(node, voterId, partition.voterDirectoryId)) return [ErrorCode.INVALID_VOTER_KEY, false];
   const ownEpoch = node.raftLog.lastFetchedEpoch;
   const ownEnd = node.raftLog.endOffset;
-  const isLonger = lastOffsetEpoch > ownEpoch || (lastOffsetEpoch === ownEpoch && lastOffset > ownEnd);
-  const isUpToDate = isLonger || (lastOffsetEpoch === ownEpoch && lastOffset === ownEnd);
+  const hasLongerLog = lastOffsetEpoch > ownEpoch || (lastOffsetEpoch === ownEpoch && lastOffset > ownEnd);
+  const isUpToDate = hasLongerLog || (lastOffsetEpoch === ownEpoch && lastOffset === ownEnd);
   const candidate = { id: replicaId, directoryId: partition.replicaDirectoryId };
-  return [ErrorCode.NONE, quorum.vote(candidate, isUpToDate, isLonger, preVote, now)];
+  return [ErrorCode.NONE, quorum.vote(candidate, isUpToDate, hasLongerLog, preVote, now)];
 }
 
 /** Handles the announcement of a new leader (Kafka: handleBeginQuorumEpochRequest). */

@@ -8,7 +8,7 @@ import type { AwakeClock } from "./awake-clock.js";
 import type { DurableElection } from "./durable-election.js";
 import { onlyPartition } from "./election-requests.js";
 import type { Peer, RequestKind } from "./peers.js";
-import type { Quorum, QuorumMember } from "./quorum.js";
+import type { Quorum, QuorumRole } from "./quorum.js";
 import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
@@ -212,9 +212,9 @@ class VoteCall implements CallHandler<typeof Apis.Vote> {
   private readonly node: ElectionsOwner;
   private readonly peer: Peer;
   private readonly voterId: number;
-  private readonly round: QuorumMember;
+  private readonly round: QuorumRole;
 
-  constructor(node: ElectionsOwner, peer: Peer, voterId: number, round: QuorumMember) {
+  constructor(node: ElectionsOwner, peer: Peer, voterId: number, round: QuorumRole) {
     this.node = node;
     this.peer = peer;
     this.voterId = voterId;

@@ -6,7 +6,7 @@ import { METADATA_TOPIC } from "../storage/file-names.js";
 import { LogRead } from "../storage/log-read.js";
 import type { AwakeClock } from "./awake-clock.js";
 import type { DurableElection } from "./durable-election.js";
-import { isForeignCluster } from "./election-requests.js";
+import { hasClusterIdMismatch } from "./election-requests.js";
 import type { FetchContacts } from "./fetch-contacts.js";
 import { FETCH_WAIT_MS } from "./liveness-times.js";
 import type { MajorityGate } from "./majority-gate.js";
@@ -73,7 +73,7 @@ export class FetchService {
   serve(request: FetchRequest): void {
     const { node } = this;
     const { body } = request;
-    if (isForeignCluster(node, body.clusterId)) {
+    if (hasClusterIdMismatch(node, body.clusterId)) {
       node.election.reply(request, { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID });
       return;
     }

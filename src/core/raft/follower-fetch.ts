@@ -10,7 +10,7 @@ import type { DurableElection } from "./durable-election.js";
 import { LeaderSearch, type LeaderSearchOwner } from "./leader-search.js";
 import { FETCH_WAIT_MS } from "./liveness-times.js";
 import type { Peer } from "./peers.js";
-import type { QuorumMember } from "./quorum.js";
+import type { QuorumRole } from "./quorum.js";
 import type { QuorumContact } from "./quorum-contact.js";
 import { SnapshotDownload, type SnapshotDownloadOwner } from "./snapshot-download.js";
 import type { Follower } from "./states/follower.js";
@@ -65,7 +65,7 @@ export class FollowerFetch {
   private download: SnapshotDownload | null;
   private readonly voterUpdate: VoterUpdate;
   private readonly autoJoin: AutoJoin;
-  private polledState: QuorumMember | null;
+  private polledState: QuorumRole | null;
 
   constructor(node: FollowerFetchOwner, fetchTimeoutMs: number) {
     this.node = node;
@@ -141,7 +141,7 @@ export class FollowerFetch {
     this.download = null;
   }
 
-  private send(peer: Peer, state: QuorumMember): void {
+  private send(peer: Peer, state: QuorumRole): void {
     const { node } = this;
     const { raftLog } = node;
     this.ticketInFlight = ++this.lastTicket;
@@ -203,7 +203,7 @@ export class FollowerFetch {
     });
   }
 
-  private startResponseTimeout(peer: Peer, state: QuorumMember): void {
+  private startResponseTimeout(peer: Peer, state: QuorumRole): void {
     const { node } = this;
     if (state !== node.quorum.state || state.name !== "follower" || this.search.leaderOf(state) !== peer) return;
     node.quorum.onFetchSent(node.clock.nowMs());
@@ -411,7 +411,7 @@ export class FollowerFetch {
 class FetchCall implements CallHandler<typeof Apis.Fetch> {
   private readonly owner: FollowerFetch;
   readonly peer: Peer;
-  readonly state: QuorumMember;
+  readonly state: QuorumRole;
   readonly fetchOffset: number;
   readonly sentAt: Moment;
   private readonly ticket: number;
@@ -420,7 +420,7 @@ class FetchCall implements CallHandler<typeof Apis.Fetch> {
     owner: FollowerFetch,
     ticket: number,
     peer: Peer,
-    state: QuorumMember,
+    state: QuorumRole,
     fetchOffset: number,
     sentAt: Moment,
   ) {

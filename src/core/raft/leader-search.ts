@@ -1,6 +1,6 @@
 import type { HostPort } from "../config/node-config.js";
 import type { Peer } from "./peers.js";
-import type { Quorum, QuorumMember } from "./quorum.js";
+import type { Quorum, QuorumRole } from "./quorum.js";
 import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
@@ -52,7 +52,7 @@ export class LeaderSearch {
   }
 
   /** Returns the connection for the next fetch, or null if no other node is known. */
-  next(state: QuorumMember, now: number): Peer | null {
+  next(state: QuorumRole, now: number): Peer | null {
     const { peers, quorum } = this.node;
     if (state.name === "follower") {
       const leader = this.leaderOf(state);

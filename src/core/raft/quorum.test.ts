@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SeededRandom } from "../base/random.js";
 import { ZERO_UUID } from "../base/uuid.js";
 import type { ElectionState } from "./election-state.js";
-import { Quorum, type QuorumTimes } from "./quorum.js";
+import { Quorum, type QuorumTimeouts } from "./quorum.js";
 import { VoterSet } from "./voter-set.js";
 
 const TIMES = { electionTimeoutMs: 1000, fetchTimeoutMs: 2000, responseTimeoutMs: null, electionBackoffMaxMs: 1000 };
@@ -18,7 +18,7 @@ class Script {
     id: number,
     voterCount: number,
     stored: ElectionState = { epoch: 0, leaderId: null, voted: null },
-    times: QuorumTimes = TIMES,
+    times: QuorumTimeouts = TIMES,
   ) {
     const voters = new VoterSet(
       Array.from({ length: voterCount }, (_, i) => ({

@@ -12,10 +12,10 @@ import { Resigned } from "./states/resigned.js";
 import { Unattached } from "./states/unattached.js";
 import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voter-set.js";
 
-export type QuorumMember = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
+export type QuorumRole = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
 
 /** Election timeouts, in ms. */
-export interface QuorumTimes {
+export interface QuorumTimeouts {
   /**
    * Election timeout (`controller.quorum.election.timeout.ms`). The actual timeout is random,
    * between one and two times this value.
@@ -70,8 +70,8 @@ const EARLY_PRE_VOTE_MS = 250;
  */
 export class Quorum {
   readonly local: ReplicaKey;
-  state: QuorumMember;
-  private readonly times: QuorumTimes;
+  state: QuorumRole;
+  private readonly times: QuorumTimeouts;
   private readonly delays: ElectionDelays;
   private readonly voterSet: () => VoterSet;
   private readonly endpointsOf: (id: number) => readonly RaftEndpoint[];
@@ -90,7 +90,7 @@ export class Quorum {
 
   constructor(
     local: ReplicaKey,
-    times: QuorumTimes,
+    times: QuorumTimeouts,
     random: Random,
     voterSet: () => VoterSet,
     endpointsOf: (id: number) => readonly RaftEndpoint[],
@@ -319,11 +319,11 @@ export class Quorum {
   }
 
   /**
-   * Returns whether the candidate gets the vote or pre-vote, and records a granted vote. `isLonger`
+   * Returns whether the candidate gets the vote or pre-vote, and records a granted vote. `hasLongerLog`
    * is true if the candidate's log is longer than ours, and `isUpToDate` if it is at least as long.
    */
-  vote(candidate: ReplicaKey, isUpToDate: boolean, isLonger: boolean, isPreVote: boolean, nowMs: number): boolean {
-    if (isPreVote) return this.preVote(candidate, isUpToDate, isLonger, nowMs);
+  vote(candidate: ReplicaKey, isUpToDate: boolean, hasLongerLog: boolean, isPreVote: boolean, nowMs: number): boolean {
+    if (isPreVote) return this.preVote(candidate, isUpToDate, hasLongerLog, nowMs);
     const { state } = this;
     if (!isUpToDate) this.scheduleOwnElection(nowMs);
     if (!state.canGrantVote(candidate, isUpToDate, false)) return false;
@@ -343,7 +343,7 @@ export class Quorum {
    * only one candidate at a time gets pre-votes. If two candidates request pre-votes from each
    * other, the candidate with the lower id continues.
    */
-  private preVote(candidate: ReplicaKey, isUpToDate: boolean, isLonger: boolean, nowMs: number): boolean {
+  private preVote(candidate: ReplicaKey, isUpToDate: boolean, hasLongerLog: boolean, nowMs: number): boolean {
     const { state } = this;
     const { responseTimeoutMs } = this.times;
     if (!isUpToDate) this.scheduleOwnElection(nowMs);
@@ -357,7 +357,7 @@ export class Quorum {
     if (!state.canGrantVote(candidate, isUpToDate, true)) return false;
     if (nowMs < this.reservedUntilMs && this.reservedFor !== candidate.id) return false;
     if (state.name === "prospective") {
-      if (!isLonger && this.local.id < candidate.id && !state.election.cannotWin) return false;
+      if (!hasLongerLog && this.local.id < candidate.id && !state.election.cannotWin) return false;
       this.leaveProspective(state, nowMs);
     }
     this.reservePreVotes(candidate.id, nowMs + PRE_VOTE_RESERVATION_MS);
@@ -552,8 +552,8 @@ export class Quorum {
    * Remembers a leader's response time, unless the response took so long that the leader must have
    * been down.
    */
-  private recordResponseTime(tookMs: number, nowMs: number): void {
-    if (tookMs < this.times.fetchTimeoutMs) this.slowestResponse.add(tookMs - FETCH_WAIT_MS, nowMs);
+  private recordResponseTime(elapsedMs: number, nowMs: number): void {
+    if (elapsedMs < this.times.fetchTimeoutMs) this.slowestResponse.add(elapsedMs - FETCH_WAIT_MS, nowMs);
   }
 
   /**

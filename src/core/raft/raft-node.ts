@@ -19,7 +19,7 @@ import { QuorumPeers } from "./quorum-peers.js";
 import { QuorumReporter } from "./quorum-reporter.js";
 import type { RaftListener } from "./raft-listener.js";
 import { RaftLog, type RaftLogOwner } from "./raft-log.js";
-import { localEndpoints, quorumTimes, type RaftOptions, staticVoters } from "./raft-options.js";
+import { localEndpoints, quorumTimeouts, type RaftOptions, staticVoters } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
 import { serveRaft } from "./serve.js";
 import { SnapshotKeeper } from "./snapshot-keeper.js";
@@ -97,7 +97,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
       endpoints: localEndpoints(config),
       kraftVersions: KRAFT_VERSIONS,
     };
-    const times = quorumTimes(config);
+    const times = quorumTimeouts(config);
     this.quorum = new Quorum(
       { id: config.nodeId, directoryId: log.directoryId },
       times,

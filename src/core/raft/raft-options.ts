@@ -1,7 +1,7 @@
 import { ZERO_UUID } from "../base/uuid.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { LEADER_RESPONSE_MS } from "./liveness-times.js";
-import type { QuorumTimes } from "./quorum.js";
+import type { QuorumTimeouts } from "./quorum.js";
 import { type RaftEndpoint, VoterSet } from "./voter-set.js";
 
 export interface RaftOptions {
@@ -15,7 +15,7 @@ export interface RaftOptions {
 
 const FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";
 
-export function quorumTimes(config: NodeConfig): QuorumTimes {
+export function quorumTimeouts(config: NodeConfig): QuorumTimeouts {
   return {
     electionTimeoutMs: config.number("controller.quorum.election.timeout.ms"),
     fetchTimeoutMs: config.number(FETCH_TIMEOUT),

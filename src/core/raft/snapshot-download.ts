@@ -1,6 +1,6 @@
 import { type DiskCompletion, DiskError, type DiskFile, type Ports } from "../ports/index.js";
 import type { Apis, ResponseOf } from "../protocol/apis.js";
-import type { QuorumMember } from "./quorum.js";
+import type { QuorumRole } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
 import type { SnapshotId } from "./snapshot-store.js";
 
@@ -28,7 +28,7 @@ export class SnapshotDownload implements DiskCompletion {
   /**
    * Quorum state in which the download started. The download is abandoned when the state changes.
    */
-  readonly round: QuorumMember;
+  readonly round: QuorumRole;
   /** Number of bytes received. */
   position: number;
   private readonly node: SnapshotDownloadOwner;
@@ -39,7 +39,7 @@ export class SnapshotDownload implements DiskCompletion {
 
   private constructor(
     node: SnapshotDownloadOwner,
-    round: QuorumMember,
+    round: QuorumRole,
     id: SnapshotId,
     file: DiskFile,
     onEnd: (download: SnapshotDownload) => void,
@@ -57,7 +57,7 @@ export class SnapshotDownload implements DiskCompletion {
   /** Starts a download. If the disk fails, reports the error to the node and returns null. */
   static start(
     node: SnapshotDownloadOwner,
-    round: QuorumMember,
+    round: QuorumRole,
     id: SnapshotId,
     onEnd: (download: SnapshotDownload) => void,
   ): SnapshotDownload | null {

@@ -11,7 +11,7 @@ import {
   isControl,
   lastOffset,
 } from "../protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../protocol/records/control.js";
+import { ControlType, parseControlType } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { ControlRecordReader, type ControlRecordSink } from "./control-records.js";
 import type { SnapshotId, StoredSnapshot } from "./snapshot-store.js";
@@ -88,7 +88,7 @@ function parseSnapshot(ports: Ports, id: SnapshotId, bytes: Uint8Array): Snapsho
     }
     cursor.reset(bytes, at);
     while (cursor.next()) {
-      const type = controlTypeOf(cursor.key);
+      const type = parseControlType(cursor.key);
       if (type === ControlType.SNAPSHOT_FOOTER) hasFooter = true;
       if (type !== ControlType.SNAPSHOT_HEADER) continue;
       const { value } = cursor;

@@ -5,7 +5,7 @@ import type { Input } from "../protocol/schema.js";
 import { METADATA_TOPIC } from "../storage/file-names.js";
 import type { AwakeClock } from "./awake-clock.js";
 import type { DurableElection } from "./durable-election.js";
-import { isForeignCluster } from "./election-requests.js";
+import { hasClusterIdMismatch } from "./election-requests.js";
 import type { Quorum } from "./quorum.js";
 import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
@@ -38,7 +38,7 @@ export interface SnapshotServiceOwner {
  */
 export function serveFetchSnapshot(node: SnapshotServiceOwner, request: SnapshotRequest): void {
   const { body } = request;
-  if (isForeignCluster(node, body.clusterId)) {
+  if (hasClusterIdMismatch(node, body.clusterId)) {
     node.election.reply(request, { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID });
     return;
   }
@@ -73,7 +73,7 @@ export function serveFetchSnapshot(node: SnapshotServiceOwner, request: Snapshot
     const replica = { id: body.replicaId, directoryId: partition.replicaDirectoryId };
     state.recordContact(replica, node.clock.nowMs());
   }
-  PieceRead.start(node, request, snapshot, partition);
+  SnapshotChunkRead.start(node, request, snapshot, partition);
 }
 
 function respond(
@@ -93,7 +93,7 @@ function respond(
   });
 }
 
-class PieceRead implements DiskReadCompletion {
+class SnapshotChunkRead implements DiskReadCompletion {
   private readonly node: SnapshotServiceOwner;
   private readonly request: SnapshotRequest;
   private readonly snapshot: StoredSnapshot;
@@ -133,7 +133,7 @@ class PieceRead implements DiskReadCompletion {
       respond(node, request, { errorCode: ErrorCode.SNAPSHOT_NOT_FOUND });
       return;
     }
-    const read = new PieceRead(node, request, snapshot, position, file, bytes);
+    const read = new SnapshotChunkRead(node, request, snapshot, position, file, bytes);
     file.read(position, bytes, read);
   }
 

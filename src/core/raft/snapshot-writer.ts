@@ -30,7 +30,7 @@ function footerRecord(): RecordInput {
 }
 
 /** Builds consecutive batches, starting at offset 0. */
-class BatchChain {
+class SnapshotBatchBuilder {
   private readonly ports: Ports;
   private readonly epoch: number;
   private next: number;
@@ -70,7 +70,7 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
   private readonly store: SnapshotStore;
   private readonly records: Iterator<MetadataRecord>;
   private readonly listener: SnapshotWriteListener;
-  private readonly chain: BatchChain;
+  private readonly chain: SnapshotBatchBuilder;
   private readonly file: DiskFile;
   private position: number;
   private step: "header" | "records" | "footer" | "sync" | "publish";
@@ -93,7 +93,7 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
     this.id = id;
     this.records = records[Symbol.iterator]();
     this.listener = listener;
-    this.chain = new BatchChain(ports, id.epoch);
+    this.chain = new SnapshotBatchBuilder(ports, id.epoch);
     const path = store.partialPath(id);
     ports.disk.remove(path);
     this.file = ports.disk.open(path, true);

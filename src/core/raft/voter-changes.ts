@@ -6,7 +6,7 @@ import { ErrorCode, errorName } from "../protocol/errors.js";
 import type { AwakeClock } from "./awake-clock.js";
 import { kraftVersionRecord, votersRecord } from "./control-records.js";
 import type { DurableElection } from "./durable-election.js";
-import { isForeignCluster } from "./election-requests.js";
+import { hasClusterIdMismatch } from "./election-requests.js";
 import type { Quorum } from "./quorum.js";
 import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
@@ -95,7 +95,7 @@ export class VoterChanges {
       Apis.ApiVersions,
       4,
       { clientSoftwareName: "holdfast", clientSoftwareVersion: "0" },
-      new JoinerCall(this, change, voter, endpoints),
+      new ApiVersionsCall(this, change, voter, endpoints),
     );
   }
 
@@ -163,7 +163,7 @@ export class VoterChanges {
   update(request: UpdateRequest): void {
     const { node } = this;
     const { body } = request;
-    if (isForeignCluster(node, body.clusterId)) {
+    if (hasClusterIdMismatch(node, body.clusterId)) {
       this.replyToUpdate(request, ErrorCode.INCONSISTENT_CLUSTER_ID);
       return;
     }
@@ -315,7 +315,7 @@ export class VoterChanges {
    */
   private leaderFor(request: AddRequest | RemoveRequest): Leader | null {
     const { clusterId } = request.body;
-    if (isForeignCluster(this.node, clusterId)) {
+    if (hasClusterIdMismatch(this.node, clusterId)) {
       this.reply(request, ErrorCode.INCONSISTENT_CLUSTER_ID, `The cluster's id is not ${clusterId}.`);
       return null;
     }
@@ -364,7 +364,7 @@ export class VoterChanges {
 
 type Rejection = readonly [ErrorCode, string | null];
 
-class JoinerCall implements CallHandler<typeof Apis.ApiVersions> {
+class ApiVersionsCall implements CallHandler<typeof Apis.ApiVersions> {
   private readonly owner: VoterChanges;
   private readonly change: PendingChange;
   private readonly voter: ReplicaKey;

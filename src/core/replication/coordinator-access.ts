@@ -26,7 +26,7 @@ interface CoordinatorAccessOwner {
   atTurnEnd(): void;
 }
 
-interface Notice {
+interface Notification {
   readonly kind: "leading" | "stopped" | "committed";
   readonly observer: CoordinatorObserver;
   readonly partition: Partition;
@@ -41,13 +41,13 @@ interface Notice {
 export class CoordinatorAccess implements CoordinatorPort {
   private readonly manager: CoordinatorAccessOwner;
   private readonly observers: Map<string, CoordinatorObserver>;
-  private notices: Notice[];
+  private notifications: Notification[];
   private readonly result: { error: number; message: string | null; firstOffset: number; endOffset: number };
 
   constructor(manager: CoordinatorAccessOwner) {
     this.manager = manager;
     this.observers = new Map();
-    this.notices = [];
+    this.notifications = [];
     this.result = { error: 0, message: null, firstOffset: -1, endOffset: -1 };
   }
 
@@ -121,32 +121,32 @@ export class CoordinatorAccess implements CoordinatorPort {
   // --- called by ReplicaManager
 
   onLeading(partition: Partition): void {
-    this.addNotice("leading", partition);
+    this.addNotification("leading", partition);
   }
 
   onStoppedLeading(partition: Partition): void {
-    this.addNotice("stopped", partition);
+    this.addNotification("stopped", partition);
   }
 
   onHighWatermark(partition: Partition): void {
     if (this.observers.size === 0 || partition.hasPendingNotice || !partition.isLeader) return;
     if (!this.observers.has(partition.topic)) return;
     partition.hasPendingNotice = true;
-    this.addNotice("committed", partition);
+    this.addNotification("committed", partition);
   }
 
-  private addNotice(kind: Notice["kind"], partition: Partition): void {
+  private addNotification(kind: Notification["kind"], partition: Partition): void {
     const observer = this.observers.get(partition.topic);
     if (observer === undefined) return;
-    this.notices.push({ kind, observer, partition, leaderEpoch: partition.leaderEpoch, log: partition.log });
+    this.notifications.push({ kind, observer, partition, leaderEpoch: partition.leaderEpoch, log: partition.log });
     this.manager.atTurnEnd();
   }
 
   deliver(): void {
-    if (this.notices.length === 0) return;
-    const notices = this.notices;
-    this.notices = [];
-    for (const { kind, observer, partition, leaderEpoch, log } of notices) {
+    if (this.notifications.length === 0) return;
+    const notifications = this.notifications;
+    this.notifications = [];
+    for (const { kind, observer, partition, leaderEpoch, log } of notifications) {
       if (kind === "stopped") observer.onStoppedLeading(partition.index);
       else if (kind === "committed") {
         partition.hasPendingNotice = false;

@@ -19,13 +19,13 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
   private readonly fetcher: ReplicaFetcher;
   private readonly fetchState: PartitionFetchState;
   private readonly leaderEpoch: number;
-  private leaderEnd: number;
+  private leaderEndOffset: number;
 
   constructor(fetcher: ReplicaFetcher, fetchState: PartitionFetchState) {
     this.fetcher = fetcher;
     this.fetchState = fetchState;
     this.leaderEpoch = fetchState.partition.leaderEpoch;
-    this.leaderEnd = -1;
+    this.leaderEndOffset = -1;
   }
 
   start(): void {
@@ -62,14 +62,14 @@ export class FetchOffsetReset implements CallHandler<ListOffsets> {
       this.giveUp(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR);
       return;
     }
-    if (this.leaderEnd < 0) {
-      this.leaderEnd = result.offset;
-      if (this.leaderEnd >= log.appendEndOffset) {
+    if (this.leaderEndOffset < 0) {
+      this.leaderEndOffset = result.offset;
+      if (this.leaderEndOffset >= log.appendEndOffset) {
         this.requestOffset(EARLIEST);
         return;
       }
-      this.warn("truncated to the leader's end", this.leaderEnd);
-      log.truncateTo(this.leaderEnd);
+      this.warn("truncated to the leader's end", this.leaderEndOffset);
+      log.truncateTo(this.leaderEndOffset);
     } else if (result.offset > log.appendEndOffset) {
       this.warn("restarted from the leader's start", result.offset);
       log.truncateFullyAndStartAt(result.offset);

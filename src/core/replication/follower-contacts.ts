@@ -4,11 +4,11 @@ import type { Endpoint } from "../metadata/image.js";
 import type { Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import { ISOLATED_MS } from "../raft/liveness-times.js";
-import { removeSilent } from "./isr-changes.js";
+import { removeSilentFollowers } from "./isr-changes.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
 
-interface ContactsOwner extends ReplicaContext {
+interface FollowerContactsOwner extends ReplicaContext {
   partitions(): readonly Partition[];
 }
 
@@ -43,7 +43,7 @@ const MIN_OVERDUE_FOLLOWERS = 2;
  * outdated, so it redirects clients to other brokers until a controller responds.
  */
 export class FollowerContacts implements TimerTask, TurnTask {
-  private readonly manager: ContactsOwner;
+  private readonly manager: FollowerContactsOwner;
   private readonly isProbingDisabled: boolean;
   private readonly followers: Map<number, Follower>;
   private readonly stalls: StallDetector;
@@ -52,7 +52,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
   private timer: Timer | null;
   private isStopped: boolean;
 
-  constructor(manager: ContactsOwner) {
+  constructor(manager: FollowerContactsOwner) {
     this.manager = manager;
     this.isProbingDisabled = manager.options.config.properties.has("replica.lag.time.max.ms");
     this.followers = new Map();
@@ -163,7 +163,7 @@ export class FollowerContacts implements TimerTask, TurnTask {
           // Another broker may already be the leader, so waiting clients must look for it.
           partition.failAppends(ErrorCode.NOT_LEADER_OR_FOLLOWER);
         }
-        if (silent.length > 0) removeSilent(partition, silent);
+        if (silent.length > 0) removeSilentFollowers(partition, silent);
       }
       next = now + CHECK_INTERVAL_MS;
     }
@@ -253,7 +253,7 @@ class Follower {
   /** Time at which the last probe timed out, in ms. */
   silentMs: number;
 
-  constructor(manager: ContactsOwner) {
+  constructor(manager: FollowerContactsOwner) {
     this.contact = new Contact(manager.ports.clock);
     this.contactMs = manager.activeMs();
     this.probe = null;

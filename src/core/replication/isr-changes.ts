@@ -62,7 +62,7 @@ export function shrinkIsr(partition: Partition, nowMs: number): void {
  * controller agrees. If none of them is in the ISR, the high watermark can advance immediately,
  * because it no longer waits for them to join.
  */
-export function removeSilent(partition: Partition, brokerIds: readonly number[]): void {
+export function removeSilentFollowers(partition: Partition, brokerIds: readonly number[]): void {
   const { isr } = partition;
   if (!partition.isLeader || partition.log === null || !canPropose(partition)) return;
   const left = isr.filter((id) => !brokerIds.includes(id));

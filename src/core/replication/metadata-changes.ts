@@ -7,7 +7,7 @@ import type { Log } from "../storage/log.js";
 import { Partition, type PartitionOwner } from "./partition.js";
 import type { PartitionSet } from "./partition-set.js";
 
-interface ChangesOwner extends PartitionOwner {
+interface MetadataChangesOwner extends PartitionOwner {
   readonly fetchers: { assignFetcher(partition: Partition): void };
   readonly assignments: { assign(partition: Partition, directory: Uuid): void };
   configure(partition: Partition): void;
@@ -32,7 +32,7 @@ const CHECK_EVERY = 16;
  * several turns.
  */
 export class MetadataChanges implements TimerTask {
-  private readonly manager: ChangesOwner;
+  private readonly manager: MetadataChangesOwner;
   private readonly partitionSet: PartitionSet;
   private queue: Change[];
   private head: number;
@@ -41,9 +41,9 @@ export class MetadataChanges implements TimerTask {
   /** Whether the partitions of the first metadata image are still being applied. */
   private isStarting: boolean;
   /** Functions to call when all changes are applied. */
-  private appliedTasks: (() => void)[];
+  private afterApplyTasks: (() => void)[];
 
-  constructor(manager: ChangesOwner, set: PartitionSet) {
+  constructor(manager: MetadataChangesOwner, set: PartitionSet) {
     this.manager = manager;
     this.partitionSet = set;
     this.queue = [];
@@ -51,12 +51,12 @@ export class MetadataChanges implements TimerTask {
     this.isWaiting = false;
     this.isStopped = false;
     this.isStarting = false;
-    this.appliedTasks = [];
+    this.afterApplyTasks = [];
   }
 
   stop(): void {
     this.isStopped = true;
-    this.appliedTasks = [];
+    this.afterApplyTasks = [];
     this.queue = [];
     this.head = 0;
   }
@@ -87,7 +87,7 @@ export class MetadataChanges implements TimerTask {
 
   /** Calls `task` once all pending changes have been applied, which may be immediately. */
   whenApplied(task: () => void): void {
-    if (this.isWaiting) this.appliedTasks.push(task);
+    if (this.isWaiting) this.afterApplyTasks.push(task);
     else task();
   }
 
@@ -114,8 +114,8 @@ export class MetadataChanges implements TimerTask {
       this.setAsideStrayLogs();
       this.manager.onFirstImageApplied();
     }
-    const tasks = this.appliedTasks;
-    this.appliedTasks = [];
+    const tasks = this.afterApplyTasks;
+    this.afterApplyTasks = [];
     for (const task of tasks) task();
   }
 

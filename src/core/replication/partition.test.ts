@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
-import { removeSilent } from "./isr-changes.js";
+import { removeSilentFollowers } from "./isr-changes.js";
 import { registration, TestReplicas, TOPIC } from "./replica-manager.test.support.js";
 
 test("an append with acks=all is acknowledged once every ISR member has the record", () => {
@@ -316,7 +316,7 @@ test("the high watermark waits for a silent follower until the controller has re
   const append = replicas.append(-1);
   replicas.ports.settle();
   replicas.replicaFetch(2, 1);
-  removeSilent(partition, [3]);
+  removeSilentFollowers(partition, [3]);
   replicas.ports.settle();
   assert.equal(append.isCompleted, false);
   assert.deepEqual([...partition.maximalIsr], [1, 2, 3]);
@@ -324,7 +324,7 @@ test("the high watermark waits for a silent follower until the controller has re
   replicas.ports.settle();
   assert.deepEqual([...partition.isr], [1, 2]);
   // Without follower 2, the ISR would have fewer members than min.insync.replicas.
-  removeSilent(partition, [2]);
+  removeSilentFollowers(partition, [2]);
   assert.deepEqual([...partition.maximalIsr], [1, 2]);
   assert.equal(partition.proposal, null);
 });

@@ -49,28 +49,28 @@ export class RemoteReplica {
     this.lastFetchLeaderEnd = 0;
   }
 
-  onFetch(offset: number, logStartOffset: number, brokerEpoch: number, leaderEnd: number, nowMs: number): void {
+  onFetch(offset: number, logStartOffset: number, brokerEpoch: number, leaderEndOffset: number, nowMs: number): void {
     // The broker has restarted. Even if the follower kept up until its old process ended, the new
     // process has missed all later records.
     if (brokerEpoch !== this.brokerEpoch && !this.inMaximalIsr) this.reset(nowMs, false);
-    if (offset >= leaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs);
+    if (offset >= leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs);
     else if (offset >= this.lastFetchLeaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.lastFetchMs);
     this.endOffset = offset;
     this.logStartOffset = logStartOffset;
     this.brokerEpoch = brokerEpoch;
     this.lastFetchMs = nowMs;
-    this.lastFetchLeaderEnd = leaderEnd;
+    this.lastFetchLeaderEnd = leaderEndOffset;
   }
 
   /**
-   * Updates `lastCaughtUpMs` if the follower has all records below `leaderEnd`. `fetchedMs` is the
+   * Updates `lastCaughtUpMs` if the follower has all records below `leaderEndOffset`. `fetchedMs` is the
    * time of its last fetch. The leader's end offset must not have changed since then.
    */
-  updateCaughtUp(leaderEnd: number, fetchedMs: number): void {
-    if (this.endOffset === leaderEnd) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);
+  updateCaughtUp(leaderEndOffset: number, fetchedMs: number): void {
+    if (this.endOffset === leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);
   }
 
-  isCaughtUp(leaderEnd: number, nowMs: number, maxLagMs: number): boolean {
-    return this.endOffset === leaderEnd || nowMs - this.lastCaughtUpMs <= maxLagMs;
+  isCaughtUp(leaderEndOffset: number, nowMs: number, maxLagMs: number): boolean {
+    return this.endOffset === leaderEndOffset || nowMs - this.lastCaughtUpMs <= maxLagMs;
   }
 }

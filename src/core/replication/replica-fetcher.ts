@@ -208,7 +208,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       // below the high watermark, which are the same in both logs.
       log.truncateTo(log.highWatermark);
     }
-    if (isUnwritten(log)) {
+    if (hasUnwrittenData(log)) {
       this.startWriting(fetchState);
       if (log.flushAfterWrite) log.flush();
     }
@@ -279,7 +279,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   /** Called by the partition when its log has been written (or synced, if `ack.after=fsync`). */
   onWritten(fetchState: PartitionFetchState): void {
     const { log } = fetchState.partition;
-    if (!fetchState.isWriting || log === null || isUnwritten(log)) return;
+    if (!fetchState.isWriting || log === null || hasUnwrittenData(log)) return;
     fetchState.isWriting = false;
     this.writingCount--;
     if (fetchState.isCaughtUp && log.damage !== null) this.manager.onRefetched(fetchState.partition, log);
@@ -531,7 +531,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
         if (data.divergingEpoch.epoch >= 0) {
           truncateToDiverging(log, data.divergingEpoch.epoch, data.divergingEpoch.endOffset);
           this.manager.onTruncated(partition, log);
-          if (isUnwritten(log)) this.startWriting(fetchState);
+          if (hasUnwrittenData(log)) this.startWriting(fetchState);
           return;
         }
         this.applyData(fetchState, log, data);
@@ -558,7 +558,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       }
       if (log.failure !== null) return;
       if (log.appendEndOffset !== before) this.onAppended(partition, before, log.appendEndOffset);
-      if (isUnwritten(log)) this.startWriting(fetchState);
+      if (hasUnwrittenData(log)) this.startWriting(fetchState);
     }
     // Advance the log start offset first. The leader could not compare the epochs of records that
     // it has deleted, so the local copies may differ and consumers must not read them.
@@ -613,7 +613,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
 }
 
 /** Returns whether appended data is still being written (or synced, if `ack.after=fsync`). */
-function isUnwritten(log: Log): boolean {
+function hasUnwrittenData(log: Log): boolean {
   return (log.flushAfterWrite ? log.flushedOffset : log.logEndOffset) < log.appendEndOffset;
 }
 

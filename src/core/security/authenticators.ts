@@ -4,7 +4,7 @@ import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
 import { PrincipalMapping } from "../config/principal-mapping.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Connection, Ports } from "../ports/index.js";
-import { scramMechanismOf } from "../protocol/sasl/scram-mechanisms.js";
+import { findScramMechanism } from "../protocol/sasl/scram-mechanisms.js";
 import { textBytes } from "../protocol/text.js";
 import type { Authentication } from "./authentication.js";
 import { certificateSubject } from "./certificate-subject.js";
@@ -56,7 +56,7 @@ function offeredMechanisms(
 ): OfferedMechanism[] {
   const find: FindCredential = (mechanism, user) => image().scram.get(`${mechanism.id}:${user}`) ?? null;
   return listenerMechanisms(config, listener).map(({ name, users, sessionMs }) => {
-    const scram = scramMechanismOf(name);
+    const scram = findScramMechanism(name);
     const start = () =>
       scram === null ? new PlainServer(users) : new ScramServer(scram, ports, find, deriveSaltKey(image(), ports));
     return { name, sessionMs, start };

@@ -39,7 +39,7 @@ export interface AuthorizerOptions {
  * Returns the configured authorizer. Returns null if none is configured, in which case every client
  * may do everything.
  */
-export function authorizerFrom(
+export function createAuthorizer(
   config: NodeConfig,
   isComplete: AuthorizerOptions["isComplete"],
 ): StandardAuthorizer | null {
@@ -68,7 +68,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   /** The maps in `decisions`, keyed by client object for faster lookup. */
   private decisionsByClient: WeakMap<AuthorizedClient, Decisions>;
   /** Cached results of `allowsOnAny`, by operation, resource type and client. */
-  private decisionsOnAny: Map<string, boolean>;
+  private decisionsByResourceType: Map<string, boolean>;
   private decisionCount: number;
 
   constructor(options: AuthorizerOptions) {
@@ -78,7 +78,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     this.index = new AclIndex();
     this.decisions = new Map();
     this.decisionsByClient = new WeakMap();
-    this.decisionsOnAny = new Map();
+    this.decisionsByResourceType = new Map();
     this.decisionCount = 0;
   }
 
@@ -129,16 +129,16 @@ export class StandardAuthorizer implements MetadataPublisher {
     if (this.allows(client, operation, resourceType, PROBED_NAME)) return true;
     if (!this.isLoaded) return false;
     const key = `${operation} ${resourceType} ${client.host} ${principalText(client.principal)}`;
-    let isAllowed = this.decisionsOnAny.get(key);
+    let isAllowed = this.decisionsByResourceType.get(key);
     if (isAllowed === undefined) {
-      isAllowed = this.decideOnAny(client, operation, resourceType);
-      this.decisionsOnAny.set(key, isAllowed);
+      isAllowed = this.decideByResourceType(client, operation, resourceType);
+      this.decisionsByResourceType.set(key, isAllowed);
       this.decisionCount++;
     }
     return isAllowed;
   }
 
-  private decideOnAny(client: AuthorizedClient, operation: number, resourceType: number): boolean {
+  private decideByResourceType(client: AuthorizedClient, operation: number, resourceType: number): boolean {
     const bit = 1 << operation;
     const principal = principalText(client.principal);
     // Ignore `implied`, because only ACLs for exactly this operation count here.
@@ -198,7 +198,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private clearCache(): void {
     this.decisions = new Map();
     this.decisionsByClient = new WeakMap();
-    this.decisionsOnAny = new Map();
+    this.decisionsByResourceType = new Map();
     this.decisionCount = 0;
   }
 }

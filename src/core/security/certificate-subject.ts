@@ -27,7 +27,7 @@ const BMP_STRING = 0x1e;
  * malformed.
  */
 export function certificateSubject(certificate: Uint8Array): string {
-  const fields = childrenOf(childrenOf({ content: certificate })[0], 0);
+  const fields = decodeChildren(decodeChildren({ content: certificate })[0], 0);
   // The subject follows the serial number, algorithm, issuer and validity. Old certificates omit
   // the version that precedes these fields.
   const subject = fields[fields[0].tag === VERSION_TAG ? 5 : 4];
@@ -37,7 +37,7 @@ export function certificateSubject(certificate: Uint8Array): string {
     .join(",");
 }
 
-function childrenOf(value: Pick<DerValue, "content">, at?: number): DerValue[] {
+function decodeChildren(value: Pick<DerValue, "content">, at?: number): DerValue[] {
   const children = decodeDerValues(value.content);
   return at === undefined ? children : decodeDerValues(children[at].content);
 }

@@ -101,7 +101,7 @@ export class LogLevels {
     for (const { name, operation, value } of changes) {
       const level = this.levelOf(name);
       level.isSet = operation === SET;
-      level.value = operation === SET ? levelIndexOf(value) : this.root.value;
+      level.value = operation === SET ? findLevelIndex(value) : this.root.value;
       if (name === ROOT) for (const other of this.byName.values()) if (!other.isSet) other.value = level.value;
     }
     return null;
@@ -116,13 +116,13 @@ export class LogLevels {
     if (operation === DELETE) {
       return name === ROOT ? invalid("Removing the log level of the root logger is not allowed") : null;
     }
-    if (levelIndexOf(value) >= 0) return null;
+    if (findLevelIndex(value) >= 0) return null;
     const message = `Cannot set the log level of ${name} to ${value}: must be one of ${LEVELS.join(", ")}`;
     return { code: ErrorCode.INVALID_CONFIG, message };
   }
 }
 
-function levelIndexOf(value: string | null): number {
+function findLevelIndex(value: string | null): number {
   return (LEVELS as readonly (string | null)[]).indexOf(value);
 }
 

@@ -17,7 +17,7 @@ import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-
 import { RaftNode, type RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
 import type { ReplicaManager } from "../replication/replica-manager.js";
-import { authorizerFrom } from "../security/authorizer.js";
+import { createAuthorizer } from "../security/authorizer.js";
 import { portsToBrokers, portsToControllers } from "../security/login/peer-ports.js";
 import {
   type CloseCompletion,
@@ -240,7 +240,7 @@ export class HoldfastNode
       isActiveController: parts?.controllerService?.controller.active ?? false,
       controllerId: parts?.raft.hasLeader === true ? parts.raft.leaderId : null,
       metadataOffset: this.loader.image.offset,
-      offlineLogDirs: parts === null ? [] : pathsOf(parts.logs.directories().filter(({ online }) => !online)),
+      offlineLogDirs: parts === null ? [] : directoryPaths(parts.logs.directories().filter(({ online }) => !online)),
     };
   }
 
@@ -347,7 +347,7 @@ export class HoldfastNode
     const toControllers = portsToControllers(ports, config);
     const raft = new RaftNode(toControllers, { config, clusterId }, log, this);
     const channel = new ControllerChannel(toControllers, config, raft);
-    const authorizer = authorizerFrom(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
+    const authorizer = createAuthorizer(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
     if (authorizer !== null) loader.addPublisher(authorizer);
     loader.addPublisher(new AckAfterPublisher(ports, config, logs));
     loader.addPublisher(new StorageSettings(config, logs));
@@ -587,7 +587,7 @@ export class HoldfastNode
 
 const NO_PARTITIONS: readonly Partition[] = [];
 
-function pathsOf(directories: readonly LogDirectoryInfo[]): string[] {
+function directoryPaths(directories: readonly LogDirectoryInfo[]): string[] {
   return directories.map(({ path }) => path);
 }
 

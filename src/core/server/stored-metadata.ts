@@ -16,7 +16,7 @@ import {
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { readSnapshot } from "../raft/snapshot-reader.js";
 import { SnapshotStore } from "../raft/snapshot-store.js";
-import { LOG_SUFFIX, METADATA_TOPIC, offsetOfName, partitionDirectoryName } from "../storage/file-names.js";
+import { LOG_SUFFIX, METADATA_TOPIC, parseOffsetName, partitionDirectoryName } from "../storage/file-names.js";
 
 /** The metadata in the files of a stopped node. */
 export interface StoredMetadata {
@@ -54,7 +54,7 @@ export function readStoredMetadata(ports: Ports, directory: string): StoredMetad
     break;
   }
   for (const { name } of ports.disk.list(path)) {
-    if (offsetOfName(name, LOG_SUFFIX) < 0) continue;
+    if (parseOffsetName(name, LOG_SUFFIX) < 0) continue;
     const bytes = ports.disk.readFile(`${path}/${name}`);
     for (let at = 0; isIntact(ports, bytes, at); at += batchBytes(bytes, at)) {
       if (lastOffset(bytes, at) <= last.offset) continue;

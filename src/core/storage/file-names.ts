@@ -39,7 +39,7 @@ export function offsetName(offset: number): string {
  * Returns the offset at the start of `name`, or −1 if `name` is not a log file name ending in
  * `suffix`.
  */
-export function offsetOfName(name: string, suffix: string): number {
+export function parseOffsetName(name: string, suffix: string): number {
   if (!name.endsWith(suffix) || name.length !== 20 + suffix.length) return -1;
   const digits = name.slice(0, 20);
   for (let i = 0; i < 20; i++) {
@@ -58,7 +58,7 @@ export function partitionDirectoryName(topic: string, partition: number): string
  * Parses a directory name into a topic and partition. Returns null if the name is not that of a
  * partition directory.
  */
-export function partitionOfDirectoryName(name: string): { topic: string; partition: number } | null {
+export function parsePartitionDirectoryName(name: string): { topic: string; partition: number } | null {
   const dash = name.lastIndexOf("-");
   if (dash <= 0 || dash === name.length - 1) return null;
   const digits = name.slice(dash + 1);

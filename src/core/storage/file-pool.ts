@@ -90,7 +90,7 @@ export class FilePool {
   private count: number;
   private newest: PooledFile | null;
   private oldest: PooledFile | null;
-  private syncs: number;
+  private pendingSyncs: number;
   private readonly waiting: FileSync[];
 
   constructor(disk: Disk, max: number) {
@@ -99,7 +99,7 @@ export class FilePool {
     this.count = 0;
     this.newest = null;
     this.oldest = null;
-    this.syncs = 0;
+    this.pendingSyncs = 0;
     this.waiting = [];
     disk.onShortage(() => this.closeOldest());
   }
@@ -141,7 +141,7 @@ export class FilePool {
    * must remain available for closing.
    */
   private get canSync(): boolean {
-    return this.syncs === 0 || this.syncs < Math.min(MAX_CONCURRENT_SYNCS, this.limit / 2);
+    return this.pendingSyncs === 0 || this.pendingSyncs < Math.min(MAX_CONCURRENT_SYNCS, this.limit / 2);
   }
 
   sync(sync: FileSync): void {
@@ -150,16 +150,16 @@ export class FilePool {
       return;
     }
     sync.start();
-    this.syncs++;
+    this.pendingSyncs++;
   }
 
   /** Starts the next waiting sync. Called after each sync. */
   onSynced(): void {
-    this.syncs--;
+    this.pendingSyncs--;
     while (this.canSync) {
       const next = this.waiting.shift();
       if (next === undefined) return;
-      if (next.startLater()) this.syncs++;
+      if (next.startLater()) this.pendingSyncs++;
     }
   }
 

@@ -90,7 +90,7 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
 
   /** Adds a file, or replaces the existing file at `path`. */
   add(path: string, file: F): F {
-    this.parentOf(path).set(nameOf(path), file);
+    this.parentOf(path).set(baseName(path), file);
     return file;
   }
 
@@ -132,15 +132,15 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
   rename(from: string, to: string): F | null {
     const source = this.parentOf(from);
     const target = this.parentOf(to);
-    const node = source.live.get(nameOf(from));
+    const node = source.live.get(baseName(from));
     if (node === undefined) throw new DiskError("ENOENT", from, `no such file: ${from}`);
-    const found = target.live.get(nameOf(to));
+    const found = target.live.get(baseName(to));
     const replaced = found === undefined || found === node ? null : found;
     if (replaced?.isDirectory === true) throw new DiskError("ENOTEMPTY", to, `directory exists: ${to}`);
-    if (source === target) source.rename(nameOf(from), nameOf(to));
+    if (source === target) source.rename(baseName(from), baseName(to));
     else {
-      target.set(nameOf(to), node);
-      source.delete(nameOf(from));
+      target.set(baseName(to), node);
+      source.delete(baseName(from));
     }
     return replaced as F | null;
   }
@@ -149,14 +149,14 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
   remove(path: string): F | null {
     if (this.find(path) === null) return null;
     const file = this.requireFile(path);
-    this.parentOf(path).delete(nameOf(path));
+    this.parentOf(path).delete(baseName(path));
     return file;
   }
 
   /** Removes a directory with everything in it. Returns whether it existed. */
   removeTree(path: string): boolean {
     if (this.find(path) === null) return false;
-    this.parentOf(path).delete(nameOf(path));
+    this.parentOf(path).delete(baseName(path));
     return true;
   }
 
@@ -170,6 +170,6 @@ export class FileTree<F extends FileNode, D extends FileDirectory<F, D>, O = nul
   }
 }
 
-function nameOf(path: string): string {
+function baseName(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }

@@ -5,7 +5,7 @@ import {
   isStrayDirectoryName,
   METADATA_TOPIC,
   PARTITION_METADATA,
-  partitionOfDirectoryName,
+  parsePartitionDirectoryName,
 } from "./file-names.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
@@ -25,7 +25,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
   private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[];
   private current: { readonly directory: LogDirectory; readonly loader: LogLoader } | null;
-  private syncs: number;
+  private pendingSyncs: number;
 
   constructor(
     manager: LogManager,
@@ -34,7 +34,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
     configOf: ((topic: string, topicId: Uuid) => LogConfig) | null,
   ) {
     this.configOf = configOf;
-    this.syncs = 0;
+    this.pendingSyncs = 0;
     this.manager = manager;
     this.context = context;
     this.completion = completion;
@@ -50,12 +50,12 @@ export class LoadTask implements TimerTask, DiskCompletion {
     const { disk, timers } = this.context.ports;
     for (const directory of this.manager.openDirectories) {
       for (const path of directory.unsyncedDirectories) {
-        this.syncs++;
+        this.pendingSyncs++;
         disk.syncDirectory(path, this);
       }
       directory.unsyncedDirectories = [];
     }
-    if (this.syncs === 0) timers.schedule(0, this);
+    if (this.pendingSyncs === 0) timers.schedule(0, this);
   }
 
   onDiskDone(error: DiskError | null): void {
@@ -70,7 +70,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
         },
       );
     }
-    if (--this.syncs === 0) this.context.ports.timers.schedule(0, this);
+    if (--this.pendingSyncs === 0) this.context.ports.timers.schedule(0, this);
   }
 
   private collect(directory: LogDirectory): void {
@@ -80,7 +80,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       if (isDeletedDirectoryName(entry.name)) {
         timers.schedule(0, new TreeRemoval(this.context.ports, `${directory.path}/${entry.name}`));
       } else if (!isStrayDirectoryName(entry.name)) {
-        const partition = partitionOfDirectoryName(entry.name);
+        const partition = parsePartitionDirectoryName(entry.name);
         if (partition !== null && partition.topic !== METADATA_TOPIC)
           this.waiting.push({ directory, name: entry.name });
       }
@@ -132,7 +132,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   private begin(directory: LogDirectory, name: string): void {
-    const partition = partitionOfDirectoryName(name) as { topic: string; partition: number };
+    const partition = parsePartitionDirectoryName(name) as { topic: string; partition: number };
     const path = `${directory.path}/${name}`;
     const topicId = readPartitionMetadata(this.context.ports.disk, `${path}/${PARTITION_METADATA}`);
     const identity: LogIdentity = {

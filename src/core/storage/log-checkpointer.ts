@@ -55,7 +55,7 @@ export class LogCheckpointer implements TimerTask {
     this.context.tail.tick();
     this.context.readBuffers.shrink();
     const now = this.ports.clock.monotonicMs();
-    this.savePoints(now);
+    this.saveRecoveryPoints(now);
     if (now >= this.highWatermarksDueMs) {
       this.highWatermarksDueMs = now + this.context.config.highWatermarkCheckpointMs;
       this.saveHighWatermarks();
@@ -70,7 +70,7 @@ export class LogCheckpointer implements TimerTask {
    * data.
    */
   onTruncated(log: Log, done: () => void): void {
-    this.queueLowering({ log, done, isNew: false });
+    this.queueTruncation({ log, done, isNew: false });
   }
 
   /**
@@ -79,7 +79,7 @@ export class LogCheckpointer implements TimerTask {
    * restart.
    */
   onReplaced(log: Log, done: () => void): void {
-    this.queueLowering({ log, done, isNew: true });
+    this.queueTruncation({ log, done, isNew: true });
   }
 
   /**
@@ -93,7 +93,7 @@ export class LogCheckpointer implements TimerTask {
       if (raiseRecoveryPoint(log)) raised.add(log.parentDirectory);
     }
     for (const directory of this.logs.openDirectories)
-      if (raised.has(directory.path)) this.writePoints(directory, null);
+      if (raised.has(directory.path)) this.writeRecoveryPoints(directory, null);
   }
 
   /**
@@ -101,16 +101,16 @@ export class LogCheckpointer implements TimerTask {
    * recovery points and written points until a later call.
    */
   checkpointNow(): void {
-    this.savePoints(this.ports.clock.monotonicMs());
+    this.saveRecoveryPoints(this.ports.clock.monotonicMs());
     for (const log of this.changed.splice(0)) this.save(log);
   }
 
-  private queueLowering(change: LoweredLog): void {
+  private queueTruncation(change: TruncatedLog): void {
     if (this.truncations.waiting.length === 0) this.ports.loop.atTurnEnd(this.truncations);
     this.truncations.waiting.push(change);
   }
 
-  recordTruncations(changes: readonly LoweredLog[]): void {
+  recordTruncations(changes: readonly TruncatedLog[]): void {
     for (const directory of this.logs.openDirectories) {
       const directoryChanges = changes.filter(({ log }) => log.parentDirectory === directory.path);
       if (directoryChanges.length === 0) continue;
@@ -120,7 +120,7 @@ export class LogCheckpointer implements TimerTask {
         if (--files > 0) return;
         for (const { log, done } of directoryChanges) if (log.failure === null) done();
       };
-      this.writePoints(directory, onWritten);
+      this.writeRecoveryPoints(directory, onWritten);
       if (!hasNew) continue;
       this.writeLogStartOffsets(directory, onWritten);
       this.writeCleanedOffsets(directory, onWritten);
@@ -128,7 +128,7 @@ export class LogCheckpointer implements TimerTask {
     }
   }
 
-  private writePoints(directory: LogDirectory, done: (() => void) | null): void {
+  private writeRecoveryPoints(directory: LogDirectory, done: (() => void) | null): void {
     const recovery: string[] = [];
     const written: string[] = [];
     for (const log of this.logs.logsIn(directory)) {
@@ -145,7 +145,7 @@ export class LogCheckpointer implements TimerTask {
    * Updates and writes the recovery points and written points, and collects the logs with unsaved
    * changes.
    */
-  private savePoints(now: number): void {
+  private saveRecoveryPoints(now: number): void {
     let flushes = FLUSHES_PER_TICK;
     for (const directory of this.logs.openDirectories) {
       for (const log of this.logs.logsIn(directory)) {
@@ -158,7 +158,7 @@ export class LogCheckpointer implements TimerTask {
         else log.activeSegment.releaseIndexes();
         if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
       }
-      this.writePoints(directory, null);
+      this.writeRecoveryPoints(directory, null);
       this.writeLogStartOffsets(directory, null);
       this.writeCleanedOffsets(directory, null);
     }
@@ -296,7 +296,7 @@ class EpochSaveCompletion implements DiskCompletion {
 }
 
 /** A log for which the checkpoint files still contain offsets that are too high. */
-interface LoweredLog {
+interface TruncatedLog {
   readonly log: Log;
   /** Whether the offsets in the files belong to a deleted log with the same name. */
   readonly isNew: boolean;
@@ -309,7 +309,7 @@ interface LoweredLog {
  */
 class PendingTruncations implements TurnTask {
   private readonly checkpointer: LogCheckpointer;
-  waiting: LoweredLog[];
+  waiting: TruncatedLog[];
 
   constructor(checkpointer: LogCheckpointer) {
     this.checkpointer = checkpointer;

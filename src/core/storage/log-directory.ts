@@ -280,7 +280,7 @@ export class LogDirectory {
     if (this.previousBrokerEpoch < 0) return;
     const { disk } = this.ports;
     const path = `${this.path}/${BROKER_EPOCH}`;
-    const text = epochText(this.previousBrokerEpoch, disk.bootId(), alwaysSyncs && this.isSynced);
+    const text = formatEpochFile(this.previousBrokerEpoch, disk.bootId(), alwaysSyncs && this.isSynced);
     if (readText(disk, path) !== text) disk.writeFileAtomicallySync(path, asciiBytes(text));
   }
 
@@ -302,7 +302,7 @@ export class LogDirectory {
    * restarted or every write was synced.
    */
   writeBrokerEpoch(brokerEpoch: number, alwaysSyncs: boolean, completion: DiskCompletion): void {
-    const text = epochText(brokerEpoch, this.ports.disk.bootId(), alwaysSyncs);
+    const text = formatEpochFile(brokerEpoch, this.ports.disk.bootId(), alwaysSyncs);
     this.ports.disk.writeFileAtomically(`${this.path}/${BROKER_EPOCH}`, asciiBytes(text), completion);
   }
 
@@ -330,7 +330,7 @@ export class LogDirectory {
   }
 }
 
-function epochText(brokerEpoch: number, bootId: string, alwaysSyncs: boolean): string {
+function formatEpochFile(brokerEpoch: number, bootId: string, alwaysSyncs: boolean): string {
   return `${brokerEpoch}\n${bootId}\n${alwaysSyncs ? "fsync" : "write"}\n`;
 }
 

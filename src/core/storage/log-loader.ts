@@ -16,7 +16,7 @@ import {
   INDEX_SUFFIX,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
-  offsetOfName,
+  parseOffsetName,
   SWAP_FILE_SUFFIX,
   TEMPORARY_SUFFIX,
   TIME_INDEX_SUFFIX,
@@ -150,7 +150,7 @@ export class LogLoader implements DiskCompletion {
     const names = this.removeLeftovers(disk.list(log.directory));
     const bases: number[] = [];
     for (const name of names) {
-      const base = offsetOfName(name, LOG_SUFFIX);
+      const base = parseOffsetName(name, LOG_SUFFIX);
       if (base >= 0) bases.push(base);
     }
     bases.sort((a, b) => a - b);
@@ -228,7 +228,7 @@ export class LogLoader implements DiskCompletion {
     const segmentBases = new Set(bases);
     for (const name of present) {
       for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
-        const base = offsetOfName(name, suffix);
+        const base = parseOffsetName(name, suffix);
         if (base >= 0 && !segmentBases.has(base)) this.context.ports.disk.remove(`${this.log.directory}/${name}`);
       }
     }

@@ -1,6 +1,6 @@
 import { ErrorCode } from "../protocol/errors.js";
 import { batchBytes, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
-import { batchLoad } from "../protocol/records/batch-load.js";
+import { estimateBatchLoad } from "../protocol/records/batch-load.js";
 import type { JobListener } from "./jobs/job-queue.js";
 import { type FoundRecord, findByTimestamp, type SearchResult, searchBatch } from "./jobs/search-batch.js";
 import type { Log } from "./log.js";
@@ -92,21 +92,21 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     this.restart = restart;
     this.maxOffset = this.log.appendEndOffset;
     while (this.log.read(this)) {
-      const outcome = this.searchRead();
+      const outcome = this.searchReadResult();
       if (outcome !== "next") return outcome === "complete";
     }
     return false;
   }
 
   override onLogRead(): void {
-    this.continueOrComplete(this.searchRead());
+    this.continueOrComplete(this.searchReadResult());
   }
 
   private continueOrComplete(outcome: Outcome): void {
     if (outcome === "complete" || (outcome === "next" && this.step())) this.lookup.onOffsetFound(this.lookup);
   }
 
-  private searchRead(): Outcome {
+  private searchReadResult(): Outcome {
     const { log } = this;
     if (this.error !== 0) {
       if (this.error === ErrorCode.OFFSET_OUT_OF_RANGE && this.startOffset < log.logStartOffset) {
@@ -139,7 +139,7 @@ class TimestampSearch extends LogRead implements JobListener<SearchResult> {
     const { log, lookup, timestamp } = this;
     const { jobs, config, cursor } = log.context;
     const from = log.logStartOffset;
-    const load = batchLoad(chunk, at);
+    const load = estimateBatchLoad(chunk, at);
     if (!jobs.mustQueue(load)) return this.applyResult(findByTimestamp(cursor, chunk, at, timestamp, from));
     // Do not start a job, because the client that requested the lookup has disconnected.
     if (lookup.isCancelled) return "waiting";

@@ -480,10 +480,10 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     if (this.isLoaded && !this.isClosed) this.checkpointer.checkpointNow();
   }
 
-  private maintain(log: Log, expires: boolean): void {
+  private maintain(log: Log, expiresProducers: boolean): void {
     if (log.failure !== null) return;
     log.guard(() => log.removeOldSegments());
-    if (expires) log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);
+    if (expiresProducers) log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);
   }
 
   /** Applies retention to all logs, spread over several turns. */
@@ -491,15 +491,15 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     if (this.isClosed) return;
     if (this.retentionQueue.length === 0) this.retentionQueue = [...this.byName.values()];
     const now = this.ports.clock.monotonicMs();
-    const expires = now >= this.nextExpirationMs;
+    const expiresProducers = now >= this.nextExpirationMs;
     const until = now + this.config.loadSliceMs;
     let remaining = this.retentionQueue.length;
     while (remaining > 0 && this.ports.clock.monotonicMs() <= until) {
       const log = this.retentionQueue.pop() as Log;
       remaining--;
-      this.maintain(log, expires);
+      this.maintain(log, expiresProducers);
     }
-    if (remaining === 0 && expires) this.nextExpirationMs = now + EXPIRATION_CHECK_MS;
+    if (remaining === 0 && expiresProducers) this.nextExpirationMs = now + EXPIRATION_CHECK_MS;
     this.retentionTimer = this.ports.timers.schedule(remaining > 0 ? 0 : this.config.retentionCheckMs, this);
   }
 

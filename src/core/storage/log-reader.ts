@@ -117,7 +117,7 @@ class DiskReader implements DiskReadCompletion {
   private segment: Segment;
   private position: number;
   /** Buffer of the last read; null once it has been passed to the caller. */
-  private held: ReadBuffer | null;
+  private heldBuffer: ReadBuffer | null;
   private buffer: Uint8Array;
   private truncations: number;
   private isExact: boolean;
@@ -127,7 +127,7 @@ class DiskReader implements DiskReadCompletion {
     this.read = read;
     this.segment = log.activeSegment;
     this.position = 0;
-    this.held = null;
+    this.heldBuffer = null;
     this.buffer = NOTHING;
     this.truncations = log.truncations;
     this.isExact = false;
@@ -157,13 +157,13 @@ class DiskReader implements DiskReadCompletion {
   private readAtMost(bytesToRead: number): boolean {
     const available = this.segment.readableBytes - this.position;
     if (available <= 0) return this.readNextSegment();
-    return this.readPiece(Math.min(bytesToRead, available, LARGEST_READ));
+    return this.readChunk(Math.min(bytesToRead, available, LARGEST_READ));
   }
 
-  private readPiece(length: number): boolean {
+  private readChunk(length: number): boolean {
     this.releaseHeld();
-    this.held = this.log.context.readBuffers.take(length);
-    this.buffer = this.held.memory.subarray(0, length);
+    this.heldBuffer = this.log.context.readBuffers.take(length);
+    this.buffer = this.heldBuffer.memory.subarray(0, length);
     try {
       this.segment.file.open(false).read(this.position, this.buffer, this);
     } catch (error) {
@@ -173,8 +173,8 @@ class DiskReader implements DiskReadCompletion {
   }
 
   private releaseHeld(): void {
-    this.held?.release();
-    this.held = null;
+    this.heldBuffer?.release();
+    this.heldBuffer = null;
   }
 
   /**
@@ -306,15 +306,15 @@ class DiskReader implements DiskReadCompletion {
     this.isExact = true;
     // A single batch may exceed the usual limit of a read.
     if (bytesToRead > LARGEST_READ)
-      return this.readPiece(Math.min(bytesToRead, this.segment.readableBytes - this.position));
+      return this.readChunk(Math.min(bytesToRead, this.segment.readableBytes - this.position));
     return this.readAtMost(bytesToRead);
   }
 
   private returnBatches(from: number, to: number): void {
     const { log, read, segment } = this;
     read.chunks.push(this.buffer.subarray(from, to));
-    if (this.held !== null) read.borrow(this.held);
-    this.held = null;
+    if (this.heldBuffer !== null) read.borrow(this.heldBuffer);
+    this.heldBuffer = null;
     read.bytes = to - from;
     read.segmentBaseOffset = segment.baseOffset;
     read.position = this.position + from;

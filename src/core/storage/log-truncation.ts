@@ -42,7 +42,7 @@ export function truncateLog(log: Log, offset: number): void {
     refreshNewestTimestamp(log, segment);
     rebuildProducers(log);
     log.lowerFlushTargets(point.endOffset);
-    new Truncation(log, segment, removed).start(lowerPoints(log, point.endOffset));
+    new Truncation(log, segment, removed).start(lowerCheckpoints(log, point.endOffset));
   });
 }
 
@@ -67,7 +67,7 @@ export function truncateFully(log: Log, offset: number): void {
     log.producers.clear(offset);
     log.snapshots.removeAbove(-1);
     log.lowerFlushTargets(offset);
-    new Truncation(log, segment, removed).start(lowerPoints(log, 0));
+    new Truncation(log, segment, removed).start(lowerCheckpoints(log, 0));
   });
 }
 
@@ -85,7 +85,7 @@ function interruptReads(log: Log): void {
  * Lowers the checkpointed offsets to the new end. Returns whether a checkpoint file may still
  * contain a higher offset.
  */
-function lowerPoints(log: Log, end: number): boolean {
+function lowerCheckpoints(log: Log, end: number): boolean {
   log.epochsSavedOffset = Math.min(log.epochsSavedOffset, end);
   log.cleanedOffset = Math.min(log.cleanedOffset, end);
   if (log.recoveryPoint <= end && log.writtenPoint <= end) return false;
@@ -105,19 +105,19 @@ export class Truncation implements DiskCompletion {
   private readonly segment: Segment;
   private readonly removed: readonly Segment[];
   private step: "names" | "file";
-  private mustLowerPoints: boolean;
+  private mustLowerCheckpoints: boolean;
 
   constructor(log: Log, segment: Segment, removed: readonly Segment[]) {
     this.log = log;
     this.segment = segment;
     this.removed = removed;
     this.step = "names";
-    this.mustLowerPoints = false;
+    this.mustLowerCheckpoints = false;
   }
 
-  start(mustLowerPoints: boolean): void {
+  start(mustLowerCheckpoints: boolean): void {
     const { log } = this;
-    this.mustLowerPoints = mustLowerPoints;
+    this.mustLowerCheckpoints = mustLowerCheckpoints;
     log.writer.hold();
     log.pendingTruncations.push(this);
     // The marker file does not have to be durable. It is needed only if the process is killed, and
@@ -129,7 +129,7 @@ export class Truncation implements DiskCompletion {
   run(): void {
     const { log } = this;
     const next = (): void => log.writer.whenIdle(() => this.discard());
-    if (this.mustLowerPoints && log.context.onTruncated !== null) log.context.onTruncated(log, next);
+    if (this.mustLowerCheckpoints && log.context.onTruncated !== null) log.context.onTruncated(log, next);
     else next();
   }
 

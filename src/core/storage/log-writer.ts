@@ -25,7 +25,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
    * Number of operations that block writing, such as truncations. Nothing is written while this
    * count is above 0, because the log's files must be changed first.
    */
-  private holds: number;
+  private holdCount: number;
   /** Callbacks to run when the current write has finished. */
   private idleTasks: (() => void)[];
 
@@ -37,7 +37,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.writingBytes = 0;
     this.segment = null;
     this.isScheduled = false;
-    this.holds = 0;
+    this.holdCount = 0;
     this.idleTasks = [];
   }
 
@@ -46,7 +46,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
   }
 
   get isHeld(): boolean {
-    return this.holds > 0;
+    return this.holdCount > 0;
   }
 
   /** Segment that is being written; null if no write is in progress. */
@@ -64,11 +64,11 @@ export class LogWriter implements TurnTask, DiskCompletion {
   }
 
   hold(): void {
-    this.holds++;
+    this.holdCount++;
   }
 
   release(): void {
-    this.holds--;
+    this.holdCount--;
     this.schedule();
   }
 
@@ -88,14 +88,14 @@ export class LogWriter implements TurnTask, DiskCompletion {
   }
 
   private schedule(): void {
-    if (this.isScheduled || this.segment !== null || this.holds > 0 || this.waiting.length === 0) return;
+    if (this.isScheduled || this.segment !== null || this.holdCount > 0 || this.waiting.length === 0) return;
     this.isScheduled = true;
     this.context.ports.loop.atTurnEnd(this);
   }
 
   onTurnEnd(): void {
     this.isScheduled = false;
-    if (this.segment !== null || this.holds > 0 || this.waiting.length === 0 || this.log.failure !== null) return;
+    if (this.segment !== null || this.holdCount > 0 || this.waiting.length === 0 || this.log.failure !== null) return;
     const segment = this.waiting[0].segment;
     const chunks: Uint8Array[] = [];
     let bytes = 0;

@@ -358,17 +358,17 @@ export class Log implements TurnTask {
   private appendPrepared(records: Uint8Array, leaderEpoch: number): AppendResult {
     const result = this.result;
     let next = this.appendEndOffset;
-    let newest = -1;
+    let newestTimestamp = -1;
     for (let at = 0; at < records.length; at += batchBytes(records, at)) {
       assert(batchFlaw(records, at, records.length) === null, "the raft leader must append whole batches");
       setBaseOffset(records, at, next);
       setPartitionLeaderEpoch(records, at, leaderEpoch);
       next = lastOffset(records, at) + 1;
-      newest = Math.max(newest, maxTimestamp(records, at));
+      newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
       result.recordCount += recordCount(records, at);
     }
     result.firstOffset = this.appendEndOffset;
-    this.store(records, newest, this.context.ports.clock.wallMs());
+    this.store(records, newestTimestamp, this.context.ports.clock.wallMs());
     return result;
   }
 
@@ -386,7 +386,7 @@ export class Log implements TurnTask {
     const digest = this.context.ports.digest;
     let at = 0;
     let next = this.appendEndOffset;
-    let newest = -1;
+    let newestTimestamp = -1;
     let count = 0;
     for (; at < records.length; at += batchBytes(records, at)) {
       const flaw = batchFlaw(records, at, records.length);
@@ -403,12 +403,12 @@ export class Log implements TurnTask {
       }
       if (at === 0) result.firstOffset = first;
       next = lastOffset(records, at) + 1;
-      newest = Math.max(newest, maxTimestamp(records, at));
+      newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
       count += recordCount(records, at);
     }
     if (at === 0) return result;
     result.recordCount = count;
-    this.store(at === records.length ? records : records.subarray(0, at), newest, this.context.ports.clock.wallMs());
+    this.store(at === records.length ? records : records.subarray(0, at), newestTimestamp, this.context.ports.clock.wallMs());
     return result;
   }
 
@@ -417,22 +417,22 @@ export class Log implements TurnTask {
    * final. If this method fails halfway, the log's memory, indexes and producer state are
    * inconsistent, so the node must stop.
    */
-  private store(records: Uint8Array, newest: number, nowMs: number): void {
+  private store(records: Uint8Array, newestTimestamp: number, nowMs: number): void {
     try {
-      this.storeBatches(records, newest, nowMs);
+      this.storeBatches(records, newestTimestamp, nowMs);
     } catch (error) {
       if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
       throw new AssertionError(`an append was interrupted: ${error.stack}`);
     }
   }
 
-  private storeBatches(records: Uint8Array, newest: number, nowMs: number): void {
+  private storeBatches(records: Uint8Array, newestTimestamp: number, nowMs: number): void {
     const { context, config } = this;
     this.makeDirectory();
     const first = baseOffset(records, 0);
     let segment = this.activeSegment;
     const end = this.lastOffsetOf(records) + 1;
-    if (segment.shouldRoll(config, records.length, end - 1, newest, context.ports.clock))
+    if (segment.shouldRoll(config, records.length, end - 1, newestTimestamp, context.ports.clock))
       segment = rollLog(this, nowMs, first);
     const entry = new TailEntry(this, segment, segment.size, records, first, end, context.tail.age);
     for (let at = 0; at < records.length; at += batchBytes(records, at)) {
@@ -459,7 +459,7 @@ export class Log implements TurnTask {
     const result = this.result;
     result.lastOffset = end - 1;
     result.bytes = records.length;
-    result.maxTimestamp = newest;
+    result.maxTimestamp = newestTimestamp;
     // The log may have failed while rolling to a new segment.
     if (this.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
   }

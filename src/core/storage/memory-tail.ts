@@ -231,7 +231,7 @@ export class MemoryTail {
   }
 
   add(entry: TailEntry): void {
-    if (!this.isReceiving) this.leaveReceiveBuffer(entry);
+    if (!this.isReceiving) this.copyOutOfReceiveBuffer(entry);
     this.queue.items.push(entry);
     this.bytes += entry.bytes.length;
     this.addUnwritten(entry.log, entry.bytes.length);
@@ -273,7 +273,7 @@ export class MemoryTail {
     const { tail } = log;
     const isRead = tail.reads !== reads || this.age - tail.readAge < KEPT_TICKS;
     if (isRead || log.failure !== null || !log.writer.isIdle) {
-      for (let i = 0; i < tail.length; i++) this.leaveReceiveBuffer(tail.at(i));
+      for (let i = 0; i < tail.length; i++) this.copyOutOfReceiveBuffer(tail.at(i));
       return false;
     }
     for (const entry of tail.dropFrom(0)) this.free(entry);
@@ -284,7 +284,7 @@ export class MemoryTail {
    * Moves the entry out of its receive buffer, so that a small entry does not pin the whole buffer.
    * An entry that fills most of the buffer stays there.
    */
-  private leaveReceiveBuffer(entry: TailEntry): void {
+  private copyOutOfReceiveBuffer(entry: TailEntry): void {
     const { bytes, slab } = entry;
     if (slab !== null) return;
     if (entry.mustEvictWhenWritten) entry.bytes = bytes.slice();

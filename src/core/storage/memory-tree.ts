@@ -61,7 +61,7 @@ export class FileBytes implements FileNode {
       const at = position + from;
       const inBlock = at % BLOCK_BYTES;
       const count = Math.min(bytes.length - from, BLOCK_BYTES - inBlock);
-      this.ownBlock(Math.floor(at / BLOCK_BYTES)).set(bytes.subarray(from, from + count), inBlock);
+      this.writableBlock(Math.floor(at / BLOCK_BYTES)).set(bytes.subarray(from, from + count), inBlock);
       from += count;
     }
     if (end > this.length) this.length = end;
@@ -85,7 +85,7 @@ export class FileBytes implements FileNode {
       this.blocks.length = Math.ceil(length / BLOCK_BYTES);
       for (const i of this.shared) if (i >= this.blocks.length) this.shared.delete(i);
       const last = length % BLOCK_BYTES;
-      if (last > 0) this.ownBlock(this.blocks.length - 1).fill(0, last);
+      if (last > 0) this.writableBlock(this.blocks.length - 1).fill(0, last);
     } else {
       this.reserve(length);
     }
@@ -96,7 +96,7 @@ export class FileBytes implements FileNode {
     const count = Math.ceil(end / BLOCK_BYTES);
     // Only the last block can be too small.
     for (let i = Math.max(0, this.blocks.length - 1); i < count; i++) {
-      const neededLength = i === count - 1 && count === 1 ? sizeFor(end) : BLOCK_BYTES;
+      const neededLength = i === count - 1 && count === 1 ? blockSizeFor(end) : BLOCK_BYTES;
       const block = this.blocks[i];
       if (block !== undefined && block.length >= neededLength) continue;
       const grown = new Uint8Array(neededLength);
@@ -107,13 +107,13 @@ export class FileBytes implements FileNode {
   }
 
   /** Returns a writable block, copying it first if a fork shares it. */
-  private ownBlock(index: number): Uint8Array {
+  private writableBlock(index: number): Uint8Array {
     if (this.shared.delete(index)) this.blocks[index] = this.blocks[index].slice();
     return this.blocks[index];
   }
 }
 
-function sizeFor(bytes: number): number {
+function blockSizeFor(bytes: number): number {
   let size = SMALL_BYTES;
   while (size < bytes) size *= 2;
   return Math.min(size, BLOCK_BYTES);

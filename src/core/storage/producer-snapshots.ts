@@ -1,5 +1,5 @@
 import { DiskError, type Ports } from "../ports/index.js";
-import { offsetName, offsetOfName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "./file-names.js";
+import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "./file-names.js";
 import {
   applyProducerWindows,
   decodeProducerSnapshot,
@@ -31,11 +31,11 @@ export class ProducerSnapshots {
   attach(names: readonly string[]): void {
     this.offsets = [];
     for (const name of names) {
-      const offset = offsetOfName(name, SNAPSHOT_SUFFIX);
+      const offset = parseOffsetName(name, SNAPSHOT_SUFFIX);
       if (offset >= 0) this.offsets.push(offset);
     }
     for (const name of names) {
-      const offset = offsetOfName(name, WINDOWS_SUFFIX);
+      const offset = parseOffsetName(name, WINDOWS_SUFFIX);
       if (offset >= 0 && !this.offsets.includes(offset)) this.ports.disk.remove(`${this.directory}/${name}`);
     }
     this.offsets.sort((a, b) => a - b);

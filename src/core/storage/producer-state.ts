@@ -14,7 +14,7 @@ import {
   producerEpoch,
   producerId,
 } from "../protocol/records/batch.js";
-import { ControlType, controlTypeOf, markerCoordinatorEpoch } from "../protocol/records/control.js";
+import { ControlType, parseControlType, markerCoordinatorEpoch } from "../protocol/records/control.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
 
@@ -341,7 +341,7 @@ export class ProducerState {
     cursor.reset(b, at);
     // Compaction may have removed the marker record but kept the empty batch.
     if (!cursor.next()) return null;
-    const type = controlTypeOf(cursor.key);
+    const type = parseControlType(cursor.key);
     if (type !== ControlType.ABORT && type !== ControlType.COMMIT) return null;
     let entry = this.entries.get(id);
     if (entry === undefined) {

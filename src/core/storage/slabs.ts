@@ -18,13 +18,13 @@ export class Slab implements Loan {
    * Reference count. Each batch in the block holds a reference, as does each reader of a batch. The
    * block holds one itself while it is being filled.
    */
-  private uses: number;
+  private refCount: number;
 
   constructor(slabs: Slabs) {
     this.memory = new Uint8Array(slabs.slabBytes);
     this.slabs = slabs;
     this.at = 0;
-    this.uses = 0;
+    this.refCount = 0;
   }
 
   get room(): number {
@@ -43,11 +43,11 @@ export class Slab implements Loan {
   }
 
   use(): void {
-    this.uses++;
+    this.refCount++;
   }
 
   release(): void {
-    if (--this.uses > 0) return;
+    if (--this.refCount > 0) return;
     this.at = 0;
     this.slabs.onUnused(this);
   }

@@ -60,7 +60,7 @@ export class BrokerLinks {
     if (existing?.brokerEpoch === broker.epoch && existing.link.host === host && existing.link.port === port)
       return existing.link;
     const { clientId, requestTimeoutMs } = this.options;
-    const link = new PeerLink(this.ports, { host, port, clientId, requestTimeoutMs, negotiates: true });
+    const link = new PeerLink(this.ports, { host, port, clientId, requestTimeoutMs, negotiateVersions: true });
     this.links.set(brokerId, { link, brokerEpoch: broker.epoch });
     existing?.link.close();
     return link;

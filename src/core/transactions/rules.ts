@@ -187,7 +187,7 @@ function union(known: PartitionSets, added: PartitionSets): PartitionSets {
  * Returns an error code if the producer is unknown or fenced, or if its transaction is ending.
  * Returns 0 if the partitions can be verified.
  */
-export function verifyError(transaction: Transaction | undefined, request: ProducerIdentity): number {
+export function verificationError(transaction: Transaction | undefined, request: ProducerIdentity): number {
   if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
   const { fields } = transaction;
   if (request.producerId !== fields.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;

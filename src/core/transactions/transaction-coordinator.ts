@@ -21,7 +21,7 @@ import {
   initProducerId,
   type Outcome,
   type ProducerIdentity,
-  verifyError,
+  verificationError,
 } from "./rules.js";
 import type { PartitionSets, Transaction } from "./transaction.js";
 import { type TransactionSettings, transactionSettings } from "./transaction-settings.js";
@@ -44,7 +44,7 @@ export interface TransactionResponse extends ProducerIdentity {
   readonly errorCode: number;
 }
 
-export interface CoordinatorParts {
+export interface CoordinatorDependencies {
   readonly logs: CoordinatorPort;
   readonly links: BrokerLinks;
   readonly writer: MarkerWriter;
@@ -64,10 +64,10 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
   private readonly markers: MarkerSender;
   private readonly ports: Ports;
-  private readonly parts: CoordinatorParts;
+  private readonly parts: CoordinatorDependencies;
   private readonly runtime: CoordinatorRuntime<TransactionShard>;
 
-  constructor(ports: Ports, config: NodeConfig, parts: CoordinatorParts) {
+  constructor(ports: Ports, config: NodeConfig, parts: CoordinatorDependencies) {
     this.ports = ports;
     this.parts = parts;
     this.settings = transactionSettings(config);
@@ -181,7 +181,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     this.write(id, {
       decide: (shard) => {
         const transaction = shard.transactions.get(id);
-        error = verifyError(transaction, request);
+        error = verificationError(transaction, request);
         if (transaction !== undefined) partitions = transaction.fields.partitions;
         return EMPTY_RESULT;
       },

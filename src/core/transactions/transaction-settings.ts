@@ -5,8 +5,8 @@ export interface TransactionSettings {
   readonly topicPartitions: number;
   readonly maxTimeoutMs: number;
   readonly idExpirationMs: number;
-  readonly timeoutCheckMs: number;
-  readonly expiryCheckMs: number;
+  readonly timeoutCheckIntervalMs: number;
+  readonly expiryCheckIntervalMs: number;
   /**
    * Maximum time that a partition leader's request to add partitions waits for the previous
    * transaction to end, in ms.
@@ -21,8 +21,8 @@ export function transactionSettings(config: NodeConfig): TransactionSettings {
     topicPartitions: config.number("transaction.state.log.num.partitions"),
     maxTimeoutMs: config.number("transaction.max.timeout.ms"),
     idExpirationMs: config.number("transactional.id.expiration.ms"),
-    timeoutCheckMs: config.number("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
-    expiryCheckMs: config.number("transaction.remove.expired.transaction.cleanup.interval.ms"),
+    timeoutCheckIntervalMs: config.number("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
+    expiryCheckIntervalMs: config.number("transaction.remove.expired.transaction.cleanup.interval.ms"),
     addRetryMaxMs: config.number("add.partitions.to.txn.retry.backoff.max.ms"),
     requestTimeoutMs: config.number("request.timeout.ms"),
   };

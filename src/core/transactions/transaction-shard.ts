@@ -8,7 +8,7 @@ import { TransactionRecords } from "../protocol/transaction-records.js";
 import { Ending } from "./ending.js";
 import { completedFields, type DecisionContext, fence, type Outcome } from "./rules.js";
 import {
-  fieldsOf,
+  toTransactionFields,
   type PartitionSets,
   Transaction,
   type TransactionFields,
@@ -73,7 +73,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
       this.transactions.delete(id);
       return;
     }
-    const fields = fieldsOf(decodeRecordValue(TransactionLog, value).value);
+    const fields = toTransactionFields(decodeRecordValue(TransactionLog, value).value);
     const existing = this.transactions.get(id);
     if (existing === undefined) this.transactions.set(id, new Transaction(id, fields));
     else existing.fields = fields;
@@ -176,7 +176,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
         },
       };
     }
-    return { ...resultOf([this.recordOf(id, next)]), completion };
+    return { ...resultOf([this.buildRecord(id, next)]), completion };
   }
 
   private publishState(transactionalId: string, fields: TransactionFields, cause: string): void {
@@ -186,7 +186,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
     this.host.events.emit({ kind: "transaction", cause, detail });
   }
 
-  private recordOf(id: string, fields: TransactionFields) {
+  private buildRecord(id: string, fields: TransactionFields) {
     return transactionRecord(id, fields, this.host.level);
   }
 
@@ -230,7 +230,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
         isRejected = !isLogged;
       },
     };
-    this.context.commit({ ...resultOf([this.recordOf(id, next)]), completion });
+    this.context.commit({ ...resultOf([this.buildRecord(id, next)]), completion });
     if (isRejected) {
       this.context.timers.schedule(`complete/${id}`, RETRY_MS, () => {
         this.complete(transaction);
@@ -261,7 +261,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   private scheduleTimeouts(): void {
-    this.context.timers.schedule(TIMEOUTS_KEY, this.host.settings.timeoutCheckMs, () => {
+    this.context.timers.schedule(TIMEOUTS_KEY, this.host.settings.timeoutCheckIntervalMs, () => {
       this.scheduleTimeouts();
       this.abortAllTimedOut();
       return EMPTY_RESULT;
@@ -299,7 +299,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
   }
 
   private scheduleExpiry(): void {
-    this.context.timers.schedule(EXPIRY_KEY, this.host.settings.expiryCheckMs, () => {
+    this.context.timers.schedule(EXPIRY_KEY, this.host.settings.expiryCheckIntervalMs, () => {
       this.scheduleExpiry();
       return this.deleteExpired();
     });

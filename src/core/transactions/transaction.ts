@@ -115,7 +115,7 @@ export function transactionTombstone(id: string): CoordinatorRecord {
 }
 
 /** Returns the fields of a log record. Throws ProtocolError if the state is unknown. */
-export function fieldsOf(value: TransactionLogValue): TransactionFields {
+export function toTransactionFields(value: TransactionLogValue): TransactionFields {
   const state = STATES[value.transactionStatus];
   if (state === undefined || state === "Dead" || state === "PrepareEpochFence") {
     throw new ProtocolError(`TransactionLog: invalid status ${value.transactionStatus}`);

@@ -25,10 +25,10 @@ export interface VerificationRequest extends ProducerIdentity {
    */
   readonly addsPartitions: boolean;
   /** Called once, with a function that returns the result for each partition. */
-  reply(errorOf: ErrorOf): void;
+  reply(errorOf: PartitionErrorLookup): void;
 }
 
-export type ErrorOf = (topic: string, partition: number) => number;
+export type PartitionErrorLookup = (topic: string, partition: number) => number;
 
 /** Result of `admit`: whether a transactional batch can be appended, and with which guard. */
 export interface Admission {

@@ -176,7 +176,7 @@ export const cook = (group: string, saves: "after" | "before" | "never" = "after
 });
 
 /** Returns the full topic name for a chapter's id, or for the `topic` of a `make` action. */
-export function topicOf(name: string): string {
+export function lessonTopicName(name: string): string {
   return `lesson-${name}`;
 }
 
@@ -232,7 +232,7 @@ function sameIds(a: readonly number[], b: readonly number[]): boolean {
  * Returns the moves that lead to the end of a chapter, or to the move with the given id. Traps are
  * omitted, unless `id` names one.
  */
-export function movesTo({ steps }: Chapter, id: string | null = null): readonly Move[] {
+export function movesUpTo({ steps }: Chapter, id: string | null = null): readonly Move[] {
   const way: Move[] = [];
   for (const { moves } of steps) {
     const named = id === null ? undefined : moves.find((move) => move.id === id);
@@ -283,7 +283,7 @@ export class ChapterRun {
    * bug in the chapter or the cluster.
    */
   unexpectedEvent = "";
-  private metEvents = 0;
+  private matchedEventCount = 0;
   private last: Move | null = null;
 
   constructor(chapter: Chapter, cast: Cast) {
@@ -317,12 +317,12 @@ export class ChapterRun {
   begin(move: Move): void {
     this.move = move;
     this.last = move;
-    this.metEvents = 0;
+    this.matchedEventCount = 0;
   }
 
   /** Number of the move's expected events that have arrived; infinite if no move is in progress. */
   get metCount(): number {
-    return this.move === null ? Number.POSITIVE_INFINITY : this.metEvents;
+    return this.move === null ? Number.POSITIVE_INFINITY : this.matchedEventCount;
   }
 
   /**
@@ -331,15 +331,15 @@ export class ChapterRun {
    */
   isReadyFor(kind: ExpectedEvent["kind"]): boolean {
     const at = this.move?.expect.findIndex((each) => each.kind === kind) ?? -1;
-    return this.metEvents >= at;
+    return this.matchedEventCount >= at;
   }
 
   apply(event: ConsoleEvent): void {
     const { move, last } = this;
     const forbidden = last?.never?.find((each) => this.isMet(each, event));
     if (forbidden !== undefined) this.unexpectedEvent = `the event “${event.kind}” must not occur here`;
-    if (move === null || !this.isMet(move.expect[this.metEvents], event)) return;
-    if (++this.metEvents < move.expect.length) return;
+    if (move === null || !this.isMet(move.expect[this.matchedEventCount], event)) return;
+    if (++this.matchedEventCount < move.expect.length) return;
     this.explanation = move.say;
     this.move = null;
     this.guess = null;
@@ -349,7 +349,7 @@ export class ChapterRun {
 
   /** Returns whether the event matches the expected event. Events of other topics do not match. */
   private isMet(expected: ExpectedEvent, event: ConsoleEvent): boolean {
-    const topic = topicOf(expected.topic ?? this.chapter.id);
+    const topic = lessonTopicName(expected.topic ?? this.chapter.id);
     // The chapter's consumer group has the same name as its topic.
     const about = event.kind === "group" ? event.detail?.group : event.topic;
     return (about === undefined || about === topic) && matches(event, expected, this.cast);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
-import { type Cast, ChapterRun, matches, movesTo } from "./chapter.js";
+import { type Cast, ChapterRun, matches, movesUpTo } from "./chapter.js";
 import { EVERY_CHAPTER, findChapter } from "./chapters.js";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
@@ -28,7 +28,7 @@ test("every chapter has valid links, questions and moves", () => {
       const [name, move = null] = see.split("/");
       const chapter = findChapter(name);
       assert.ok(chapter !== null, `${id} shows ${see}`);
-      if (move !== null) assert.equal(movesTo(chapter, move).at(-1)?.id, move, `${id} shows ${see}`);
+      if (move !== null) assert.equal(movesUpTo(chapter, move).at(-1)?.id, move, `${id} shows ${see}`);
     }
     for (const { answers, moves } of steps) {
       if (answers !== undefined) assert.equal(answers.filter(({ right }) => right).length, 1, id);

@@ -1,5 +1,5 @@
 import type { ConsoleEventKind } from "../../console/event.js";
-import { type ChapterAction, type ChapterRun, type Move, topicOf } from "./chapter.js";
+import { type ChapterAction, type ChapterRun, type Move, lessonTopicName } from "./chapter.js";
 
 /** A request to the console that executes one action of a chapter. */
 export interface ConsoleRequest {
@@ -22,11 +22,11 @@ export function requestFor(
   action: Exclude<ChapterAction, { do: "await" }>,
   { chapter: { id }, cast }: Pick<ChapterRun, "chapter" | "cast">,
 ): ConsoleRequest {
-  const topic = topicOf(id);
+  const topic = lessonTopicName(id);
   switch (action.do) {
     case "send": {
       const { value, key = null, acks, to = id } = action;
-      return { path: "/api/run", body: { topic: topicOf(to), partition, value, key, acks } };
+      return { path: "/api/run", body: { topic: lessonTopicName(to), partition, value, key, acks } };
     }
     case "pay":
       return { path: "/api/payment", body: { topic, values: action.values, commits: action.commits } };
@@ -36,7 +36,7 @@ export function requestFor(
       return { path: "/api/team", body: { topic, name: action.member, step: action.do } };
     case "read": {
       const isolation = action.isCommitted === true ? { isolation: "read_committed" } : {};
-      const body = { topic: topicOf(action.from ?? id), partition, offset: action.offset, ...isolation };
+      const body = { topic: lessonTopicName(action.from ?? id), partition, offset: action.offset, ...isolation };
       return { path: "/api/read", body };
     }
     case "elect":
@@ -44,7 +44,7 @@ export function requestFor(
     case "discard":
       return { path: `/api/topics/${topic}/delete`, body: { typed: topic } };
     case "make":
-      return { path: "/api/chapter", body: { topic: topicOf(action.topic), copies: action.copies, configs: {} } };
+      return { path: "/api/chapter", body: { topic: lessonTopicName(action.topic), copies: action.copies, configs: {} } };
     case "setting":
       return { path: `/api/topics/${topic}/config`, body: { key: action.name, value: action.value } };
     case "reread": {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorText, findSyntaxError, guessLoopLine, lineInStack, withKafkajs } from "./code-lines.js";
+import { errorText, findSyntaxError, guessLoopLine, findLineInStack, withKafkajsSetup } from "./code-lines.js";
 import { READ, SEND, SEND_MANY } from "./code-steps.js";
 
 const AsyncFunction = (async () => undefined).constructor as new (...words: string[]) => unknown;
@@ -40,10 +40,10 @@ test("an endless loop is traced to its line", () => {
 });
 
 test("a thrown error is traced to its line in the stack formats of different JavaScript engines", () => {
-  assert.equal(lineInStack("Error: x\n    at f (worker.js:9:1)\n    at eval (your-lines.js:5:7)", 2), 3);
-  assert.equal(lineInStack("anonymous@your-lines.js:3:9\n@worker.js:1:1", 2), 1);
-  assert.equal(lineInStack("Error: x", 2), null);
-  assert.equal(lineInStack(undefined, 2), null);
+  assert.equal(findLineInStack("Error: x\n    at f (worker.js:9:1)\n    at eval (your-lines.js:5:7)", 2), 3);
+  assert.equal(findLineInStack("anonymous@your-lines.js:3:9\n@worker.js:1:1", 2), 1);
+  assert.equal(findLineInStack("Error: x", 2), null);
+  assert.equal(findLineInStack(undefined, 2), null);
 });
 
 test("if producer.send fails because `await` is missing, the error message suggests adding it", () => {
@@ -53,7 +53,7 @@ test("if producer.send fails because `await` is missing, the error message sugge
 });
 
 test("the copied code contains the learner's code and the lines that create the Kafka client", () => {
-  const copied = withKafkajs(SEND, "127.0.0.1:9092,127.0.0.1:9093");
+  const copied = withKafkajsSetup(SEND, "127.0.0.1:9092,127.0.0.1:9093");
   assert.ok(copied.includes('brokers: ["127.0.0.1:9092", "127.0.0.1:9093"]'));
   assert.ok(copied.includes(SEND));
 });

@@ -5,7 +5,7 @@ export const CODE_FILE = "your-lines.js";
  * Returns the line number of the topmost stack frame in the learner's code, or null if there is
  * none. `before` is the number of lines that the JavaScript engine adds before the code.
  */
-export function lineInStack(stack: string | undefined, before: number): number | null {
+export function findLineInStack(stack: string | undefined, before: number): number | null {
   const [, line] = /your-lines\.js:(\d+)/.exec(stack ?? "") ?? [];
   return line === undefined ? null : Math.max(1, Number(line) - before);
 }
@@ -19,15 +19,15 @@ export interface Remark {
 /**
  * Finds a syntax error and its line. Returns null if there is no error. JavaScript engines do not
  * report the line for code that is compiled from a string, so this function removes lines from the
- * end until the error changes. `errorOf` compiles the code and returns the error message, or null.
+ * end until the error changes. `tryCompile` compiles the code and returns the error message, or null.
  */
-export function findSyntaxError(code: string, errorOf: (code: string) => string | null): Remark | null {
-  const wrong = errorOf(code);
+export function findSyntaxError(code: string, tryCompile: (code: string) => string | null): Remark | null {
+  const wrong = tryCompile(code);
   if (wrong === null) return null;
   const lines = code.split("\n");
-  if (wrong === errorOf("{")) return { line: lines.length, text: "A closing bracket is missing." };
+  if (wrong === tryCompile("{")) return { line: lines.length, text: "A closing bracket is missing." };
   let line = lines.length;
-  while (line > 1 && errorOf(lines.slice(0, line - 1).join("\n")) === wrong) line--;
+  while (line > 1 && tryCompile(lines.slice(0, line - 1).join("\n")) === wrong) line--;
   return { line, text: `Invalid JavaScript: ${wrong}.` };
 }
 
@@ -55,7 +55,7 @@ export function errorText(message: string, line: string): string {
 /**
  * Adds the two lines that create `kafka`, so that the learner can run the code outside the page.
  */
-export function withKafkajs(code: string, bootstrapServers: string): string {
+export function withKafkajsSetup(code: string, bootstrapServers: string): string {
   const brokers = bootstrapServers.split(",").map((each) => JSON.stringify(each.trim()));
   return `import { Kafka } from "kafkajs";
 const kafka = new Kafka({ brokers: [${brokers.join(", ")}] });

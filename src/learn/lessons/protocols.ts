@@ -90,7 +90,7 @@ function applyReport(side: GroupState, event: ConsoleEvent, { name, state, parti
   const kept = before.filter((partition) => now.includes(partition));
   if (gained.length > 0)
     addLine(side, event, `${name} ${kept.length > 0 ? `keeps ${kept.join(", ")} and ` : ""}gets ${gained.join(", ")}.`);
-  if (ownersOf(side).every((owner) => owner !== null)) side.takeoverNs = event.tNs - side.killedNs;
+  if (partitionOwners(side).every((owner) => owner !== null)) side.takeoverNs = event.tNs - side.killedNs;
 }
 
 function addLine({ killedNs, takeoverNs, lines }: GroupState, { seq, tNs }: ConsoleEvent, text: string): void {
@@ -98,7 +98,7 @@ function addLine({ killedNs, takeoverNs, lines }: GroupState, { seq, tNs }: Cons
 }
 
 /** Returns, for each partition, the live consumer that owns it, or null if it has no owner. */
-export function ownersOf({ owned }: GroupState): (string | null)[] {
+export function partitionOwners({ owned }: GroupState): (string | null)[] {
   return Array.from(
     { length: PARTITION_COUNT },
     (_, partition) => CONSUMERS.find((name) => owned.get(name)?.includes(partition)) ?? null,
@@ -114,7 +114,7 @@ export function currentPhase(sides: readonly GroupState[]): Phase {
   if (sides.some(({ killedNs }) => killedNs !== null)) return "waiting";
   const isShared = (side: GroupState): boolean =>
     CONSUMERS.every(
-      (name) => ownersOf(side).filter((owner) => owner === name).length === PARTITION_COUNT / CONSUMERS.length,
+      (name) => partitionOwners(side).filter((owner) => owner === name).length === PARTITION_COUNT / CONSUMERS.length,
     );
   return sides.every(isShared) ? "shared" : "joining";
 }

@@ -57,11 +57,11 @@ function dueDay({ answered }: Deck, id: string, today: number): number {
 }
 
 /**
- * Returns the learner's local day number at time `ms`. `minutesBehind` comes from
+ * Returns the learner's local day number at time `ms`. `minutesBehindUtc` comes from
  * `getTimezoneOffset`.
  */
-export function dayAt(ms: number, minutesBehind: number): number {
-  return Math.floor((ms - minutesBehind * 60_000) / 86_400_000);
+export function dayAt(ms: number, minutesBehindUtc: number): number {
+  return Math.floor((ms - minutesBehindUtc * 60_000) / 86_400_000);
 }
 
 /** Parses stored answers. Returns null if they are invalid. */

@@ -162,9 +162,9 @@ function requireTemporaryCluster(target: Target): void {
     throw new Failure("This cluster keeps its data. Run experiments that lose data on a scratch cluster.");
 }
 
-async function waitUntil({ runtime }: Admin, what: string, holds: () => Promise<boolean>): Promise<void> {
+async function waitUntil({ runtime }: Admin, what: string, condition: () => Promise<boolean>): Promise<void> {
   for (const deadline = runtime.wallMs() + TIMEOUT_MS; runtime.wallMs() < deadline; await runtime.pause(RETRY_MS))
-    if (await holds()) return;
+    if (await condition()) return;
   throw new Failure(
     `Timed out after ${TIMEOUT_MS / 1000} s waiting until ${what}.`,
     "Is a majority of the brokers running?",

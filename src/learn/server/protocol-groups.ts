@@ -59,9 +59,9 @@ interface Consumer extends Pick<ConsumerReport, "protocol" | "group" | "name"> {
 class ProtocolGroups {
   private readonly target: Target;
   private readonly feed: ConsoleFeed;
-  private readonly living = new Set<Consumer>();
+  private readonly liveConsumers = new Set<Consumer>();
   private lifetimeTimer: ScheduledCall | null = null;
-  private starts = 0;
+  private startCount = 0;
 
   constructor(target: Target, feed: ConsoleFeed) {
     this.target = target;
@@ -73,20 +73,20 @@ class ProtocolGroups {
     this.end();
     // Use new group names, because the previous groups keep their members until their sessions
     // expire.
-    this.starts++;
+    this.startCount++;
     for (const protocol of PROTOCOLS) {
       for (const name of CONSUMERS)
-        void this.run({ protocol, group: groupName(protocol, this.starts), name, crash: null });
+        void this.run({ protocol, group: groupName(protocol, this.startCount), name, crash: null });
     }
     const onLifetimeOver = (): void => {
-      for (const consumer of this.living) this.publish(consumer, "failed", "consumers stop after ten minutes.");
+      for (const consumer of this.liveConsumers) this.publish(consumer, "failed", "consumers stop after ten minutes.");
       this.end();
     };
     this.lifetimeTimer = this.target.runtime.later(LIFETIME_MS, onLifetimeOver, false);
   }
 
   killVictims(): void {
-    const victims = [...this.living].filter(({ name }) => name === VICTIM);
+    const victims = [...this.liveConsumers].filter(({ name }) => name === VICTIM);
     if (victims.length === 0) throw new Failure(`${VICTIM} is not running.`, "Start both groups first.");
     for (const victim of victims) {
       this.publish(victim, "killed", "killed");
@@ -96,22 +96,22 @@ class ProtocolGroups {
 
   end(): void {
     this.lifetimeTimer?.cancel();
-    for (const consumer of this.living) this.kill(consumer);
+    for (const consumer of this.liveConsumers) this.kill(consumer);
   }
 
   private kill(consumer: Consumer): void {
-    this.living.delete(consumer);
+    this.liveConsumers.delete(consumer);
     consumer.crash?.();
   }
 
   private async run(consumer: Consumer): Promise<void> {
-    this.living.add(consumer);
+    this.liveConsumers.add(consumer);
     try {
       await this.target.as(consumer.name, (admin) => this.participate(consumer, admin));
     } catch (error) {
       this.publish(consumer, "failed", messageOf(error));
     } finally {
-      this.living.delete(consumer);
+      this.liveConsumers.delete(consumer);
     }
   }
 
@@ -119,7 +119,7 @@ class ProtocolGroups {
     const { protocol, group } = consumer;
     const ports = await this.target.recordPorts();
     await waitForTopic(admin);
-    if (!this.living.has(consumer)) return;
+    if (!this.liveConsumers.has(consumer)) return;
     const onPartitions = (owned: readonly number[]): void => {
       const partitions = owned.toSorted((a, b) => a - b).join();
       this.publish(consumer, "assigned", `owns ${partitions || "nothing"}`, partitions);
@@ -146,7 +146,7 @@ class ProtocolGroups {
    * requests.
    */
   private publish(consumer: Consumer, state: ConsumerReport["state"], cause: string, partitions = ""): void {
-    if (!this.living.has(consumer)) return;
+    if (!this.liveConsumers.has(consumer)) return;
     const { protocol, group, name } = consumer;
     const detail: ConsumerReport = { protocol, group, name, state, partitions };
     this.feed.add({ broker: -1, kind: "program", topic: PROTOCOLS_TOPIC, cause, detail });

@@ -2,7 +2,7 @@ import type { Admin } from "../../admin/admin.js";
 import { Failure, messageOf, NoResponseFailure } from "../../admin/failure.js";
 import { commitOffsets } from "../../admin/groups.js";
 import type { Isolation } from "../../admin/isolation.js";
-import { produceBatch, producerIdentity, produceUnacknowledged, rejectionReason } from "../../admin/produce-batch.js";
+import { produceBatch, initProducerId, produceUnacknowledged, rejectionReason } from "../../admin/produce-batch.js";
 import { createTopic, describeTopics } from "../../admin/topics.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import { fetchSlice } from "../../console/server/records.js";
@@ -116,7 +116,7 @@ export async function runProducer(target: Target, feed: ConsoleFeed, request: Ru
     client,
     async (admin) => {
       const { producerId, producerEpoch } =
-        acks === 0 ? NO_PRODUCER_ID : await producerIdentity(admin, target.runtime.wallMs() + DELIVERY_TIMEOUT_MS);
+        acks === 0 ? NO_PRODUCER_ID : await initProducerId(admin, target.runtime.wallMs() + DELIVERY_TIMEOUT_MS);
       const options = { timestamp: target.runtime.wallMs(), producerId, producerEpoch, baseSequence: 0 };
       const batch = buildBatch(options, [{ key, value }], ports);
       let problem = "";

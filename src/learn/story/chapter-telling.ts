@@ -10,7 +10,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
   const isBegun = explanation !== "";
   const heading = isBegun ? say(explanation) : chapter.title;
   if (run.unexpectedEvent !== "") {
-    return completeTexts({
+    return withDefaultTexts({
       scene: "lost",
       heading: "That was not expected.",
       why: `${run.unexpectedEvent}. Please report this. “What just happened” has all details.`,
@@ -18,13 +18,13 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     });
   }
   if (run.progressLabel !== "")
-    return completeTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
+    return withDefaultTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
   if (whatIf !== null) return demonstrationTexts(run, whatIf, play, say);
   // A message that was copied to another topic is not lost when its original topic is lost.
   const loss = run.isMoved ? null : lossHighlight(play);
   if (run.isTrapped) {
     const next: PageAction = { do: "retry", label: "Take it back" };
-    return completeTexts({
+    return withDefaultTexts({
       heading,
       why: "That didn't help. Try something else.",
       highlight: loss,
@@ -36,7 +36,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     const [next] = chapter.next.flatMap((id) => findChapter(id) ?? []);
     const onwards: PageAction | null =
       next === undefined ? null : { do: "chapter", id: next.id, label: `Next: ${next.title}` };
-    return completeTexts({
+    return withDefaultTexts({
       heading,
       why: say(chapter.end),
       highlight: loss,
@@ -45,14 +45,14 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     });
   }
   if (move !== null) {
-    return completeTexts({
+    return withDefaultTexts({
       heading: `${say(move.button)} …`,
       why: "This step ends when the brokers report the result.",
       next: { do: "skip", label: "Skip to the end" },
     });
   }
   const [first, ...others] = step.moves;
-  return completeTexts({
+  return withDefaultTexts({
     heading,
     why: isBegun ? `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}` : say(chapter.scene),
     next: buttonFor(first, 0, say),
@@ -74,7 +74,7 @@ function ackDurationHighlight(play: Play): Highlight | null {
   return play.last === null || play.period?.kind !== "send" ? null : ackHighlight(play.last);
 }
 
-function completeTexts(fields: Partial<PageTexts> & Pick<PageTexts, "heading" | "next">): PageTexts {
+function withDefaultTexts(fields: Partial<PageTexts> & Pick<PageTexts, "heading" | "next">): PageTexts {
   return { scene: "chapter", why: "", alternatives: [], highlight: null, termNote: null, question: null, ...fields };
 }
 
@@ -91,7 +91,7 @@ function demonstrationTexts(
   const { answer, home } = whatIf;
   const back: PageAction = { do: "back", label: `Back to “${home.chapter.title}”` };
   const why = move !== null ? `${say(move.button)} …` : say(explanation === "" ? chapter.scene : explanation);
-  return completeTexts({
+  return withDefaultTexts({
     heading: answer.reply,
     why,
     next: isOver ? back : { do: "skip", label: "Skip to the end" },

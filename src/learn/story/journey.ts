@@ -35,11 +35,11 @@ export class Journey {
    * Events that arrived before the leader reported the record's offset. Events can arrive out of
    * order because each broker has its own event stream.
    */
-  private early: ConsoleEvent[] = [];
+  private earlyEvents: ConsoleEvent[] = [];
 
   clear(): void {
     this.found.clear();
-    this.early = [];
+    this.earlyEvents = [];
   }
 
   has(key: string): boolean {
@@ -82,13 +82,13 @@ export class Journey {
     const record = run.offset;
     if (kind === "produce-received" && detail.client === run.client) this.mark(event, "received", "Request parsed");
     if (record === null) {
-      if (this.early.length < MAX_EARLY_EVENTS) this.early.push(event);
+      if (this.earlyEvents.length < MAX_EARLY_EVENTS) this.earlyEvents.push(event);
       return;
     }
-    if (this.early.length > 0) {
-      const { early } = this;
-      this.early = [];
-      for (const each of early) this.add(each, run, leader, isBroken);
+    if (this.earlyEvents.length > 0) {
+      const { earlyEvents } = this;
+      this.earlyEvents = [];
+      for (const each of earlyEvents) this.add(each, run, leader, isBroken);
     }
     if (isBroken && kind !== "fetched" && kind !== "offset-committed") return;
     const containsRecord = offset <= record && offset + Number(detail.records ?? 1) > record;

@@ -37,7 +37,7 @@ export interface Watermark {
 }
 
 /** Returns the position of the high watermark among `messages`, or null if there is none. */
-export function watermarkIn(story: Story, messages: readonly SentMessage[]): Watermark | null {
+export function findWatermark(story: Story, messages: readonly SentMessage[]): Watermark | null {
   const { hw } = story;
   if (hw < 0 || story.isDeleted) return null;
   return { offset: hw, after: messages.filter(({ offset }) => offset !== null && offset < hw).length };

@@ -187,14 +187,14 @@ export class Play {
         this.recordAppend(broker, event.offset, Number(event.offset) + 1);
         break;
       case "fetched":
-        if (event.peer !== undefined && this.concernsLast(event.offset, detail.to)) {
+        if (event.peer !== undefined && this.includesLastMessage(event.offset, detail.to)) {
           this.copying.add(event.peer);
           this.mark("fetches", event, event.peer);
         }
         break;
       case "replica-appended":
         this.recordAppend(broker, detail.from, event.offset);
-        if (this.concernsLast(detail.from, event.offset)) {
+        if (this.includesLastMessage(detail.from, event.offset)) {
           this.copying.delete(broker);
           this.mark("has", event, broker);
         }
@@ -327,7 +327,7 @@ export class Play {
     const messagesBefore = this.messages.length;
     this.deaths.push({ broker, pid, cause, wasLeader, messagesBefore, leaderlessNs: null, isRead: false });
     this.begin("death", broker, "killed", event);
-    if (isLate) this.onSuccessor(Math.max(event.tNs, previous.untilNs), this.leader);
+    if (isLate) this.onNewLeader(Math.max(event.tNs, previous.untilNs), this.leader);
   }
 
   private onLeader({ leader = -1, tNs }: ConsoleEvent): void {
@@ -336,10 +336,10 @@ export class Play {
     this.leader = leader;
     // Fetch responses from the previous leader that are still in flight will never be appended.
     this.copying.clear();
-    if (leader >= 0) this.onSuccessor(tNs, leader);
+    if (leader >= 0) this.onNewLeader(tNs, leader);
   }
 
-  private onSuccessor(tNs: number, leader: number): void {
+  private onNewLeader(tNs: number, leader: number): void {
     const { death, period } = this;
     if (death === null || !death.wasLeader || death.leaderlessNs !== null || period?.kind !== "death") return;
     // The new leader's event may have an earlier timestamp than the supervisor's report of the
@@ -363,7 +363,7 @@ export class Play {
   }
 
   /** Returns whether the last message's offset is in the range [`from`, `to`). */
-  private concernsLast(from: unknown, to: unknown): boolean {
+  private includesLastMessage(from: unknown, to: unknown): boolean {
     const offset = this.last?.offset ?? null;
     return offset !== null && Number(from) <= offset && Number(to) > offset;
   }

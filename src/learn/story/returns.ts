@@ -5,7 +5,7 @@ import { type Evidence, formatMs } from "./parts.js";
 interface BrokerReturn {
   readonly startedNs: number;
   /** Description of the event that began the return, as a clause such as "it was unfenced". */
-  readonly began: string;
+  readonly trigger: string;
   /** Log end offset when the broker failed; −1 if unknown. */
   readonly endBefore: number;
   /**
@@ -43,18 +43,18 @@ export class ReturnTracker {
    * does not count as another failure.
    */
   onFenced(broker: number, end: number): void {
-    const known = this.returns.get(broker);
-    if (known === undefined ? !this.endsBefore.has(broker) : known.caughtUpNs !== null) this.onFailed(broker, end);
+    const brokerReturn = this.returns.get(broker);
+    if (brokerReturn === undefined ? !this.endsBefore.has(broker) : brokerReturn.caughtUpNs !== null) this.onFailed(broker, end);
   }
 
   onUnfenced(broker: number, tNs: number): void {
     if (this.endsBefore.has(broker) && !this.returns.has(broker)) this.onReturning(broker, tNs, "it was unfenced");
   }
 
-  /** Called when a broker starts to return. See `BrokerReturn.began`. */
-  onReturning(broker: number, tNs: number, began: string): void {
+  /** Called when a broker starts to return. See `BrokerReturn.trigger`. */
+  onReturning(broker: number, tNs: number, trigger: string): void {
     const endBefore = this.endsBefore.get(broker) ?? -1;
-    const fresh = { startedNs: tNs, began, endBefore, from: null, bytes: 0, records: 0, caughtUpNs: null };
+    const fresh = { startedNs: tNs, trigger, endBefore, from: null, bytes: 0, records: 0, caughtUpNs: null };
     this.returns.set(broker, { ...fresh, end: endBefore });
   }
 
@@ -63,28 +63,28 @@ export class ReturnTracker {
    * truncate or the offset is unknown.
    */
   truncationOffsetOf(broker: number): number | null {
-    const known = this.returns.get(broker);
-    return known === undefined || known.from === null || known.from >= known.endBefore ? null : known.from;
+    const brokerReturn = this.returns.get(broker);
+    return brokerReturn === undefined || brokerReturn.from === null || brokerReturn.from >= brokerReturn.endBefore ? null : brokerReturn.from;
   }
 
   /** Adds an event about a returning broker, from its leader or from the broker itself. */
   add(event: ConsoleEvent): void {
     const { kind, offset = -1, detail = {} } = event;
-    const known = this.returns.get(kind.endsWith("fetched") ? (event.peer ?? -1) : event.broker);
-    if (known === undefined) return;
-    if (kind === "truncated") known.from = offset;
-    else if (kind === "replica-fetched") known.from ??= offset;
-    else if (kind === "caught-up") this.finish(known, event.tNs, offset);
-    else if (known.caughtUpNs !== null && event.tNs > known.caughtUpNs) return;
+    const brokerReturn = this.returns.get(kind.endsWith("fetched") ? (event.peer ?? -1) : event.broker);
+    if (brokerReturn === undefined) return;
+    if (kind === "truncated") brokerReturn.from = offset;
+    else if (kind === "replica-fetched") brokerReturn.from ??= offset;
+    else if (kind === "caught-up") this.finish(brokerReturn, event.tNs, offset);
+    else if (brokerReturn.caughtUpNs !== null && event.tNs > brokerReturn.caughtUpNs) return;
     else if (kind === "fetched") {
-      known.from ??= offset;
-      known.bytes += Number(detail.bytes ?? 0);
-      known.records += Number(detail.to ?? offset) - offset;
-      known.end = Math.max(known.end, Number(detail.to ?? -1));
+      brokerReturn.from ??= offset;
+      brokerReturn.bytes += Number(detail.bytes ?? 0);
+      brokerReturn.records += Number(detail.to ?? offset) - offset;
+      brokerReturn.end = Math.max(brokerReturn.end, Number(detail.to ?? -1));
     } else if (kind === "replica-appended" && detail.via === "protocol") {
-      known.from ??= Number(detail.from);
-      known.records += offset - Number(detail.from);
-      known.end = Math.max(known.end, offset);
+      brokerReturn.from ??= Number(detail.from);
+      brokerReturn.records += offset - Number(detail.from);
+      brokerReturn.end = Math.max(brokerReturn.end, offset);
     }
   }
 
@@ -93,19 +93,19 @@ export class ReturnTracker {
    * event.
    */
   onInSync(broker: number, tNs: number): void {
-    const known = this.returns.get(broker);
-    if (known !== undefined) this.finish(known, tNs, known.end);
+    const brokerReturn = this.returns.get(broker);
+    if (brokerReturn !== undefined) this.finish(brokerReturn, tNs, brokerReturn.end);
   }
 
-  private finish(known: BrokerReturn, tNs: number, end: number): void {
-    known.caughtUpNs ??= tNs;
-    known.end = Math.max(known.end, end);
+  private finish(brokerReturn: BrokerReturn, tNs: number, end: number): void {
+    brokerReturn.caughtUpNs ??= tNs;
+    brokerReturn.end = Math.max(brokerReturn.end, end);
   }
 
   get evidence(): Evidence[] {
-    return [...this.returns].flatMap(([broker, known]) => [
-      { label: `Broker ${broker}'s log`, value: describeLog(known) },
-      { label: `Broker ${broker} caught up`, value: describeCatchUp(known) },
+    return [...this.returns].flatMap(([broker, brokerReturn]) => [
+      { label: `Broker ${broker}'s log`, value: describeLog(brokerReturn) },
+      { label: `Broker ${broker} caught up`, value: describeCatchUp(brokerReturn) },
     ]);
   }
 }
@@ -116,10 +116,10 @@ function describeLog({ from, endBefore }: BrokerReturn): string {
   return endBefore < 0 ? `continues at ${from}` : `ended at ${endBefore}: not truncated`;
 }
 
-function describeCatchUp({ startedNs, began, caughtUpNs, bytes, records, end }: BrokerReturn): string {
+function describeCatchUp({ startedNs, trigger, caughtUpNs, bytes, records, end }: BrokerReturn): string {
   if (caughtUpNs === null) return "not yet";
   const what = records === 1 ? "1 record" : `${records} records`;
   const size = bytes > 0 ? `${bytes} bytes, ` : "";
   const at = end < 0 ? "" : ` to ${end}`;
-  return `${records === 0 ? "0 bytes" : size + what}${at}, ${formatMs(caughtUpNs - startedNs)} ms after ${began}`;
+  return `${records === 0 ? "0 bytes" : size + what}${at}, ${formatMs(caughtUpNs - startedNs)} ms after ${trigger}`;
 }

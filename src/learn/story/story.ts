@@ -237,11 +237,11 @@ export class Story {
         this.readTracker.onRead(event);
         break;
       case "refused":
-        if (detail.client === this.run?.client && isNotEnoughReplicas(event)) this.onRefused(event, true);
+        if (detail.client === this.run?.client && isNotEnoughReplicas(event)) this.onRejected(event, true);
         break;
       case "answer":
         if (this.run !== null && detail.run === this.run.id && event.cause !== undefined)
-          this.onRefused(event, detail.again === true);
+          this.onRejected(event, detail.again === true);
         break;
       case "offset-committed":
         this.readTracker.onCommitted(event);
@@ -322,18 +322,18 @@ export class Story {
    * Called when the producer's request is rejected. The row turns amber while the producer retries,
    * and red when it gives up.
    */
-  private onRefused(event: ConsoleEvent, isTrying: boolean): void {
+  private onRejected(event: ConsoleEvent, isRetrying: boolean): void {
     if (this.rows[1].light !== "dark" && this.rows[1].light !== "amber") return;
-    const light: Light = isTrying ? "amber" : "red";
-    const result = `The producer got an error${isTrying ? " and is retrying" : ""}`;
+    const light: Light = isRetrying ? "amber" : "red";
+    const result = `The producer got an error${isRetrying ? " and is retrying" : ""}`;
     const evidence = [
       { label: "Response", value: event.cause ?? "" },
       { label: "ISR", value: formatBrokerIds(this.isr) },
       { label: "min.insync.replicas", value: this.minInsync < 0 ? "unknown" : String(this.minInsync) },
       ...(event.detail?.attempts === undefined ? [] : [{ label: "Attempts", value: String(event.detail.attempts) }]),
     ];
-    this.board.setLight(2, light, event, isTrying ? "rejected, retrying" : "not acknowledged");
-    this.progress.fillRow(1, light, event, `Not acknowledged${isTrying ? " yet" : ""}`, result, evidence);
+    this.board.setLight(2, light, event, isRetrying ? "rejected, retrying" : "not acknowledged");
+    this.progress.fillRow(1, light, event, `Not acknowledged${isRetrying ? " yet" : ""}`, result, evidence);
     this.progress.updateTracker(1);
   }
 
@@ -388,7 +388,7 @@ export class Story {
     else if (event.cause !== undefined) this.isrCause = event.cause;
     this.leader = event.leader ?? this.leader;
     this.epoch = event.epoch ?? this.epoch;
-    if (event.detail?.unclean === true || this.lacksCommittedRecord(event)) this.onUnclean(event);
+    if (event.detail?.unclean === true || this.lacksCommittedRecord(event)) this.onUncleanElection(event);
     this.isr = event.isr ?? this.isr;
     for (const id of this.isr) {
       this.lane(id);
@@ -415,7 +415,7 @@ export class Story {
     return end >= 0 && end <= offset;
   }
 
-  private onUnclean(event: ConsoleEvent): void {
+  private onUncleanElection(event: ConsoleEvent): void {
     const offset = this.run?.offset ?? null;
     const elected = this.lanes.get(this.leader);
     if (

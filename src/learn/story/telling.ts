@@ -107,17 +107,17 @@ function sceneTexts(play: Play, story: Story, base: StoryBase): SceneTexts {
   const leaderLane = story.lanes.get(story.leader);
   const leader = leaderLane !== undefined && story.isUp(leaderLane) ? leaderLane : null;
   const canTakeOver = story.isMajority(story.allBrokers.filter((lane) => story.isReady(lane)).length - 1);
-  const now: SceneFacts = { play, story, base, last, leader, down: story.downBrokers, canBreak, canTakeOver };
-  if (story.loss !== null) return lostTexts(now);
-  if (last.ackDelayNs === null) return last.rejection === "" ? travellingTexts(now) : rejectedTexts(now);
+  const facts: SceneFacts = { play, story, base, last, leader, down: story.downBrokers, canBreak, canTakeOver };
+  if (story.loss !== null) return lostTexts(facts);
+  if (last.ackDelayNs === null) return last.rejection === "" ? travellingTexts(facts) : rejectedTexts(facts);
   const { death, period } = play;
-  if (death === null) return breakTexts(now);
+  if (death === null) return breakTexts(facts);
   const isReturning = period?.kind === "return" && period.durationNs === null;
-  if (isReturning) return returningTexts(now, period.broker);
-  if (leader === null) return leaderlessTexts(now, death);
-  if (death.wasLeader && !death.isRead) return readTexts(now, death);
-  if (now.down.length > 0) return death.wasLeader ? keptTexts(now, death) : followerDownTexts(now, death);
-  return play.deaths.some((each) => each.wasLeader && each.isRead) ? endTexts(now) : breakTexts(now);
+  if (isReturning) return returningTexts(facts, period.broker);
+  if (leader === null) return leaderlessTexts(facts, death);
+  if (death.wasLeader && !death.isRead) return readTexts(facts, death);
+  if (facts.down.length > 0) return death.wasLeader ? keptTexts(facts, death) : followerDownTexts(facts, death);
+  return play.deaths.some((each) => each.wasLeader && each.isRead) ? endTexts(facts) : breakTexts(facts);
 }
 
 function writingTexts(story: Story, base: StoryBase, canBreak: boolean): SceneTexts {
@@ -154,8 +154,8 @@ function travellingTexts({ play, story }: SceneFacts): SceneTexts {
 }
 
 /** Returns the texts for a message that was rejected or not acknowledged in time. */
-function rejectedTexts(now: SceneFacts): SceneTexts {
-  const { story, last, down } = now;
+function rejectedTexts(facts: SceneFacts): SceneTexts {
+  const { story, last, down } = facts;
   const needed = Math.max(1, story.minInsync);
   const up = story.replicaBrokers.filter((lane) => story.isUp(lane));
   const running =
@@ -166,7 +166,7 @@ function rejectedTexts(now: SceneFacts): SceneTexts {
     scene: "refused",
     heading: last.isGivenUp ? "It was not acknowledged." : "Not acknowledged yet: a replica is missing.",
     why: `${numberWord(needed)} in-sync replica${needed === 1 ? "" : "s"} must have it. ${running}. Without an acknowledgement, nothing is lost.`,
-    next: startButtonFor(now, down[0]) ?? { do: "again", label: "Send it again" },
+    next: startButtonFor(facts, down[0]) ?? { do: "again", label: "Send it again" },
     alternatives: last.isGivenUp && down.length > 0 ? [{ do: "again", label: "Send it again" }] : [],
     highlight: null,
     question: null,
@@ -178,8 +178,8 @@ function rejectedTexts(now: SceneFacts): SceneTexts {
  * broker is missing or no other broker could take over, the page does not suggest killing the
  * leader.
  */
-function breakTexts(now: SceneFacts): SceneTexts {
-  const { play, story, leader, last, canBreak, canTakeOver } = now;
+function breakTexts(facts: SceneFacts): SceneTexts {
+  const { play, story, leader, last, canBreak, canTakeOver } = facts;
   const holders = story.holders.filter((lane) => story.isUp(lane));
   const count = holders.length;
   const isAll = count === story.replicas.length;
@@ -191,10 +191,10 @@ function breakTexts(now: SceneFacts): SceneTexts {
   if (canBreak) {
     const missing = story.allBrokers.filter((lane) => !story.isReady(lane));
     const isNeeded = !canTakeOver || missing.some(({ id }) => story.replicas.includes(id));
-    if (missing.length > 0 && isNeeded) return missingBrokerTexts(now, has, missing);
+    if (missing.length > 0 && isNeeded) return missingBrokerTexts(facts, has, missing);
   }
   const canKill = canBreak && canTakeOver;
-  if (!canKill && last.reading?.problem === "") return readEndTexts(now, last.reading);
+  if (!canKill && last.reading?.problem === "") return readEndTexts(facts, last.reading);
   const stored = isAgain ? "A replica was down, and nothing stopped." : storedText(story, last, holders);
   return {
     scene: "break",
@@ -204,7 +204,7 @@ function breakTexts(now: SceneFacts): SceneTexts {
       canKill && leader !== null
         ? { do: "kill", broker: leader.id, label: `Kill broker ${leader.id}` }
         : { do: "read", label: "Read it back" },
-    alternatives: canKill ? [] : killAnyway(now),
+    alternatives: canKill ? [] : killAnywayActions(facts),
     highlight: ackHighlight(last),
     question: null,
   };
@@ -233,8 +233,8 @@ function storedText(story: Story, last: SentMessage, holders: readonly Lane[]): 
  * Returns the texts that ask the learner to bring a broker back before killing the leader, because
  * too few brokers would remain otherwise.
  */
-function missingBrokerTexts(now: SceneFacts, has: string, missing: readonly Lane[]): SceneTexts {
-  const { story, base, last } = now;
+function missingBrokerTexts(facts: SceneFacts, has: string, missing: readonly Lane[]): SceneTexts {
+  const { story, base, last } = facts;
   const up = story.allBrokers.length - missing.length;
   const down = missing.filter(({ state }) => state !== "running");
   const plain = { scene: "break", highlight: ackHighlight(last), question: null } as const;
@@ -273,10 +273,10 @@ function downText(lanes: readonly Lane[]): string {
 }
 
 /** Returns a button that starts a broker, or resumes it if it is paused. */
-function repairButtonFor({ id, state }: Lane, labelOf: (label: string) => string = capitalize): PageAction {
+function repairButtonFor({ id, state }: Lane, formatLabel: (label: string) => string = capitalize): PageAction {
   return state === "paused"
-    ? { do: "heal", broker: id, label: labelOf(`resume broker ${id}`) }
-    : { do: "start", broker: id, label: labelOf(`start broker ${id}`) };
+    ? { do: "heal", broker: id, label: formatLabel(`resume broker ${id}`) }
+    : { do: "start", broker: id, label: formatLabel(`start broker ${id}`) };
 }
 
 function capitalize(text: string): string {
@@ -287,7 +287,7 @@ function capitalize(text: string): string {
  * Returns a small button that kills the leader in a cluster that cannot fail over even with all
  * brokers up.
  */
-function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
+function killAnywayActions({ canBreak, leader }: SceneFacts): readonly PageAction[] {
   return canBreak && leader !== null
     ? [{ do: "kill", broker: leader.id, label: `or kill broker ${leader.id} anyway` }]
     : [];
@@ -297,8 +297,8 @@ function killAnyway({ canBreak, leader }: SceneFacts): readonly PageAction[] {
  * Returns the texts shown while there is no leader, either because an election is in progress or
  * because no replica can be elected.
  */
-function leaderlessTexts(now: SceneFacts, death: Death): SceneTexts {
-  const { story, base } = now;
+function leaderlessTexts(facts: SceneFacts, death: Death): SceneTexts {
+  const { story, base } = facts;
   const down = story.allBrokers.filter((lane) => !story.isUp(lane));
   const isMajorityGone = !story.isMajority(base.brokers.length - down.length);
   const live = story.holders.filter((lane) => story.isUp(lane));
@@ -323,7 +323,7 @@ function leaderlessTexts(now: SceneFacts, death: Death): SceneTexts {
       : live.length > 0
         ? "Acknowledged messages can still be read. A new leader needs a majority of the controllers."
         : "Your message is not lost: it is still on the disk of a broker that is down.",
-    next: startButtonFor(now, now.down[0] ?? down[0]),
+    next: startButtonFor(facts, facts.down[0] ?? down[0]),
     alternatives: live.length > 0 ? [{ do: "read", label: "or read it from the remaining replica" }] : [],
     highlight: null,
     question: null,
@@ -346,11 +346,11 @@ function readTexts({ last, story, play }: SceneFacts, death: Death): SceneTexts 
   };
 }
 
-function keptTexts(now: SceneFacts, death: Death): SceneTexts {
-  const { play, last, down, story } = now;
+function keptTexts(facts: SceneFacts, death: Death): SceneTexts {
+  const { play, last, down, story } = facts;
   const hasSentMore = play.messages.length > death.messagesBefore;
   const [first] = down;
-  const start = startButtonFor(now, first);
+  const start = startButtonFor(facts, first);
   if (hasSentMore) {
     const holders = story.holders.filter((lane) => story.isUp(lane));
     return {
@@ -382,20 +382,20 @@ function keptTexts(now: SceneFacts, death: Death): SceneTexts {
  * Returns the final texts, shown when the message has been read and the page cannot suggest killing
  * the leader.
  */
-function readEndTexts(now: SceneFacts, { broker, isEqual }: ReadResult): SceneTexts {
+function readEndTexts(facts: SceneFacts, { broker, isEqual }: ReadResult): SceneTexts {
   return {
     scene: "kept",
     heading: isEqual ? "Still there, byte for byte." : "It came back changed.",
     why: `Broker ${broker} returned it.`,
     next: { do: "again", label: "Start over" },
-    alternatives: killAnyway(now),
+    alternatives: killAnywayActions(facts),
     highlight: null,
     question: null,
   };
 }
 
-function followerDownTexts(now: SceneFacts, death: Death): SceneTexts {
-  const { story, down } = now;
+function followerDownTexts(facts: SceneFacts, death: Death): SceneTexts {
+  const { story, down } = facts;
   const [first] = down;
   const isAlone = down.length === 1;
   const what = first.id === death.broker ? "was a follower" : "is still down";
@@ -405,7 +405,7 @@ function followerDownTexts(now: SceneFacts, death: Death): SceneTexts {
     why: isAlone
       ? `Broker ${first.id} ${what}. Start it, then kill the leader.`
       : reasonToStart(story, story.allBrokers.length - down.length),
-    next: startButtonFor(now, first),
+    next: startButtonFor(facts, first),
     alternatives: [{ do: "more", label: "or send one more first" }],
     highlight: null,
     question: null,

@@ -8,7 +8,7 @@ export interface ExplainedTerm {
   readonly id: (typeof TERMS)[number];
   readonly name: string;
   /** Everyday words for the term. */
-  readonly means: string;
+  readonly meaning: string;
   readonly here: string;
 }
 
@@ -40,19 +40,19 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
     {
       id: "topic",
       name: "Topic",
-      means: "a named list of messages",
+      meaning: "a named list of messages",
       here: `You sent ${count === 1 ? "one message" : `${count} messages`} to the topic “${topic}”.`,
     },
     {
       id: "partition",
       name: "Partition",
-      means: "one ordered part of a topic",
+      meaning: "one ordered part of a topic",
       here: `In partition ${partition}, yours ${count === 1 ? "has the position, or offset," : "have the positions, or offsets,"} ${offsets}.`,
     },
     {
       id: "leader",
       name: "Leader",
-      means: "takes every write",
+      meaning: "takes every write",
       here:
         death === undefined
           ? `Broker ${leader}.`
@@ -63,26 +63,26 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
     {
       id: "replica",
       name: "Replica",
-      means: "a copy of the partition",
+      meaning: "a copy of the partition",
       here:
         lanes.length === 1 ? `Only one, on broker ${formatIds(lanes)}.` : `One each on brokers ${formatIds(lanes)}.`,
     },
     {
       id: "isr",
       name: "In-sync replicas (ISR)",
-      means: "replicas that are up to date",
+      meaning: "replicas that are up to date",
       here: `${formatIds(inSync)}.${death === undefined ? "" : ` While broker ${death.broker} was down, it was not one of them.`}`,
     },
     {
       id: "acknowledgement",
       name: "Acknowledgement",
-      means: "the leader's reply: “it is stored”",
+      meaning: "the leader's reply: “it is stored”",
       here: `${after} ${copied ? "all in-sync replicas" : "the leader"} had it.`,
     },
     {
       id: "high-watermark",
       name: "High watermark",
-      means: "readers get the messages before it",
+      meaning: "readers get the messages before it",
       here:
         hw < 1
           ? "0: there is nothing to read yet."
@@ -91,7 +91,7 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
     {
       id: "quorum",
       name: "Controller quorum",
-      means: "the controllers, which choose leaders",
+      meaning: "the controllers, which choose leaders",
       here:
         death === undefined
           ? "A majority of them must agree."

@@ -21,7 +21,7 @@ export class ClientWorld {
   hasNews = false;
   /** Waits until the client's code can make no more progress at this virtual time. */
   private readonly turn: () => Promise<void>;
-  private thrown: unknown = null;
+  private uncaughtError: unknown = null;
 
   /**
    * Creates the cluster and the client. `turn` must resolve in a later iteration of the real event
@@ -43,7 +43,7 @@ export class ClientWorld {
         onEvent();
       },
       onThrown: (_process: SimProcess, error: unknown) => {
-        this.thrown ??= error;
+        this.uncaughtError ??= error;
       },
     };
   }
@@ -67,7 +67,7 @@ export class ClientWorld {
       if ((next === null || next.at > simulation.nowUs) && isEnough()) return false;
       if (next === null || next.at > us) break;
       simulation.step();
-      if (this.thrown !== null) throw this.thrown;
+      if (this.uncaughtError !== null) throw this.uncaughtError;
     }
     simulation.nowUs = Math.max(simulation.nowUs, us);
     return true;

@@ -237,9 +237,9 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
   A: {
     matches: (path) => path === "/api/chapter",
     // Omit the replication factor if the chapter defines it.
-    write: ({ copies }, { topic }) => [chapterOfTopic(topic) === null ? encodeNumber(copies) : ""],
+    write: ({ copies }, { topic }) => [findChapterByTopic(topic) === null ? encodeNumber(copies) : ""],
     read: ([copies], { topic }) => {
-      const chapter = copies === "" ? chapterOfTopic(topic) : { copies: decodeNumber(copies), configs: {} };
+      const chapter = copies === "" ? findChapterByTopic(topic) : { copies: decodeNumber(copies), configs: {} };
       if (chapter === null) throw damagedLink(`topic ${JSON.stringify(topic)} belongs to no chapter`);
       return { path: "/api/chapter", body: { topic, copies: chapter.copies, configs: chapter.configs ?? {} } };
     },
@@ -375,7 +375,7 @@ function encodeCommand({ path, body }: Command, context: LinkContext): string | 
   // Reject the command if the letter's format cannot represent all of its data, because the link
   // would lose that data.
   const again = decodeCommand(letter, text, context);
-  return again.path === path && isSame(again.body, body) ? letter + text : null;
+  return again.path === path && isSameBody(again.body, body) ? letter + text : null;
 }
 
 function decodeCommand(letter: string, text: string, context: LinkContext): Command {
@@ -388,7 +388,7 @@ function decodeCommand(letter: string, text: string, context: LinkContext): Comm
  * Returns the chapter to which the topic belongs, or null. Topics that a chapter creates with
  * `make` do not count.
  */
-function chapterOfTopic(topic: string): Chapter | null {
+function findChapterByTopic(topic: string): Chapter | null {
   return findChapter(topic.replace(/^lesson-/, ""));
 }
 
@@ -429,7 +429,7 @@ function decodeText(encoded: string | undefined): string {
 }
 
 /** Returns whether two command bodies are equal. */
-function isSame(one: unknown, other: unknown): boolean {
+function isSameBody(one: unknown, other: unknown): boolean {
   const inOrder = (value: unknown): unknown =>
     typeof value === "object" && value !== null
       ? Object.entries(value)

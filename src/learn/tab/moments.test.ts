@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Setup } from "../../console/moments.js";
-import { momentRuns } from "./moments.js";
+import { createMomentRuns } from "./moments.js";
 
-const runs = momentRuns(() => new Promise((resolve) => setImmediate(resolve)));
+const runs = createMomentRuns(() => new Promise((resolve) => setImmediate(resolve)));
 const SIGNS = { kept: "●", unpromised: "○", gone: "·", lost: "✕" } as const;
 /**
  * Events at which the test kills the leader: when only the leader has the message, when a follower

@@ -43,7 +43,7 @@ const PATH_EVENTS: ReadonlySet<string> = new Set([
  * Returns functions that each send one message in a separate simulated cluster. `turn` must resolve
  * in a later iteration of the real event loop.
  */
-export function momentRuns(turn: () => Promise<void>): MomentRuns {
+export function createMomentRuns(turn: () => Promise<void>): MomentRuns {
   return {
     async way(seed): Promise<Way> {
       const marks: Mark[] = [];
@@ -82,7 +82,7 @@ class Run {
   private killAt: Mark | null = null;
   private isKilled = false;
   /** Leader that was elected after the kill; −1 until then. */
-  private elected = -1;
+  private electedLeader = -1;
   /** Virtual time of the last broker event. */
   private lastUs: Moment = -1;
   /** Index of the last broker event among those in the same microsecond. */
@@ -143,10 +143,10 @@ class Run {
 
   /** Waits until the remaining brokers have elected a leader, and returns its id. */
   async nextLeader(): Promise<number> {
-    await this.world.play(this.world.us + ELECTED_MAX_US, () => this.elected >= 0);
-    if (this.elected < 0) throw new Failure("The remaining brokers have not elected a leader.");
+    await this.world.play(this.world.us + ELECTED_MAX_US, () => this.electedLeader >= 0);
+    if (this.electedLeader < 0) throw new Failure("The remaining brokers have not elected a leader.");
     await this.playTo(this.world.us + SETTLED_US);
-    return this.elected;
+    return this.electedLeader;
   }
 
   /** Returns whether a consumer can read the message from this leader. */
@@ -176,7 +176,7 @@ class Run {
   private onEvent(broker: number, { kind, topic, peer = -1, leader = -1 }: BrokerEvent): void {
     if (topic !== PARTITION.topic) return;
     if (this.isKilled) {
-      if (kind === "leader" && leader !== this.leader) this.elected = leader;
+      if (kind === "leader" && leader !== this.leader) this.electedLeader = leader;
       return;
     }
     const { us } = this.world;

@@ -2,7 +2,7 @@ import { messageOf } from "../../admin/failure.js";
 import type { MomentRuns } from "../../console/moments.js";
 import { READ_ONLY_POSTS } from "../../console/shapes.js";
 import { START_WALL_MS } from "../../sim/kernel/simulation.js";
-import { momentRuns } from "./moments.js";
+import { createMomentRuns } from "./moments.js";
 import { type FromWorker, type Moment, SCRIPT_LIMITS, type Script, SERVING_US, type ToWorker } from "./protocol.js";
 import { QueryWorlds } from "./query-worlds.js";
 import { type RouteResponse, TabWorld } from "./tab-world.js";
@@ -54,7 +54,7 @@ export class TabSession {
   constructor(context: SessionContext) {
     this.context = context;
     this.queryWorlds = new QueryWorlds(context.turn);
-    this.moments = momentRuns(context.turn);
+    this.moments = createMomentRuns(context.turn);
     context.post({ type: "ready", release: context.release });
   }
 

@@ -3,7 +3,7 @@ import { clusterDefaults } from "../../cluster/cluster-defaults.js";
 import { ClusterFaults } from "../../cluster/cluster-faults.js";
 import {
   type BrokerState,
-  brokerOf,
+  requireBroker,
   type RunningBroker,
   type RunningCluster,
   STOP_LIMIT_MS,
@@ -64,7 +64,7 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
   }
 
   broker(id: number): SimulatedBroker {
-    return brokerOf(this.brokers, id);
+    return requireBroker(this.brokers, id);
   }
 
   /**

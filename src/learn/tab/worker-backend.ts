@@ -87,7 +87,7 @@ export class WorkerBackend implements Backend {
    * Number of producer runs named so far, including those in the script. Runs are named by this
    * count, so a replay gives them the same names.
    */
-  private namedRuns = 0;
+  private namedRunCount = 0;
   /**
    * Virtual time up to which the run will play once a page watches it; null if there is nothing
    * left to play.
@@ -221,7 +221,7 @@ export class WorkerBackend implements Backend {
   }
 
   nameRun(): string {
-    return String(++this.namedRuns);
+    return String(++this.namedRunCount);
   }
 
   private send(message: ToWorker): void {
@@ -257,7 +257,7 @@ export class WorkerBackend implements Backend {
         this.updateRun({ us: message.us, speed: message.speed, until: message.until });
         break;
       case "script":
-        this.namedRuns = message.script.reduce((sum, each) => sum + countRuns(each), 0);
+        this.namedRunCount = message.script.reduce((sum, each) => sum + countRuns(each), 0);
         this.updateRun({ seed: message.seed, script: message.script });
         break;
       case "hash":

@@ -105,7 +105,7 @@ export class NodeCompression implements Compression {
       if (bytes.length > MIN_MEMORY_CHECK_BYTES) {
         requireMemory(WORKING_MEMORY_FACTORS[codec] * Math.min(maxBytes, decompressedBytes(codec, bytes, true)));
       }
-      output = this.expand(codec, bytes, maxBytes);
+      output = this.decompressUnchecked(codec, bytes, maxBytes);
     } catch (error) {
       if (error instanceof CompressionError) throw error;
       if ((error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE") throw CompressionError.tooLarge(maxBytes);
@@ -116,7 +116,7 @@ export class NodeCompression implements Compression {
     return toPlainBytes(output);
   }
 
-  private expand(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
+  private decompressUnchecked(codec: CodecId, bytes: Uint8Array, maxBytes: number): Uint8Array {
     if (codec === 1) return zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxBytes) });
     if (codec === 2)
       return (

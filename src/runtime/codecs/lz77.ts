@@ -31,7 +31,7 @@ export function findMatches(input: Uint8Array, from: number, to: number, onMatch
   let misses = 0;
   for (let at = from; at < to - MATCH_MARGIN; ) {
     const word = wordAt(input, at);
-    const slot = slotOf(word);
+    const slot = hashSlot(word);
     const before = table[slot];
     table[slot] = at;
     if (before < 0 || at - before > MAX_DISTANCE || wordAt(input, before) !== word) {
@@ -101,12 +101,12 @@ class ChainSearch {
   longestAt(at: number): number {
     const { input, from, end, latest, earlier } = this;
     for (; this.indexedUntil < at; this.indexedUntil++) {
-      const slot = slotOf(wordAt(input, this.indexedUntil));
+      const slot = hashSlot(wordAt(input, this.indexedUntil));
       earlier[this.indexedUntil - from] = latest[slot];
       latest[slot] = this.indexedUntil;
     }
     let longest = 0;
-    let before = latest[slotOf(wordAt(input, at))];
+    let before = latest[hashSlot(wordAt(input, at))];
     for (let left = this.tries; left > 0 && before >= 0 && at + longest < end; left--) {
       if (input[before + longest] === input[at + longest]) {
         let length = 0;
@@ -122,7 +122,7 @@ class ChainSearch {
   }
 }
 
-function slotOf(word: number): number {
+function hashSlot(word: number): number {
   return Math.imul(word, 0x9e3779b1) >>> (32 - HASH_BITS);
 }
 

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import type { WorkerJob, WorkerResult } from "../../core/ports/index.js";
 import { recordCount } from "../../core/protocol/records/batch.js";
 import { type CheckSettings, checkBatch } from "../../core/protocol/records/batch-checks.js";
-import { batchLoad } from "../../core/protocol/records/batch-load.js";
+import { estimateBatchLoad } from "../../core/protocol/records/batch-load.js";
 import { type BatchOptions, buildBatch } from "../../core/protocol/records/builder.js";
 import { collectKeys } from "../../core/storage/compaction/collect-keys.js";
 import { filterBatches } from "../../core/storage/compaction/filter-batches.js";
@@ -59,7 +59,7 @@ test("the worker thread returns the same results as the main thread, without blo
   const bytesOf = (codec: number) =>
     buildBatch({ timestamp: NOW, codec } as BatchOptions, [{ key: null, value }], ports);
   const small = buildBatch({ timestamp: NOW }, [{ key: null, value: value.subarray(0, 100) }], ports);
-  assert.equal(worker.takes(batchLoad(small, 0)), false);
+  assert.equal(worker.takes(estimateBatchLoad(small, 0)), false);
   const withRules = (rules: object) => ({ ...SETTINGS, rules: { ...DEFAULT_LOG_CONFIG, ...rules } });
   const damaged = bytesOf(1);
   damaged[200] ^= 1;
@@ -77,7 +77,7 @@ test("the worker thread returns the same results as the main thread, without blo
   const found = await Promise.all(all.map(([records, settings]) => check(worker, records, settings)));
   clearInterval(timer);
   for (const [i, [records, settings]] of all.entries()) {
-    assert.ok(worker.takes(batchLoad(records, 0)));
+    assert.ok(worker.takes(estimateBatchLoad(records, 0)));
     const [result, failure] = found[i];
     assert.equal(failure, "");
     assert.deepEqual({ ...result?.checked[0], bytes: result?.bytes[0] }, checkBatch(ports, records, settings));
@@ -101,11 +101,11 @@ test("compaction in the worker thread writes zstd from the first batch and uses 
   const common = { bytes: [batch], maxDecompressedBytes: SETTINGS.maxDecompressedBytes };
   const empty = OffsetMap.createMemory({ below: () => 7, fill: () => {} }, 1e6, worker);
   const batchPositions = [0];
-  const [keys] = await run(worker, collectKeys, { ...common, batchPositions, map: empty, dirtyFrom: 0 });
+  const [keys] = await run(worker, collectKeys, { ...common, batchPositions, map: empty, firstDirtyOffset: 0 });
   assert.equal(keys?.map.size[0], 2000);
   assert.equal(empty.size[0], 2000);
   const batches = [{ at: 0, isDiscardable: false, mustKeepEmpty: false }];
-  const settings = { map: keys.map, mapEnd: 4000, nowMs: NOW, deleteRetentionMs: 0, batches };
+  const settings = { map: keys.map, mapEndOffset: 4000, nowMs: NOW, deleteRetentionMs: 0, batches };
   const [filtered] = await run(worker, filterBatches, { ...common, ...settings });
   assert.equal(recordCount(filtered?.bytes[0] as Uint8Array, 0), 2000);
   assert.ok((filtered?.bytes[0].length ?? 0) < batch.length);

@@ -40,7 +40,7 @@ export class NodeWorker implements Worker {
   private thread: Thread | null;
   private current: Task | null;
   private readonly queue: Task[];
-  private idle: NodeJS.Timeout | null;
+  private idleTimer: NodeJS.Timeout | null;
 
   constructor(program: URL = threadProgram()) {
     this.started = 0;
@@ -48,7 +48,7 @@ export class NodeWorker implements Worker {
     this.thread = null;
     this.current = null;
     this.queue = [];
-    this.idle = null;
+    this.idleTimer = null;
   }
 
   takes(load: number): boolean {
@@ -79,12 +79,12 @@ export class NodeWorker implements Worker {
 
   private startNext(): void {
     if (this.current !== null) return;
-    if (this.idle !== null) clearTimeout(this.idle);
-    this.idle = null;
+    if (this.idleTimer !== null) clearTimeout(this.idleTimer);
+    this.idleTimer = null;
     const task = this.queue.shift();
     if (task === undefined) {
-      this.idle = setTimeout(() => this.stopThread(), IDLE_TIMEOUT_MS);
-      this.idle.unref();
+      this.idleTimer = setTimeout(() => this.stopThread(), IDLE_TIMEOUT_MS);
+      this.idleTimer.unref();
       return;
     }
     this.current = task;
@@ -127,7 +127,7 @@ export class NodeWorker implements Worker {
   private stopThread(): void {
     const { thread } = this;
     this.thread = null;
-    this.idle = null;
+    this.idleTimer = null;
     void thread?.terminate();
   }
 

@@ -78,9 +78,9 @@ export class Descriptors {
 
   /**
    * Runs a function that opens a file. If no descriptor is free, releases a reserved descriptor or
-   * calls `closeAnother` to close another file.
+   * calls `closeIdleFile` to close another file.
    */
-  open<T>(run: () => T, closeAnother: () => boolean = () => false): T {
+  open<T>(run: () => T, closeIdleFile: () => boolean = () => false): T {
     for (;;) {
       try {
         const result = run();
@@ -91,7 +91,7 @@ export class Descriptors {
         const spare = this.spares.pop();
         this.updateShortage();
         if (spare !== undefined) closeSync(spare);
-        else if (!closeAnother()) throw error;
+        else if (!closeIdleFile()) throw error;
       }
     }
   }

@@ -21,7 +21,7 @@ export class NodeDisk implements Disk {
   private readonly inlineWrites: InlineWrites | null;
   private readonly descriptors: Descriptors;
   private readonly shortageHandlers: (() => boolean)[];
-  private readonly closeAnother: () => boolean;
+  private readonly closeIdleFile: () => boolean;
   private readonly needsSync: () => boolean;
 
   /**
@@ -35,12 +35,12 @@ export class NodeDisk implements Disk {
     this.descriptors = processDescriptors();
     this.shortageHandlers = [];
     this.needsSync = needsSync;
-    this.closeAnother = () => this.shortageHandlers.some((closeOne) => closeOne());
+    this.closeIdleFile = () => this.shortageHandlers.some((closeOne) => closeOne());
   }
 
   list(directory: string): DirectoryEntry[] {
     const entries = withDiskErrors(directory, () =>
-      this.descriptors.open(() => fs.readdirSync(directory, { withFileTypes: true }), this.closeAnother),
+      this.descriptors.open(() => fs.readdirSync(directory, { withFileTypes: true }), this.closeIdleFile),
     );
     return entries
       .map((entry) => ({ name: entry.name, isDirectory: isDirectory(directory, entry) }))
@@ -72,7 +72,7 @@ export class NodeDisk implements Disk {
   }
 
   readFile(path: string): Uint8Array {
-    const bytes = withDiskErrors(path, () => this.descriptors.open(() => fs.readFileSync(path), this.closeAnother));
+    const bytes = withDiskErrors(path, () => this.descriptors.open(() => fs.readFileSync(path), this.closeIdleFile));
     return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
@@ -91,7 +91,7 @@ export class NodeDisk implements Disk {
     const temporary = `${path}.tmp`;
     const needsSync = this.needsSync();
     withDiskErrors(path, () => {
-      const fd = this.descriptors.open(() => fs.openSync(temporary, "w"), this.closeAnother);
+      const fd = this.descriptors.open(() => fs.openSync(temporary, "w"), this.closeIdleFile);
       try {
         for (let at = 0; at < bytes.length; ) at += fs.writeSync(fd, bytes, at, bytes.length - at, at);
         if (needsSync) fs.fdatasyncSync(fd);
@@ -108,7 +108,7 @@ export class NodeDisk implements Disk {
     return new NodeFile(
       path,
       withDiskErrors(path, () =>
-        this.descriptors.open(() => retryWhileHeld(() => fs.openSync(path, flags, 0o644)), this.closeAnother),
+        this.descriptors.open(() => retryWhileHeld(() => fs.openSync(path, flags, 0o644)), this.closeIdleFile),
       ),
       this.inlineWrites,
       this.descriptors,
@@ -120,8 +120,8 @@ export class NodeDisk implements Disk {
     return this.descriptors.maxIdleFiles;
   }
 
-  onShortage(closeAnother: () => boolean): void {
-    this.shortageHandlers.push(closeAnother);
+  onShortage(closeIdleFile: () => boolean): void {
+    this.shortageHandlers.push(closeIdleFile);
   }
 
   syncDirectory(path: string, completion: DiskCompletion): void {

@@ -68,8 +68,8 @@ export class InlineWrites implements TurnTask {
     return true;
   }
 
-  private trackDuration(tookMs: number, nowMs: number): void {
-    if (tookMs <= SLOW_WRITE_MS) {
+  private trackDuration(durationMs: number, nowMs: number): void {
+    if (durationMs <= SLOW_WRITE_MS) {
       if (this.suspicion > 0) this.suspicion--;
       return;
     }

@@ -18,12 +18,12 @@ import { captureDiskError } from "./disk-error.js";
 export class MemoryDisk implements Disk {
   readonly maxIdleFiles = Number.MAX_SAFE_INTEGER;
   private tree: MemoryTree;
-  private readonly boot: string;
+  private readonly currentBootId: string;
   private waiting: (() => void)[];
 
-  constructor(boot: string) {
+  constructor(currentBootId: string) {
     this.tree = new MemoryTree();
-    this.boot = boot;
+    this.currentBootId = currentBootId;
     this.waiting = [];
   }
 
@@ -115,7 +115,7 @@ export class MemoryDisk implements Disk {
   }
 
   bootId(): string {
-    return this.boot;
+    return this.currentBootId;
   }
 
   /** Schedules `run` for a later event loop turn. Scheduled functions run in order. */

@@ -61,7 +61,7 @@ export class FaultableNetwork implements Network {
 
   // The following methods are called by the connections.
 
-  isCut(port: number, direction: "out" | "in"): boolean {
+  isBlocked(port: number, direction: "out" | "in"): boolean {
     for (const cut of this.cuts) if (cut[direction] && cut.ports.includes(port)) return true;
     return false;
   }
@@ -112,7 +112,7 @@ class FaultableConnection extends ForwardingConnection {
   }
 
   start(inner: Network): void {
-    if (!this.isCut("out") && !this.isCut("in")) {
+    if (!this.isBlocked("out") && !this.isBlocked("in")) {
       this.socket = inner.connect(this.host, this.port, this, this.tls);
       return;
     }
@@ -140,7 +140,7 @@ class FaultableConnection extends ForwardingConnection {
   }
 
   override send(chunks: readonly Uint8Array[]): void {
-    if (this.socket !== null && this.queued.length === 0 && !this.isCut("out")) this.socket.send(chunks);
+    if (this.socket !== null && this.queued.length === 0 && !this.isBlocked("out")) this.socket.send(chunks);
     else this.queued.push(...chunks);
   }
 
@@ -169,23 +169,23 @@ class FaultableConnection extends ForwardingConnection {
   onCutsChanged(): void {
     if (this.isClosed || this.isDestroyed) return;
     if (this.socket === null) {
-      if (this.isCut("out") || this.isCut("in")) return;
+      if (this.isBlocked("out") || this.isBlocked("in")) return;
       this.timer?.cancel();
       this.timer = null;
       this.socket = (this.inner as Network).connect(this.host, this.port, this, this.tls);
     }
-    if (!this.isCut("out") && this.queued.length > 0) {
+    if (!this.isBlocked("out") && this.queued.length > 0) {
       const { queued } = this;
       this.queued = [];
       this.socket.send(queued);
       if (this.endsAfterQueue) this.socket.end();
     }
-    while (this.heldEvents.length > 0 && !this.isCut("in")) this.heldEvents.shift()?.();
+    while (this.heldEvents.length > 0 && !this.isBlocked("in")) this.heldEvents.shift()?.();
   }
 
   /** Overridden to avoid creating a closure while the link is not blocked. */
   override onData(bytes: Uint8Array): void {
-    if (this.heldEvents.length === 0 && !this.isCut("in")) this.handler?.onData(bytes);
+    if (this.heldEvents.length === 0 && !this.isBlocked("in")) this.handler?.onData(bytes);
     else super.onData(bytes);
   }
 
@@ -200,12 +200,12 @@ class FaultableConnection extends ForwardingConnection {
   }
 
   protected deliver(event: () => void): void {
-    if (this.heldEvents.length === 0 && !this.isCut("in")) event();
+    if (this.heldEvents.length === 0 && !this.isBlocked("in")) event();
     else this.heldEvents.push(event);
   }
 
-  private isCut(direction: "out" | "in"): boolean {
-    return this.network.isCut(this.port, direction);
+  private isBlocked(direction: "out" | "in"): boolean {
+    return this.network.isBlocked(this.port, direction);
   }
 
   private finish(error: NetworkError | null): void {

@@ -39,7 +39,7 @@ export class NodeFaults {
  * Parses a fault state from JSON. Throws an Error that describes the problem if the state is
  * invalid.
  */
-export function faultStateFrom(text: string): FaultState {
+export function parseFaultState(text: string): FaultState {
   const given = JSON.parse(text) as Partial<FaultState>;
   const { cuts = [], msPerWrite = 0, requests = [] } = given;
   if (!Array.isArray(cuts) || !cuts.every((cut) => Array.isArray(cut.ports)))
@@ -75,5 +75,5 @@ export function takeFaultPermit(environment: NodeJS.ProcessEnv): FaultPermit | n
   const { token, state, skips = [] } = JSON.parse(text) as Partial<FaultPermit>;
   if (typeof token !== "string" || token.length < 32)
     throw new Error(`${FAULTS_VARIABLE} must contain a token of at least 32 characters`);
-  return { token, state: faultStateFrom(JSON.stringify(state ?? NO_FAULTS)), skips };
+  return { token, state: parseFaultState(JSON.stringify(state ?? NO_FAULTS)), skips };
 }

@@ -48,7 +48,7 @@ export class EventStream implements EventSubscriber {
   private kept: KeptEvent[];
   private sequence: number;
   private isSubscribed: boolean;
-  private idle: Timer | null;
+  private idleTimer: Timer | null;
 
   constructor(feed: EventFeed, timers: Timers, clock: EventClock) {
     this.feed = feed;
@@ -60,7 +60,7 @@ export class EventStream implements EventSubscriber {
     // Clients that were connected before a restart reconnect quickly and need the startup events.
     this.isSubscribed = true;
     feed.subscribe(this);
-    this.idle = timers.schedule(KEEP_AFTER_START_MS, { onTimer: () => this.stopRecording() });
+    this.idleTimer = timers.schedule(KEEP_AFTER_START_MS, { onTimer: () => this.stopRecording() });
   }
 
   /** Streams events in response to `request`. `clockId` is the id of `clock` in this cluster. */
@@ -71,8 +71,8 @@ export class EventStream implements EventSubscriber {
       Connection: "keep-alive",
       [CLOCK_HEADER]: clockId,
     });
-    this.idle?.cancel();
-    this.idle = null;
+    this.idleTimer?.cancel();
+    this.idleTimer = null;
     if (!this.isSubscribed) {
       this.isSubscribed = true;
       this.feed.subscribe(this);
@@ -98,7 +98,7 @@ export class EventStream implements EventSubscriber {
   }
 
   close(): void {
-    this.idle?.cancel();
+    this.idleTimer?.cancel();
     for (const watcher of this.watchers) watcher.destroy();
     if (this.isSubscribed) this.feed.unsubscribe(this);
     this.isSubscribed = false;
@@ -119,12 +119,12 @@ export class EventStream implements EventSubscriber {
   private onWatcherLeft(response: ServerResponse): void {
     this.watchers.delete(response);
     if (this.watchers.size > 0 || !this.isSubscribed) return;
-    this.idle?.cancel();
-    this.idle = this.timers.schedule(KEEP_EVENTS_MS, { onTimer: () => this.stopRecording() });
+    this.idleTimer?.cancel();
+    this.idleTimer = this.timers.schedule(KEEP_EVENTS_MS, { onTimer: () => this.stopRecording() });
   }
 
   private stopRecording(): void {
-    this.idle = null;
+    this.idleTimer = null;
     this.isSubscribed = false;
     this.feed.unsubscribe(this);
     this.kept = [];

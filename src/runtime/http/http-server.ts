@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { EventFeed } from "../../core/base/events.js";
 import { isLoopback } from "../../core/base/network-address.js";
 import type { HoldfastNode } from "../../core/server/node.js";
-import { faultStateFrom, type NodeFaults } from "../faults/node-faults.js";
+import { parseFaultState, type NodeFaults } from "../faults/node-faults.js";
 import { SharedRuns } from "../metrics/shared-runs.js";
 import type { NodePorts } from "../process/ports.js";
 import { RELEASE } from "../release.js";
@@ -64,7 +64,7 @@ export class HttpServer {
   private handle(request: IncomingMessage, response: ServerResponse): void {
     this.ports.loop.beginWork("HTTP request", request.url ?? "", null);
     response.setHeader("Server", `Holdfast/${RELEASE}`);
-    if (isLoopback(this.host) && !isLoopback(hostNameOf(request.headers.host))) {
+    if (isLoopback(this.host) && !isLoopback(parseHostName(request.headers.host))) {
       send(response, 403, "Use a loopback host name, such as localhost, for this address.\n");
       return;
     }
@@ -162,7 +162,7 @@ function handleFaultsRequest(
   });
   request.on("end", () => {
     try {
-      control.set(faultStateFrom(text));
+      control.set(parseFaultState(text));
     } catch (error) {
       send(response, 400, `${(error as Error).message}\n`);
       return;
@@ -172,7 +172,7 @@ function handleFaultsRequest(
 }
 
 /** Returns the host name in "host:port", "[::1]:port" or "host". */
-function hostNameOf(header: string | undefined): string {
+function parseHostName(header: string | undefined): string {
   if (header === undefined) return "";
   if (header.startsWith("[")) return header.slice(1, Math.max(1, header.indexOf("]")));
   return header.split(":")[0];

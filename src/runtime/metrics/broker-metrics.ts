@@ -119,18 +119,18 @@ function exposeRequests(metrics: ServerMetrics, into: Exposition): void {
     metrics.requestsThrottled,
   );
   into.family("kafka_network_requestmetrics_requests_total", "counter", "Requests by API.");
-  eachApi(metrics.requests, (request, value) => into.sample(value, { request }));
+  forEachApi(metrics.requests, (request, value) => into.sample(value, { request }));
   into.family(
     "kafka_network_requestmetrics_totaltimems_sum",
     "counter",
     "Total time from the last byte of each request to its response, in ms.",
   );
-  eachApi(metrics.requestMs, (request, value) => into.sample(value, { request }));
+  forEachApi(metrics.requestMs, (request, value) => into.sample(value, { request }));
   into.family("kafka_network_requestmetrics_totaltimems_count", "counter", "Responses by API.");
-  eachApi(metrics.responses, (request, value) => into.sample(value, { request }));
+  forEachApi(metrics.responses, (request, value) => into.sample(value, { request }));
 }
 
-function eachApi(values: Float64Array, visit: (name: string, value: number) => void): void {
+function forEachApi(values: Float64Array, visit: (name: string, value: number) => void): void {
   values.forEach((value, key) => {
     if (value > 0) visit(apiByKey(key)?.name ?? String(key), value);
   });

@@ -22,7 +22,7 @@ export class Handshakes {
     const { remoteAddress } = socket;
     // The address is missing if the client has already reset the connection.
     if (remoteAddress === undefined) return void socket.destroy();
-    const key = keyOf(socket);
+    const key = socketKey(socket);
     const isPending = (): boolean => this.pending.get(key) === handshake;
     const handshake: Handshake = {
       remoteAddress,
@@ -41,7 +41,7 @@ export class Handshakes {
 
   /** Ends the handshake of a TLS socket. Returns false if its connection is already gone. */
   complete(socket: Socket): boolean {
-    return this.end(keyOf(socket));
+    return this.end(socketKey(socket));
   }
 
   abortAll(): void {
@@ -57,6 +57,6 @@ export class Handshakes {
   }
 }
 
-function keyOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+function socketKey({ localAddress, remoteAddress, remotePort }: Socket): string {
   return `${localAddress} ${remoteAddress} ${remotePort}`;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { readPkcs12Certificates, WrongPassword } from "./pkcs12.js";
+import { readPkcs12Certificates, WrongPasswordError } from "./pkcs12.js";
 
 /** Trust stores with the same certificate and the password "secret". */
 const STORES = {
@@ -38,6 +38,6 @@ for (const [tool, store] of Object.entries(STORES)) {
   });
 
   test(`a wrong password for a trust store written by ${tool} is detected`, () => {
-    for (let i = 0; i < 20; i++) assert.throws(() => readPkcs12Certificates(bytes, `wrong ${i}`), WrongPassword);
+    for (let i = 0; i < 20; i++) assert.throws(() => readPkcs12Certificates(bytes, `wrong ${i}`), WrongPasswordError);
   });
 }

@@ -19,7 +19,7 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
 const SEQUENCE = 0x30;
 
 /** Thrown if the password for a PKCS#12 file is wrong. */
-export class WrongPassword extends Error {}
+export class WrongPasswordError extends Error {}
 
 /**
  * Returns the DER-encoded certificates in a PKCS#12 file. This is needed because Node cannot read
@@ -28,10 +28,10 @@ export class WrongPassword extends Error {}
  */
 export function readPkcs12Certificates(file: Uint8Array, password: string): Uint8Array[] {
   const [, safe] = decodeDerValues(singleValueContent(file));
-  return decodeDerValues(singleValueContent(contentOf(decodeDerValues(safe.content)[1]))).flatMap((part) => {
+  return decodeDerValues(singleValueContent(explicitTagContent(decodeDerValues(safe.content)[1]))).flatMap((part) => {
     const [type, value] = decodeDerValues(part.content);
     const id = objectIdText(type.content);
-    if (id === DATA) return certificatesIn(contentOf(value));
+    if (id === DATA) return certificatesIn(explicitTagContent(value));
     if (id === ENCRYPTED_DATA) return certificatesIn(decrypt(value, password));
     return [];
   });
@@ -43,7 +43,7 @@ function singleValueContent(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the content of the octet string in an explicitly tagged value. */
-function contentOf(value: DerValue): Uint8Array {
+function explicitTagContent(value: DerValue): Uint8Array {
   return singleValueContent(value.content);
 }
 
@@ -51,13 +51,13 @@ function certificatesIn(contents: Uint8Array): Uint8Array[] {
   return decodeDerValues(singleValueContent(contents)).flatMap((bag) => {
     const [type, value] = decodeDerValues(bag.content);
     if (objectIdText(type.content) !== CERTIFICATE_BAG) return [];
-    const [, certificate] = decodeDerValues(contentOf(value));
-    return [contentOf(certificate)];
+    const [, certificate] = decodeDerValues(explicitTagContent(value));
+    return [explicitTagContent(certificate)];
   });
 }
 
 function decrypt(value: DerValue, password: string): Uint8Array {
-  const [, encrypted] = decodeDerValues(contentOf(value));
+  const [, encrypted] = decodeDerValues(explicitTagContent(value));
   const [, algorithm, content] = decodeDerValues(encrypted.content);
   const [type, parameters] = decodeDerValues(algorithm.content);
   if (objectIdText(type.content) !== PBES2) throw new ProtocolError("its encryption is outdated");
@@ -77,6 +77,6 @@ function decrypt(value: DerValue, password: string): Uint8Array {
     decodeDerValues(plain);
     return plain;
   } catch {
-    throw new WrongPassword("the password is wrong");
+    throw new WrongPasswordError("the password is wrong");
   }
 }

@@ -81,7 +81,7 @@ export class SocketReader {
   private hasOwnBuffer: boolean;
   private ownBufferReads: number;
   /** The whole of the socket's own buffer, which is being filled and holds the latest message. */
-  private own: Uint8Array;
+  private ownBuffer: Uint8Array;
   /**
    * Whether the receiver keeps some of the bytes in the socket's own buffer, in which case the
    * buffer cannot be reused.
@@ -90,7 +90,7 @@ export class SocketReader {
   /**
    * The socket's previous own buffer, which holds earlier messages; null if it cannot be reused.
    */
-  private earlier: Uint8Array | null;
+  private previousBuffer: Uint8Array | null;
   private bytesSinceRecycled: number;
   /** Buffer for the next read; undefined if the buffer has not changed. */
   private next: Uint8Array | undefined;
@@ -100,9 +100,9 @@ export class SocketReader {
     this.buffer = buffers.shared;
     this.hasOwnBuffer = false;
     this.ownBufferReads = 0;
-    this.own = buffers.shared;
+    this.ownBuffer = buffers.shared;
     this.isOwnBufferRetained = false;
-    this.earlier = null;
+    this.previousBuffer = null;
     this.bytesSinceRecycled = 0;
     this.next = undefined;
   }
@@ -132,8 +132,8 @@ export class SocketReader {
   /** See `Connection.recycle`. The next read reuses the memory of all messages except the last. */
   recycle(isUnused: boolean): void {
     if (!this.hasOwnBuffer) return;
-    const { own, earlier, isOwnBufferRetained } = this;
-    this.earlier = null;
+    const { ownBuffer, previousBuffer, isOwnBufferRetained } = this;
+    this.previousBuffer = null;
     if (!isUnused) {
       this.isOwnBufferRetained = true;
       return;
@@ -144,8 +144,8 @@ export class SocketReader {
       this.release();
       return;
     }
-    this.readInto(earlier ?? allocate(OWN_BUFFER_BYTES));
-    if (!isOwnBufferRetained) this.earlier = own;
+    this.readInto(previousBuffer ?? allocate(OWN_BUFFER_BYTES));
+    if (!isOwnBufferRetained) this.previousBuffer = ownBuffer;
   }
 
   private startOwnBuffer(): void {
@@ -153,9 +153,9 @@ export class SocketReader {
     this.readInto(allocate(OWN_BUFFER_BYTES));
   }
 
-  /** Directs subsequent reads into `own`, starting at its beginning. */
-  private readInto(own: Uint8Array): void {
-    this.own = this.buffer = this.next = own;
+  /** Directs subsequent reads into `ownBuffer`, starting at its beginning. */
+  private readInto(ownBuffer: Uint8Array): void {
+    this.ownBuffer = this.buffer = this.next = ownBuffer;
     this.isOwnBufferRetained = false;
   }
 
@@ -173,8 +173,8 @@ export class SocketReader {
   private release(): void {
     this.hasOwnBuffer = false;
     this.buffers.releaseOwn();
-    this.earlier = null;
-    this.own = this.buffer = this.next = this.buffers.shared;
+    this.previousBuffer = null;
+    this.ownBuffer = this.buffer = this.next = this.buffers.shared;
   }
 
   close(): void {

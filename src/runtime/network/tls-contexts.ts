@@ -38,7 +38,7 @@ export class TlsContexts implements TlsStores {
    * Throws a TlsSettingError if a setting is invalid.
    */
   static of(config: NodeConfig): TlsContexts {
-    return new TlsContexts(config, contextsOf(config, NO_OVERRIDES));
+    return new TlsContexts(config, buildContexts(config, NO_OVERRIDES));
   }
 
   /** Returns a context for outgoing connections only, under the name "client". */
@@ -47,11 +47,11 @@ export class TlsContexts implements TlsStores {
   }
 
   server(name: string): TlsOptions {
-    return optionsOf(this.contexts.servers, name);
+    return requireOptions(this.contexts.servers, name);
   }
 
   client(name: string): ConnectionOptions {
-    return optionsOf(this.contexts.clients, name);
+    return requireOptions(this.contexts.clients, name);
   }
 
   /**
@@ -90,7 +90,7 @@ export class TlsContexts implements TlsStores {
     const { config, contexts } = this;
     if (config === null) return contexts;
     try {
-      const next = contextsOf(config, overrides);
+      const next = buildContexts(config, overrides);
       for (const [name, options] of next.servers) requireCompatible(this.server(name), options, config, name);
       return next;
     } catch (error) {
@@ -100,7 +100,7 @@ export class TlsContexts implements TlsStores {
   }
 }
 
-function contextsOf(config: NodeConfig, overrides: ReadonlyMap<string, string>): Contexts {
+function buildContexts(config: NodeConfig, overrides: ReadonlyMap<string, string>): Contexts {
   const properties = new Map(config.properties);
   for (const [name, value] of overrides) if (isListenerTlsStore(name)) properties.set(name, value);
   const ownListeners = new Set(config.listeners.map(({ name }) => name));
@@ -148,7 +148,7 @@ function alternativeNames({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(", ") ?? [];
 }
 
-function optionsOf<T>(contexts: ReadonlyMap<string, T>, name: string): T {
+function requireOptions<T>(contexts: ReadonlyMap<string, T>, name: string): T {
   const found = contexts.get(name);
   if (found === undefined) throw new Error(`there are no TLS settings for ${name}`);
   return found;

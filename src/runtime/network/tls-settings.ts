@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
 import type { NamedValues } from "../../core/config/listener-values.js";
 import { wallMs } from "../time/real-time.js";
-import { readPkcs12Certificates, WrongPassword } from "./pkcs12.js";
+import { readPkcs12Certificates, WrongPasswordError } from "./pkcs12.js";
 
 /**
  * An error for an unusable TLS setting. The message contains the setting's name and, unless it is
@@ -158,7 +158,7 @@ function readTrustStore(bytes: Buffer, values: NamedValues, name: string, locati
     const password = values.optionalText(TRUST_PASSWORD) ?? "";
     certificates = readPkcs12Certificates(bytes, password).map((each) => new X509Certificate(each));
   } catch (error) {
-    if (error instanceof WrongPassword) {
+    if (error instanceof WrongPasswordError) {
       throw new TlsSettingError(values.nameOf(TRUST_PASSWORD), null, `it is not the password of ${location}`);
     }
     const advice = `write its certificates to a PEM file with \`keytool -exportcert -rfc -keystore ${location} -alias ALIAS\``;

@@ -75,7 +75,7 @@ function readCode(path: string, origin: Uint8Array): Buffer | null {
     return null;
   }
   const code = bytes.subarray(DIGEST_BYTES);
-  return digestOf(origin, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : null;
+  return computeDigest(origin, code).equals(bytes.subarray(0, DIGEST_BYTES)) ? code : null;
 }
 
 function isWritable(folder: string): boolean {
@@ -95,7 +95,7 @@ function isWritable(folder: string): boolean {
 function writeCode(path: string, origin: Uint8Array, code: Uint8Array): void {
   const temporary = `${path}.${process.pid}`;
   try {
-    writeFileSync(temporary, Buffer.concat([digestOf(origin, code), code]));
+    writeFileSync(temporary, Buffer.concat([computeDigest(origin, code), code]));
     renameSync(temporary, path);
   } catch {
     remove(temporary);
@@ -110,6 +110,6 @@ function remove(path: string): void {
   }
 }
 
-function digestOf(origin: Uint8Array, code: Uint8Array): Buffer {
+function computeDigest(origin: Uint8Array, code: Uint8Array): Buffer {
   return createHash(DIGEST).update(origin).update(code).digest();
 }

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { nodeProblem } from "../node-version.js";
+import { nodeVersionProblem } from "../node-version.js";
 import { type CachedProgram, runCached } from "./code-cache.js";
 import type { ServeOptions } from "./node-process.js";
 import { reportFailures } from "./report-failures.js";
@@ -21,7 +21,7 @@ export async function serve(options: ServeOptions): Promise<void> {
   await reportFailures(async () => {
     // A supervisor starts brokers using the path of its own Node executable, which may since have
     // been replaced by another version.
-    const problem = nodeProblem();
+    const problem = nodeVersionProblem();
     if (problem !== null) throw new StartFailure(problem, ExitCode.failure);
     const program = await load();
     await program.exports.serveNode(options, {
@@ -42,22 +42,22 @@ const USAGE = "usage: node main.cjs [--config FILE] [--cluster-id ID] [--set NAM
  * Parses the arguments that a supervisor passes. Loading the full command-line parser would take
  * longer than the rest of startup.
  */
-function serveOptionsFrom(words: readonly string[]): ServeOptions {
+function parseServeOptions(args: readonly string[]): ServeOptions {
   let config: string | undefined;
   let clusterId: string | undefined;
   const set: string[] = [];
-  for (let at = 0; at < words.length; at += 2) {
-    const value = words[at + 1];
+  for (let at = 0; at < args.length; at += 2) {
+    const value = args[at + 1];
     if (value === undefined) throw new StartFailure(USAGE, ExitCode.usage);
-    if (words[at] === "--config") config = value;
-    else if (words[at] === "--cluster-id") clusterId = value;
-    else if (words[at] === "--set") set.push(value);
-    else throw new StartFailure(`Unknown option: ${words[at]}\n${USAGE}`, ExitCode.usage);
+    if (args[at] === "--config") config = value;
+    else if (args[at] === "--cluster-id") clusterId = value;
+    else if (args[at] === "--set") set.push(value);
+    else throw new StartFailure(`Unknown option: ${args[at]}\n${USAGE}`, ExitCode.usage);
   }
   return { config, set, clusterId };
 }
 
-function isProgram(): boolean {
+function isMainModule(): boolean {
   const [, script] = process.argv;
   try {
     return script !== undefined && realpathSync(script) === realpathSync(fileURLToPath(import.meta.url));
@@ -68,4 +68,4 @@ function isProgram(): boolean {
 }
 
 // This module is bundled as CommonJS, which has no top-level await.
-if (isProgram()) void reportFailures(async () => serve(serveOptionsFrom(process.argv.slice(2))));
+if (isMainModule()) void reportFailures(async () => serve(parseServeOptions(process.argv.slice(2))));

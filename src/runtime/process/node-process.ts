@@ -68,7 +68,7 @@ export class NodeProcess {
     this.config = loaded.config;
     const isSynced = this.config.boolean("holdfast.sync");
     this.permit = takeFaultPermit(process.env);
-    const network = usableNetworkSettings(this.config);
+    const network = loadNetworkSettings(this.config);
     this.ports = createNodePorts({
       // The node filters log lines itself, because its log levels can change at runtime.
       logLevel: "debug",
@@ -94,7 +94,7 @@ export class NodeProcess {
       events: this.events,
       tlsStores: network.tls,
       ...(this.faults === null ? {} : { interceptor: this.faults.requests }),
-      logLevel: logLevelOf(this.config),
+      logLevel: resolveLogLevel(this.config),
       onReady: () => this.onNodeReady(),
       onStopped: (reason, clean) => this.onNodeStopped(reason, clean),
     });
@@ -220,7 +220,7 @@ export class NodeProcess {
 }
 
 /** Returns the log level from HOLDFAST_LOG_LEVEL, falling back to holdfast.log.level. */
-function logLevelOf(config: NodeConfig): LogLevelName {
+function resolveLogLevel(config: NodeConfig): LogLevelName {
   const configured = process.env.HOLDFAST_LOG_LEVEL ?? config.text("holdfast.log.level");
   const level = LOG_LEVELS.find((each) => each === configured.toLowerCase());
   if (level === undefined) {
@@ -234,7 +234,7 @@ function logLevelOf(config: NodeConfig): LogLevelName {
 }
 
 /** Returns the network settings. Throws a StartFailure if a TLS setting cannot be used. */
-function usableNetworkSettings(config: NodeConfig): NetworkSettings {
+function loadNetworkSettings(config: NodeConfig): NetworkSettings {
   try {
     return { ...networkSettings(config), tls: TlsContexts.of(config) };
   } catch (error) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { pbkdf2Sync } from "node:crypto";
 import { test } from "node:test";
-import { scramKeysOf } from "../../core/protocol/sasl/scram-mechanisms.js";
+import { deriveScramKeys } from "../../core/protocol/sasl/scram-mechanisms.js";
 import { parseScramArguments } from "./scram-arguments.js";
 import { NodeSecrets } from "./secrets.js";
 import { StartFailure } from "./start-failure.js";
@@ -11,7 +11,7 @@ test("--add-scram derives the keys from the password", () => {
   assert.ok(record.kind === "UserScramCredentialRecord");
   const { name, mechanism, iterations, salt, storedKey, serverKey } = record.value;
   assert.deepEqual([name, mechanism, iterations], ["alice", 2, 8192]);
-  const expected = scramKeysOf(new NodeSecrets(), "sha512", pbkdf2Sync("a b=c", salt, 8192, 64, "sha512"));
+  const expected = deriveScramKeys(new NodeSecrets(), "sha512", pbkdf2Sync("a b=c", salt, 8192, 64, "sha512"));
   assert.deepEqual({ storedKey, serverKey }, expected);
 });
 
@@ -25,7 +25,7 @@ test("--add-scram accepts a salted password", () => {
     mechanism: 1,
     iterations: 4096,
     salt,
-    ...scramKeysOf(new NodeSecrets(), "sha256", salted),
+    ...deriveScramKeys(new NodeSecrets(), "sha256", salted),
   });
 });
 

@@ -5,7 +5,7 @@ import {
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  scramKeysOf,
+  deriveScramKeys,
 } from "../../core/protocol/sasl/scram-mechanisms.js";
 import { NodeSecrets } from "./secrets.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
@@ -32,7 +32,7 @@ export function parseScramArguments(texts: readonly string[]): MetadataRecord[] 
     if (mechanism === undefined) {
       throw invalidArgument(`the mechanism must be ${SCRAM_MECHANISMS.map((each) => each.name).join(" or ")}`);
     }
-    const record = recordOf(mechanism, valuesOf(list, invalidArgument), invalidArgument);
+    const record = buildCredentialRecord(mechanism, parseKeyValues(list, invalidArgument), invalidArgument);
     const key = `${record.name} ${record.mechanism}`;
     if (seen.has(key)) throw invalidArgument(`${record.name} has two passwords for ${mechanism.name}`);
     seen.add(key);
@@ -42,7 +42,7 @@ export function parseScramArguments(texts: readonly string[]): MetadataRecord[] 
 
 type FailureFactory = (reason: string) => StartFailure;
 
-function valuesOf(list: string, invalidArgument: FailureFactory): ReadonlyMap<string, string> {
+function parseKeyValues(list: string, invalidArgument: FailureFactory): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const part of list.split(",")) {
     const equals = part.indexOf("=");
@@ -56,7 +56,7 @@ function valuesOf(list: string, invalidArgument: FailureFactory): ReadonlyMap<st
 
 type Credential = Extract<MetadataRecord, { kind: "UserScramCredentialRecord" }>["value"];
 
-function recordOf(
+function buildCredentialRecord(
   { id, hash }: ScramMechanism,
   values: ReadonlyMap<string, string>,
   invalidArgument: FailureFactory,
@@ -67,18 +67,18 @@ function recordOf(
   if (!Number.isInteger(iterations) || iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS) {
     throw invalidArgument(`iterations must be a whole number from ${MIN_ITERATIONS} to ${MAX_ITERATIONS}`);
   }
-  const salt = values.has("salt") ? bytesOf("salt", values, invalidArgument) : randomBytes(SALT_BYTES);
+  const salt = values.has("salt") ? decodeBase64Value("salt", values, invalidArgument) : randomBytes(SALT_BYTES);
   const password = values.get("password") ?? "";
   if (values.has("saltedpassword") === (password !== ""))
     throw invalidArgument("either password or saltedpassword is required");
   if (values.has("saltedpassword") && !values.has("salt")) throw invalidArgument("saltedpassword requires salt");
   const saltedPassword = values.has("saltedpassword")
-    ? bytesOf("saltedpassword", values, invalidArgument)
+    ? decodeBase64Value("saltedpassword", values, invalidArgument)
     : pbkdf2Sync(password, salt, iterations, KEY_BYTES[hash], hash);
-  return { name, mechanism: id, iterations, salt, ...scramKeysOf(new NodeSecrets(), hash, saltedPassword) };
+  return { name, mechanism: id, iterations, salt, ...deriveScramKeys(new NodeSecrets(), hash, saltedPassword) };
 }
 
-function bytesOf(key: string, values: ReadonlyMap<string, string>, invalidArgument: FailureFactory): Uint8Array {
+function decodeBase64Value(key: string, values: ReadonlyMap<string, string>, invalidArgument: FailureFactory): Uint8Array {
   const text = values.get(key) ?? "";
   if (text === "" || !BASE64.test(text)) throw invalidArgument(`${key} must be in base64`);
   return Buffer.from(text, "base64");

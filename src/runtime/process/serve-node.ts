@@ -28,7 +28,7 @@ export interface EntryPoint {
 export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: EntryPoint): Promise<void> {
   webAssemblyZstd.load = loadZstd;
   await reportFailures(async () =>
-    new NodeProcess(options, () => setTimeout(finishStart, FINISH_START_DELAY_MS, saveCode)).start(),
+    new NodeProcess(options, () => setTimeout(finishStartup, FINISH_START_DELAY_MS, saveCode)).start(),
   );
 }
 
@@ -36,7 +36,7 @@ export async function serveNode(options: ServeOptions, { saveCode, loadZstd }: E
  * Changes V8's flags once everything is loaded, because V8 rejects cached code that was saved with
  * different flags, including the code of Node's own modules.
  */
-function finishStart(saveCode: () => void): void {
+function finishStartup(saveCode: () => void): void {
   saveCode();
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
 }

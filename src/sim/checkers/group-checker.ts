@@ -9,7 +9,7 @@ import type { PartitionChecker } from "./partition-checker.js";
 import type {
   ClassicGroupProbe,
   ConsumerGroupProbe,
-  CoordinatedProbe,
+  CoordinatorPartitionProbe,
   CoordinatorProbe,
   GroupProbe,
 } from "./probes.js";
@@ -427,7 +427,7 @@ function isSameAssignment(a: GroupMetadataValue, b: GroupMetadataValue): boolean
  * Describes the first difference between a coordinator's in-memory state and its log. Returns null
  * if they agree.
  */
-function describeDifference(shard: CoordinatedProbe["shard"], replay: GroupReplay): string | null {
+function describeDifference(shard: CoordinatorPartitionProbe["shard"], replay: GroupReplay): string | null {
   let count = 0;
   let found: string | null = null;
   shard.offsets.committed.forEach((group, topic, partition, position) => {

@@ -3,7 +3,7 @@ import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/pro
 import type { GroupMetadataValue } from "../../core/protocol/group-records/02-group-metadata.js";
 import { GroupRecords } from "../../core/protocol/group-records.js";
 import { batchBytes, isControl, isTransactional, producerId } from "../../core/protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../../core/protocol/records/control.js";
+import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { SIM_COMPRESSION } from "../ports.js";
 import { type ConsumerChange, LoggedConsumerGroup, readConsumerChange } from "./consumer-group-log.js";
@@ -47,7 +47,7 @@ export function readGroupBatches(
     const producer = isTransactional(bytes, at) ? producerId(bytes, at) : -1;
     while (cursor.next()) {
       if (isControl(bytes, at)) {
-        const isCommit = controlTypeOf(cursor.key) === ControlType.COMMIT;
+        const isCommit = parseControlType(cursor.key) === ControlType.COMMIT;
         records.push({ kind: "end", at: cursor.offset, producerId: producer, isCommit });
         continue;
       }

@@ -105,37 +105,37 @@ export class ImageChecker {
       const old = before?.topics.byId.get(topic.id) ?? null;
       if (old === topic) continue;
       for (const partition of topic.partitions) {
-        const was = old?.partitions[partition.index] ?? null;
-        if (was !== partition) this.onPartitionChanged(topic, was, partition);
+        const previous = old?.partitions[partition.index] ?? null;
+        if (previous !== partition) this.onPartitionChanged(topic, previous, partition);
       }
     }
     if (before !== null) this.onBrokersChanged(before, image);
     this.clearDamage();
   }
 
-  private onPartitionChanged(topic: TopicImage, was: PartitionImage | null, now: PartitionImage): void {
+  private onPartitionChanged(topic: TopicImage, previous: PartitionImage | null, now: PartitionImage): void {
     const checker = this.owner.checkerOf(topic.id, topic.name, now.index);
-    if (was === null) return;
-    if (now.leaderEpoch < was.leaderEpoch || now.partitionEpoch < was.partitionEpoch) {
+    if (previous === null) return;
+    if (now.leaderEpoch < previous.leaderEpoch || now.partitionEpoch < previous.partitionEpoch) {
       checker.fail(
         7,
-        `its epochs went back from ${was.leaderEpoch}/${was.partitionEpoch} to ${now.leaderEpoch}/${now.partitionEpoch}`,
+        `its epochs went back from ${previous.leaderEpoch}/${previous.partitionEpoch} to ${now.leaderEpoch}/${now.partitionEpoch}`,
       );
     }
-    if (now.leaderEpoch !== was.leaderEpoch) {
+    if (now.leaderEpoch !== previous.leaderEpoch) {
       this.world.count("leader epoch raised");
-      if (now.leader >= 0 && now.leader !== was.leader) {
-        if (was.isr.includes(now.leader)) this.world.count("ISR election");
-        else if (was.elr.includes(now.leader)) this.world.count("ELR election");
+      if (now.leader >= 0 && now.leader !== previous.leader) {
+        if (previous.isr.includes(now.leader)) this.world.count("ISR election");
+        else if (previous.elr.includes(now.leader)) this.world.count("ELR election");
         else this.world.count("last-known-leader election");
         if (topic.name === GROUP_COORDINATOR.topic) this.world.count("coordinator moved");
       }
       if (now.leader < 0) this.world.count("partition without a leader");
     }
-    if (now.elr.length > was.elr.length) this.world.count("ELR grew");
-    if (now.isr.length < was.isr.length) this.world.count("ISR shrank");
+    if (now.elr.length > previous.elr.length) this.world.count("ELR grew");
+    if (now.isr.length < previous.isr.length) this.world.count("ISR shrank");
     for (const member of now.isr) {
-      if (!was.isr.includes(member)) this.onEnteredIsr(checker, topic, now, member);
+      if (!previous.isr.includes(member)) this.onEnteredIsr(checker, topic, now, member);
     }
     this.checkMembers(checker, now);
   }
@@ -162,16 +162,16 @@ export class ImageChecker {
   private onBrokersChanged(before: MetadataImage, image: MetadataImage): void {
     if (before.cluster.brokers === image.cluster.brokers) return;
     for (const broker of image.cluster.brokers.values()) {
-      const was = before.cluster.brokers.get(broker.id);
-      if (was === undefined) continue;
+      const previous = before.cluster.brokers.get(broker.id);
+      if (previous === undefined) continue;
       // A broker epoch is the offset of the registration record. In a restored cluster, the first
       // registrations come from an earlier metadata log, so their epochs may be beyond the end of
       // the current log.
-      if (broker.epoch < was.epoch && was.epoch <= before.offset) {
-        throw new Violation(28, `the epoch of broker ${broker.id} went back from ${was.epoch} to ${broker.epoch}`);
+      if (broker.epoch < previous.epoch && previous.epoch <= before.offset) {
+        throw new Violation(28, `the epoch of broker ${broker.id} went back from ${previous.epoch} to ${broker.epoch}`);
       }
-      if (broker.fenced && !was.fenced) this.world.count("broker fenced");
-      if (!broker.fenced && was.fenced) this.world.count("broker unfenced");
+      if (broker.fenced && !previous.fenced) this.world.count("broker fenced");
+      if (!broker.fenced && previous.fenced) this.world.count("broker unfenced");
     }
   }
 

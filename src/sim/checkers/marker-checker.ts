@@ -9,10 +9,10 @@ import {
   producerEpoch,
   producerId,
 } from "../../core/protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../../core/protocol/records/control.js";
+import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { TransactionRecords } from "../../core/protocol/transaction-records.js";
-import { fieldsOf, type TransactionFields } from "../../core/transactions/transaction.js";
+import { toTransactionFields, type TransactionFields } from "../../core/transactions/transaction.js";
 import { SIM_COMPRESSION } from "../ports.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import type { PartitionChecker } from "./partition-checker.js";
@@ -90,7 +90,7 @@ export class MarkerChecker {
           name: `${log.topic}-${log.partition}`,
           producerId: producerId(bytes, at),
           producerEpoch: producerEpoch(bytes, at),
-          isCommit: controlTypeOf(cursor.key) === ControlType.COMMIT,
+          isCommit: parseControlType(cursor.key) === ControlType.COMMIT,
         });
       }
     }
@@ -100,7 +100,7 @@ export class MarkerChecker {
     const { TransactionLog } = TransactionRecords;
     if (recordTypeOf(key) !== TransactionLog.type) return;
     const { transactionalId: id } = decodeRecordKey(TransactionLog, key);
-    const fields = fieldsOf(decodeRecordValue(TransactionLog, value).value);
+    const fields = toTransactionFields(decodeRecordValue(TransactionLog, value).value);
     if (fields.state === "PrepareCommit" || fields.state === "PrepareAbort") {
       const decision = { id, at, fields, markers: new Map() };
       const known = this.decisions.get(id);

@@ -81,7 +81,7 @@ export interface ClassicGroupProbe extends GroupProbe {
  * A partition of `__consumer_offsets` that its coordinator has loaded. The broker's `ShardHost`
  * implements it.
  */
-export interface CoordinatedProbe {
+export interface CoordinatorPartitionProbe {
   readonly partition: number;
   /** Offset after the last replayed record. */
   readonly endOffset: number;
@@ -103,7 +103,7 @@ export interface CoordinatedProbe {
 }
 
 export interface CoordinatorProbe {
-  coordinatedPartitions(): readonly CoordinatedProbe[];
+  coordinatedPartitions(): readonly CoordinatorPartitionProbe[];
 }
 
 /**

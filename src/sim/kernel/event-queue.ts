@@ -114,11 +114,11 @@ export class EventQueue {
     if (heap.length > 0) this.siftDown(0, last);
   }
 
-  /** Inserts `event` at the free position `place`, or below it if a child is due earlier. */
-  private siftDown(place: number, event: SimEvent): void {
+  /** Inserts `event` at the free position `index`, or below it if a child is due earlier. */
+  private siftDown(index: number, event: SimEvent): void {
     const heap = this.heap;
     const n = heap.length;
-    let i = place;
+    let i = index;
     for (;;) {
       let child = 2 * i + 1;
       if (child >= n) break;

@@ -46,10 +46,10 @@ export class ConnectionAttempt {
     this.port = port;
     this.deadlineUs = network.simulation.nowUs + CONNECT_TIMEOUT_US;
     this.endpoint = new Endpoint(network, process, handler, network.ephemeralPort(), host, port);
-    this.later(network.latencyUs(), () => this.arrive());
+    this.runAfter(network.latencyUs(), () => this.arrive());
   }
 
-  private later(delayUs: number, body: () => void): void {
+  private runAfter(delayUs: number, body: () => void): void {
     this.network.simulation.schedule(new CallbackEvent(null, body), delayUs);
   }
 
@@ -65,7 +65,7 @@ export class ConnectionAttempt {
     if (!target.powered || this.network.isCut(ownMachine, target) || this.network.isCut(target, ownMachine)) {
       if (this.network.simulation.nowUs >= this.deadlineUs) {
         endpoint.fail(new NetworkError("ETIMEDOUT", `no response from ${target.address}:${this.port}`), 1);
-      } else this.later(1_000_000, () => this.arrive());
+      } else this.runAfter(1_000_000, () => this.arrive());
       return;
     }
     const listener = this.network.listenerAt(target, this.port);
@@ -82,7 +82,7 @@ export class ConnectionAttempt {
       ownMachine.address,
       endpoint.localPort,
     );
-    const pair = new Pair(this.network, endpoint, accepted);
+    const pair = new EndpointPair(this.network, endpoint, accepted);
     endpoint.pair = pair;
     accepted.pair = pair;
     accepted.open = true;
@@ -101,7 +101,7 @@ export class ConnectionAttempt {
 }
 
 /** Both ends of a connection, with the data in transit between them. */
-export class Pair {
+export class EndpointPair {
   readonly client: Endpoint;
   readonly server: Endpoint;
   readonly id: number;
@@ -146,7 +146,7 @@ type Packet = { readonly bytes: Uint8Array | null; readonly reset: boolean };
 class Endpoint implements Connection, ProcessResource {
   readonly process: SimProcess;
   handler: ConnectionHandler | null;
-  pair: Pair | null;
+  pair: EndpointPair | null;
   open: boolean;
   closed: boolean;
   readonly remoteAddress: string;

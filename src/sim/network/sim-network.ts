@@ -11,7 +11,7 @@ import {
 import type { Machine } from "../kernel/machine.js";
 import type { ProcessResource, SimProcess } from "../kernel/process.js";
 import type { Simulation } from "../kernel/simulation.js";
-import { CallbackEvent, ConnectionAttempt, type Pair } from "./connection.js";
+import { CallbackEvent, ConnectionAttempt, type EndpointPair } from "./connection.js";
 
 /** Behaviour of the simulated network. */
 export interface NetworkBehaviour {
@@ -43,7 +43,7 @@ export class SimNetwork {
   private spikeOneOf: number;
   private readonly machines: Machine[];
   private readonly listeners: Map<string, Listener>;
-  private readonly connections: Set<Pair>;
+  private readonly connections: Set<EndpointPair>;
   /**
    * Number of faults that currently block the link from one machine to another. It is a count
    * because faults can overlap.
@@ -179,12 +179,12 @@ export class SimNetwork {
     if (this.listeners.get(key) === listener) this.listeners.delete(key);
   }
 
-  addPair(pair: Pair): number {
+  addPair(pair: EndpointPair): number {
     this.connections.add(pair);
     return ++this.connectionCount;
   }
 
-  removePair(pair: Pair): void {
+  removePair(pair: EndpointPair): void {
     this.connections.delete(pair);
   }
 

@@ -8,7 +8,7 @@ const TAKEOVERS = 60;
  * requests, so requests from fenced producers arrive late. Other load is reduced to shorten the
  * run.
  */
-export function contestTransactions(scenario: Scenario): Scenario {
+export function withContestedTransactions(scenario: Scenario): Scenario {
   const { chaosFromMs, chaosToMs } = scenario;
   return {
     ...scenario,

@@ -8,7 +8,7 @@ import type { Outcome } from "../../core/transactions/rules.js";
 import type { Transaction } from "../../core/transactions/transaction.js";
 import { TransactionCoordinator } from "../../core/transactions/transaction-coordinator.js";
 import { TransactionShard } from "../../core/transactions/transaction-shard.js";
-import { contestTransactions } from "./contest-transactions.js";
+import { withContestedTransactions } from "./contest-transactions.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
@@ -65,7 +65,7 @@ export const LATE_END_NOT_FENCED: PlantedBug = {
   what: "a fenced producer can still end the open transaction",
   invariants: [16, 17, 19, 31],
   within: 20,
-  focus: contestTransactions,
+  focus: withContestedTransactions,
   plant: () =>
     replaceMethod(TransactionCoordinator, "endTransaction", (original) => {
       return function endTransaction(
@@ -109,7 +109,7 @@ export const TIMEOUT_KEEPS_EPOCH: PlantedBug = {
   what: "a transaction that timed out is aborted without a new producer epoch",
   invariants: [16, 17, 18, 19],
   within: 20,
-  focus: contestTransactions,
+  focus: withContestedTransactions,
   plant: () =>
     replaceMethod(TransactionShard, "decide", (original) => {
       return function decide(this: unknown, id: string, outcome: Outcome): unknown {

@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import { AdminChanges } from "./admin-changes.js";
+import { AdminWorkload } from "./admin-changes.js";
 import type { ClusterClient } from "./client.js";
 import type { Workload } from "./workload.js";
 
@@ -21,7 +21,7 @@ const ALLOW = 3;
  * reappear: as in Apache Kafka, a broker resends a forwarded request if the controller does not
  * respond, and the first request may still take effect after the deletion.
  */
-export class AclWorkload extends AdminChanges {
+export class AclWorkload extends AdminWorkload {
   /** Topics whose access control entry must exist. */
   private readonly expectedTopics: Set<string>;
   private nextTopic: number;

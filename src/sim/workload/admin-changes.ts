@@ -6,7 +6,7 @@ import type { Workload } from "./workload.js";
 const INTERVAL_US = 700_000;
 
 /** An administrator that keeps changing the cluster's metadata, one change at a time. */
-export abstract class AdminChanges {
+export abstract class AdminWorkload {
   protected readonly world: World;
   private readonly workload: Workload;
   private readonly name: string;

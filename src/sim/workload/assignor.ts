@@ -1,4 +1,4 @@
-import { assignPartitions, ownersOf, withoutOwnedPartitions } from "../../core/client/assignors.js";
+import { assignPartitions, currentOwners, withoutOwnedPartitions } from "../../core/client/assignors.js";
 import { decodeSubscription, encodeAssignment } from "../../core/client/consumer-protocol.js";
 
 /**
@@ -13,7 +13,7 @@ export function assign(
 ): { memberId: string; assignment: Uint8Array }[] {
   const subscribers = members.map(({ memberId, metadata }) => ({ memberId, ...decodeSubscription(metadata) }));
   const all = assignPartitions("roundrobin", subscribers, counts);
-  const given = cooperative ? withoutOwnedPartitions(all, ownersOf(subscribers, counts)) : all;
+  const given = cooperative ? withoutOwnedPartitions(all, currentOwners(subscribers, counts)) : all;
   const userData = Uint8Array.from(stamp, (character) => character.charCodeAt(0));
   return Array.from(given, ([memberId, partitions]) => {
     return { memberId, assignment: encodeAssignment(partitions, userData) };

@@ -108,7 +108,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
  * Returns whether a producer resends a request after this error. The simulated network never
  * damages records, so CORRUPT_MESSAGE must not occur and is not retried.
  */
-export function isRetried(errorCode: number): boolean {
+export function shouldRetry(errorCode: number): boolean {
   return isRetriable(errorCode) && errorCode !== ErrorCode.CORRUPT_MESSAGE;
 }
 

@@ -33,7 +33,7 @@ interface MemberSlot {
 interface GroupSlots {
   readonly plan: GroupPlan;
   /** Partition count of each topic that the group consumes. */
-  readonly counts: ReadonlyMap<string, number>;
+  readonly partitionCounts: ReadonlyMap<string, number>;
   readonly slots: MemberSlot[];
   /** Virtual time at which the group was last seen to be stable, in µs; −1 if never. */
   stableAtUs: number;
@@ -56,8 +56,8 @@ export class GroupWorkload {
     const { groups, topics } = this.world.scenario;
     this.groups = groups.map((plan) => {
       const consumed = topics.filter(({ name }) => plan.topics.includes(name));
-      const counts = new Map(consumed.map(({ name, partitions }) => [name, partitions]));
-      const group: GroupSlots = { plan, counts, slots: [], stableAtUs: -1 };
+      const partitionCounts = new Map(consumed.map(({ name, partitions }) => [name, partitions]));
+      const group: GroupSlots = { plan, partitionCounts, slots: [], stableAtUs: -1 };
       for (let i = 0; i < plan.members; i++) {
         const name = `${plan.name}-m${i}`;
         const instanceId = i < plan.staticMembers ? name : null;
@@ -92,12 +92,12 @@ export class GroupWorkload {
     const { simulation, clientMachines } = this.world;
     const process = simulation.startProcess(clientMachines[slot.changeCount % 2], slot.name);
     const client = this.workload.clientFor(process, slot.name);
-    const { plan, counts } = slot.group;
+    const { plan, partitionCounts } = slot.group;
     const isConsumer =
       plan.protocol === "consumer" || (plan.protocol === "mixed" && slot.group.slots.indexOf(slot) % 2 === 0);
     const member: Member = isConsumer
       ? new ConsumerProtocolMember(this.workload, client, plan, slot.name, slot.instanceId)
-      : new GroupMember(this.workload, client, plan, slot.name, slot.instanceId, counts);
+      : new GroupMember(this.workload, client, plan, slot.name, slot.instanceId, partitionCounts);
     slot.process = process;
     slot.member = member;
     slot.changeCount++;
@@ -145,7 +145,7 @@ export class GroupWorkload {
   /** Called when a member has its partitions and knows their committed offsets. */
   onRunning(plan: GroupPlan): void {
     for (const group of this.groups) {
-      if (group.plan === plan && this.describeUnstable(group) === null) group.stableAtUs = this.world.simulation.nowUs;
+      if (group.plan === plan && this.describeInstability(group) === null) group.stableAtUs = this.world.simulation.nowUs;
     }
   }
 
@@ -153,12 +153,12 @@ export class GroupWorkload {
    * Returns why a group is not stable, or null if it is. All members must consume in the same
    * generation. For a consumer protocol group, the state in the log must also have settled.
    */
-  private describeUnstable({ plan, counts, slots }: GroupSlots): string | null {
+  private describeInstability({ plan, partitionCounts, slots }: GroupSlots): string | null {
     const generation = slots[0].member?.generation;
     if (!slots.every(({ member }) => member?.phase === "run" && member.generation === generation))
       return `its ${plan.members} members are not in the same generation`;
     if (plan.protocol === "classic") return null;
-    return this.world.checker.groups.describeUnsettled(plan.name, plan.members, allPartitions(counts).map(nameOf));
+    return this.world.checker.groups.describeUnsettled(plan.name, plan.members, allPartitions(partitionCounts).map(nameOf));
   }
 
   /**
@@ -168,13 +168,13 @@ export class GroupWorkload {
   finish(): void {
     const { checker } = this.world;
     for (const group of this.groups) {
-      const { plan, counts, stableAtUs } = group;
+      const { plan, partitionCounts, stableAtUs } = group;
       if (checker.groups.isTainted(plan.name)) continue;
       // It is enough that the group was stable at some time after healing. Another rebalance may be
       // in progress, because the network stays slow.
-      const unstable = stableAtUs < this.healedAtUs ? this.describeUnstable(group) : null;
+      const unstable = stableAtUs < this.healedAtUs ? this.describeInstability(group) : null;
       if (unstable !== null) throw new Violation(31, `group ${plan.name} was never stable after healing: ${unstable}`);
-      for (const each of allPartitions(counts)) {
+      for (const each of allPartitions(partitionCounts)) {
         const { topic, partition } = each;
         const name = nameOf(each);
         const truth = checker.checkerNamed(topic, partition);

@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import { type ClusterClient, isRetried, type NoResponse } from "./client.js";
+import { type ClusterClient, shouldRetry, type NoResponse } from "./client.js";
 import type { PartitionHistory } from "./history.js";
 import { writeBatch } from "./records.js";
 import type { Workload } from "./workload.js";
@@ -152,7 +152,7 @@ export class ProducerLane {
     this.inFlightCount--;
     if (error === ErrorCode.NONE || error === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.onAcknowledged(batch, error === ErrorCode.NONE ? offset : -1);
-    } else if (isRetried(error)) {
+    } else if (shouldRetry(error)) {
       this.workload.world.count(`produce: ${errorName(error)}`);
       this.client.refresh();
       this.retryAfterBackoff();

@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import { AdminChanges } from "./admin-changes.js";
+import { AdminWorkload } from "./admin-changes.js";
 import type { ClusterClient } from "./client.js";
 import type { Workload } from "./workload.js";
 
@@ -14,7 +14,7 @@ const THROTTLED = ["producer-0", "consumer-0"];
  * for nonexistent users, and at the end the metadata must contain each of those that was
  * acknowledged.
  */
-export class QuotaWorkload extends AdminChanges {
+export class QuotaWorkload extends AdminWorkload {
   /** Users whose quota must exist. */
   private readonly expectedUsers: string[];
   private nextUser: number;

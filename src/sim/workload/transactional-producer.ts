@@ -3,7 +3,7 @@ import { type Api, Apis, type RequestOf, type ResponseOf } from "../../core/prot
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
 import type { World } from "../world.js";
-import { type ClusterClient, isRetried } from "./client.js";
+import { type ClusterClient, shouldRetry } from "./client.js";
 import type { Ledger, LedgerEntry } from "./ledger.js";
 import { writeBatch } from "./records.js";
 
@@ -91,16 +91,16 @@ export class TransactionalProducer {
     return { producerId: this.producerId, producerEpoch: this.producerEpoch };
   }
 
-  private later(step: Step, ms = BACKOFF_MS): void {
+  private runLater(step: Step, ms = BACKOFF_MS): void {
     this.client.ports.timers.schedule(ms / 2 + this.client.ports.random.below(ms), { onTimer: step });
   }
 
-  private findCoordinator(keyType: number, key: string, found: (nodeId: number) => void, retry: Step): void {
+  private findCoordinator(keyType: number, key: string, onFound: (nodeId: number) => void, retry: Step): void {
     this.client.findCoordinator(
       keyType,
       key,
-      ({ nodeId }) => found(nodeId),
-      () => this.later(retry, 200),
+      ({ nodeId }) => onFound(nodeId),
+      () => this.runLater(retry, 200),
     );
   }
 
@@ -115,11 +115,11 @@ export class TransactionalProducer {
     const retry = () => this.request(api, version, body, errorOf, onDone);
     const link = this.client.link(this.coordinatorId);
     if (link === null) {
-      const found = (nodeId: number) => {
+      const onFound = (nodeId: number) => {
         this.coordinatorId = nodeId;
         retry();
       };
-      this.findCoordinator(1, this.plan.name, found, retry);
+      this.findCoordinator(1, this.plan.name, onFound, retry);
       return;
     }
     link.send(
@@ -132,13 +132,13 @@ export class TransactionalProducer {
         this.world.count(`${api.name}: ${errorName(error)}`);
         if (error === ErrorCode.NOT_COORDINATOR) this.coordinatorId = -1;
         if (error === ErrorCode.COORDINATOR_NOT_AVAILABLE) this.isUncertain = true;
-        if (isRetried(error)) this.later(retry);
+        if (shouldRetry(error)) this.runLater(retry);
         else onDone(error, response);
       },
       () => {
         this.isUncertain = true;
         this.coordinatorId = -1;
-        this.later(retry);
+        this.runLater(retry);
       },
     );
   }
@@ -168,7 +168,7 @@ export class TransactionalProducer {
   private startNextTransaction(): void {
     this.entry = null;
     if (this.isStopping) this.isOver = true;
-    else this.later(() => this.begin(), 600);
+    else this.runLater(() => this.begin(), 600);
   }
 
   private begin(): void {
@@ -233,7 +233,7 @@ export class TransactionalProducer {
     const link = info === null ? null : this.client.link(info.leader);
     if (link === null) {
       this.client.refresh();
-      this.later(retry, 100);
+      this.runLater(retry, 100);
       return;
     }
     const topicData = [{ name: LEDGER, partitionData: [{ index: partition, records: records.slice() }] }];
@@ -245,16 +245,16 @@ export class TransactionalProducer {
       ({ responses: [topic] }) => {
         const { errorCode } = topic.partitionResponses[0];
         if (errorCode !== 0) this.world.count(`transactional produce: ${errorName(errorCode)}`);
-        if (!isRetried(errorCode)) {
+        if (!shouldRetry(errorCode)) {
           onDone(errorCode);
           return;
         }
         this.client.refresh();
-        this.later(retry, 100);
+        this.runLater(retry, 100);
       },
       () => {
         this.client.refresh();
-        this.later(retry, 100);
+        this.runLater(retry, 100);
       },
     );
   }
@@ -286,11 +286,11 @@ export class TransactionalProducer {
     const { name } = this.plan;
     const link = this.client.link(this.groupCoordinatorId);
     if (link === null) {
-      const found = (nodeId: number) => {
+      const onFound = (nodeId: number) => {
         this.groupCoordinatorId = nodeId;
         retry();
       };
-      this.findCoordinator(0, name, found, retry);
+      this.findCoordinator(0, name, onFound, retry);
       return;
     }
     const entry = this.entry as LedgerEntry;
@@ -306,12 +306,12 @@ export class TransactionalProducer {
         const { errorCode } = topic.partitions[0];
         this.world.count(`TxnOffsetCommit: ${errorName(errorCode)}`);
         if (errorCode === ErrorCode.NOT_COORDINATOR) this.groupCoordinatorId = -1;
-        if (isRetried(errorCode)) this.later(retry, 100);
+        if (shouldRetry(errorCode)) this.runLater(retry, 100);
         else onDone(errorCode);
       },
       () => {
         this.groupCoordinatorId = -1;
-        this.later(retry, 100);
+        this.runLater(retry, 100);
       },
     );
   }
@@ -355,13 +355,13 @@ export class TransactionalProducer {
           this.setProducerId(producerId, producerEpoch);
           this.startNextTransaction();
         } else if (error === 0 && !this.isUncertain && isCommit) this.startNextTransaction();
-        else this.startOver(error);
+        else this.reinitialize(error);
       },
     );
   }
 
   /** Reinitializes the producer with a new epoch, unless another producer took over. */
-  private startOver(error: number): void {
+  private reinitialize(error: number): void {
     this.entry = null;
     if (this.world.workload.transactions.hasSuccessor(this)) {
       this.world.count("transactional producer fenced");

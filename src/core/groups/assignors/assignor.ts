@@ -15,7 +15,7 @@ export interface AssignorMember {
 }
 
 /** A member's partitions while the assignor is still changing them. */
-export type Assigned = Map<Uuid, Set<number>>;
+export type MemberAssignment = Map<Uuid, Set<number>>;
 
 /**
  * Assigns the partitions of all subscribed topics to the members (Kafka:
@@ -25,9 +25,9 @@ export type Assigned = Map<Uuid, Set<number>>;
 export type Assignor = (
   members: readonly AssignorMember[],
   partitionCounts: ReadonlyMap<Uuid, number>,
-) => Map<string, Assigned>;
+) => Map<string, MemberAssignment>;
 
-export function addPartition(assigned: Assigned, topicId: Uuid, index: number): void {
+export function addPartition(assigned: MemberAssignment, topicId: Uuid, index: number): void {
   const indexes = assigned.get(topicId);
   if (indexes === undefined) assigned.set(topicId, new Set([index]));
   else indexes.add(index);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../base/random.js";
 import type { Partitions } from "../consumer/partitions.js";
-import type { Assigned, Assignor, AssignorMember } from "./assignor.js";
+import type { MemberAssignment, Assignor, AssignorMember } from "./assignor.js";
 import { assignRanges } from "./range.js";
 import { assignUniformly } from "./uniform.js";
 
@@ -14,7 +14,7 @@ function member(memberId: string, topics: readonly string[], target: Partitions 
 }
 
 /** Returns the owner of each partition. Fails if a partition has several owners. */
-function ownersOf(assignment: ReadonlyMap<string, Assigned>): Map<string, string> {
+function ownersOf(assignment: ReadonlyMap<string, MemberAssignment>): Map<string, string> {
   const owners = new Map<string, string>();
   for (const [memberId, topics] of assignment) {
     for (const [topic, indexes] of topics) {
@@ -28,7 +28,7 @@ function ownersOf(assignment: ReadonlyMap<string, Assigned>): Map<string, string
   return owners;
 }
 
-function sizeOf(assigned: Assigned | undefined): number {
+function sizeOf(assigned: MemberAssignment | undefined): number {
   return [...(assigned?.values() ?? [])].reduce((sum, { size }) => sum + size, 0);
 }
 
@@ -36,7 +36,7 @@ function sizeOf(assigned: Assigned | undefined): number {
 function reassignRepeatedly(
   assign: Assignor,
   seed: number,
-  check: (members: AssignorMember[], next: Map<string, Assigned>) => void,
+  check: (members: AssignorMember[], next: Map<string, MemberAssignment>) => void,
 ) {
   const random = new SeededRandom(seed);
   const counts = new Map(["a", "b", "c"].map((topic) => [topic, random.between(1, 12)]));

@@ -1,4 +1,4 @@
-import { type Assigned, type Assignor, type AssignorMember, subscribersByTopic } from "./assignor.js";
+import { type MemberAssignment, type Assignor, type AssignorMember, subscribersByTopic } from "./assignor.js";
 
 /**
  * Assigns each subscriber of a topic a contiguous range of the topic's partitions (Kafka:
@@ -7,7 +7,7 @@ import { type Assigned, type Assignor, type AssignorMember, subscribersByTopic }
  * key.
  */
 export const assignRanges: Assignor = (members, partitionCounts) => {
-  const assignment = new Map<string, Assigned>();
+  const assignment = new Map<string, MemberAssignment>();
   for (const { memberId } of members) assignment.set(memberId, new Map());
   // Sorting the members once also sorts the subscribers of each topic.
   const subscribers = subscribersByTopic([...members].sort(compareMembers));

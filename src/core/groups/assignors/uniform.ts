@@ -1,6 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import { hasPartition } from "../consumer/partitions.js";
-import { type Assigned, type Assignor, type AssignorMember, addPartition, subscribersByTopic } from "./assignor.js";
+import { type MemberAssignment, type Assignor, type AssignorMember, addPartition, subscribersByTopic } from "./assignor.js";
 import { LoadOrder } from "./load-order.js";
 
 /**
@@ -21,8 +21,8 @@ type Partition = readonly [topicId: Uuid, index: number];
 function assignSameTopics(
   members: readonly AssignorMember[],
   partitionCounts: ReadonlyMap<Uuid, number>,
-): Map<string, Assigned> {
-  const assignment = new Map<string, Assigned>();
+): Map<string, MemberAssignment> {
+  const assignment = new Map<string, MemberAssignment>();
   if (members.length === 0) return assignment;
   const { topics } = members[0];
   let total = 0;
@@ -30,8 +30,8 @@ function assignSameTopics(
   const quota = Math.floor(total / members.length);
   // Some members get one partition more than the quota. Prefer members that are already above it.
   let spare = total % members.length;
-  const membersWithRoom: { readonly assigned: Assigned; readonly room: number }[] = [];
-  const kept: Assigned = new Map();
+  const membersWithRoom: { readonly assigned: MemberAssignment; readonly room: number }[] = [];
+  const kept: MemberAssignment = new Map();
   for (const { memberId, target } of members) {
     const keepable = [...keepablePartitions(target, topics, partitionCounts)];
     let count = Math.min(keepable.length, quota);
@@ -39,7 +39,7 @@ function assignSameTopics(
       count++;
       spare--;
     }
-    const assigned: Assigned = new Map();
+    const assigned: MemberAssignment = new Map();
     for (const [topicId, index] of keepable.slice(0, count)) {
       addPartition(assigned, topicId, index);
       addPartition(kept, topicId, index);
@@ -79,7 +79,7 @@ function* keepablePartitions(
 
 /** Yields the partitions of `topics` that are not in `taken`. */
 function* unassignedPartitions(
-  taken: Assigned,
+  taken: MemberAssignment,
   topics: Iterable<Uuid>,
   partitionCounts: ReadonlyMap<Uuid, number>,
 ): Generator<Partition, undefined> {
@@ -113,10 +113,10 @@ const MAX_ROUNDS = 16;
 function assignDifferentTopics(
   members: readonly AssignorMember[],
   partitionCounts: ReadonlyMap<Uuid, number>,
-): Map<string, Assigned> {
+): Map<string, MemberAssignment> {
   const holders = new Map<string, AssignedMember>();
   const loads = new Map<AssignedMember, number>();
-  const kept: Assigned = new Map();
+  const kept: MemberAssignment = new Map();
   for (const { memberId, target, topics } of members) {
     const holder: AssignedMember = { assigned: new Map() };
     let load = 0;

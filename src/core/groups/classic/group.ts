@@ -183,7 +183,7 @@ export class ClassicGroup implements Group {
    * Replaces a static member's id. Requests that are pending under the old id fail with
    * FENCED_INSTANCE_ID.
    */
-  replaceStatic(instanceId: string, oldId: string, newId: string): ClassicMember {
+  replaceStaticMember(instanceId: string, oldId: string, newId: string): ClassicMember {
     const old = this.members.get(oldId);
     assert(old !== undefined, "a replaced static member must belong to the group");
     this.members.delete(oldId);

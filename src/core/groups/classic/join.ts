@@ -77,7 +77,7 @@ export class ClassicJoin {
       const currentId = group.staticMembers.get(groupInstanceId);
       return currentId === undefined
         ? this.addMember(group, client, request, newId, reply)
-        : this.replaceStatic(group, client, request, groupInstanceId, currentId, newId, reply);
+        : this.replaceStaticMember(group, client, request, groupInstanceId, currentId, newId, reply);
     }
     if (client.version < MEMBER_ID_REQUIRED_VERSION) return this.addMember(group, client, request, newId, reply);
     group.pendingJoins.add(newId);
@@ -174,7 +174,7 @@ export class ClassicJoin {
   /**
    * Handles a static member that has restarted. The member gets a new id, and its old id is fenced.
    */
-  private replaceStatic(
+  private replaceStaticMember(
     group: ClassicGroup,
     client: GroupClient,
     request: JoinRequest,
@@ -185,7 +185,7 @@ export class ClassicJoin {
   ): CoordinatorResult {
     const { rebalance } = this;
     const leaderBefore = group.leaderId;
-    const member = group.replaceStatic(instanceId, oldId, newId);
+    const member = group.replaceStaticMember(instanceId, oldId, newId);
     const before = {
       protocols: member.protocols,
       rebalanceTimeoutMs: member.rebalanceTimeoutMs,
@@ -203,7 +203,7 @@ export class ClassicJoin {
     const assignments = new Map(Array.from(group.members.values(), (one) => [one.memberId, one.assignment]));
     return {
       records: [groupRecord(group, assignments)],
-      replays: false,
+      shouldReplay: false,
       isAtomic: true,
       completion: {
         onCommitted: () => {
@@ -226,7 +226,7 @@ export class ClassicJoin {
             // The log contains the new id, so the next coordinator will use it. Keep the new id in
             // memory too.
             if (isLogged) return;
-            const old = group.replaceStatic(instanceId, newId, oldId);
+            const old = group.replaceStaticMember(instanceId, newId, oldId);
             old.protocols = before.protocols;
             old.rebalanceTimeoutMs = before.rebalanceTimeoutMs;
             old.sessionTimeoutMs = before.sessionTimeoutMs;

@@ -70,8 +70,8 @@ export class ClassicRebalance {
     this.publishState(group, reason);
     if (isInitial) {
       const delayMs = this.settings.initialRebalanceDelayMs;
-      const leftMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0);
-      this.scheduleInitialDelay(group.groupId, delayMs, leftMs);
+      const remainingMs = Math.max(group.rebalanceTimeoutMs - delayMs, 0);
+      this.scheduleInitialDelay(group.groupId, delayMs, remainingMs);
       return EMPTY_RESULT;
     }
     if (group.hasAllJoined) return this.completeJoin(group);
@@ -107,7 +107,7 @@ export class ClassicRebalance {
     group.beginGeneration(this.nowMs);
     if (group.state === "Empty") {
       this.publishState(group, "its last member left");
-      return { records: [groupRecord(group, NO_ASSIGNMENTS)], replays: false, isAtomic: true, completion: null };
+      return { records: [groupRecord(group, NO_ASSIGNMENTS)], shouldReplay: false, isAtomic: true, completion: null };
     }
     for (const member of group.members.values()) {
       group.respondToJoin(member, joinResponseFor(group, member.memberId));
@@ -196,17 +196,17 @@ export class ClassicRebalance {
     return group === undefined || group.state !== "PreparingRebalance" ? EMPTY_RESULT : this.completeJoin(group);
   }
 
-  private scheduleInitialDelay(groupId: string, delayMs: number, leftMs: number): void {
-    this.context.timers.schedule(joinKey(groupId), delayMs, () => this.onInitialDelayElapsed(groupId, delayMs, leftMs));
+  private scheduleInitialDelay(groupId: string, delayMs: number, remainingMs: number): void {
+    this.context.timers.schedule(joinKey(groupId), delayMs, () => this.onInitialDelayElapsed(groupId, delayMs, remainingMs));
   }
 
-  private onInitialDelayElapsed(groupId: string, delayMs: number, leftMs: number): CoordinatorResult {
+  private onInitialDelayElapsed(groupId: string, delayMs: number, remainingMs: number): CoordinatorResult {
     const group = this.findClassicGroup(groupId);
     if (group === undefined || group.state !== "PreparingRebalance") return EMPTY_RESULT;
-    if (!group.newMemberAdded || leftMs === 0) return this.completeJoin(group);
+    if (!group.newMemberAdded || remainingMs === 0) return this.completeJoin(group);
     group.newMemberAdded = false;
-    const nextMs = Math.min(this.settings.initialRebalanceDelayMs, leftMs);
-    this.scheduleInitialDelay(groupId, nextMs, Math.max(leftMs - delayMs, 0));
+    const nextMs = Math.min(this.settings.initialRebalanceDelayMs, remainingMs);
+    this.scheduleInitialDelay(groupId, nextMs, Math.max(remainingMs - delayMs, 0));
     return EMPTY_RESULT;
   }
 

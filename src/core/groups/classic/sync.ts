@@ -78,7 +78,7 @@ export class ClassicSync {
     const isCurrent = () => group.state === "CompletingRebalance" && group.generationId === generationId;
     return {
       records: [groupRecord(group, assignments)],
-      replays: false,
+      shouldReplay: false,
       isAtomic: true,
       completion: {
         onCommitted: () => {

@@ -247,7 +247,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
         this.restartSessionTimeout(groupId, member.memberId, member.classic?.sessionTimeoutMs);
       }
     };
-    return { records, replays: false, isAtomic: true, completion: { onCommitted: () => {}, onFailed } };
+    return { records, shouldReplay: false, isAtomic: true, completion: { onCommitted: () => {}, onFailed } };
   }
 
   private removeExpired(groupId: string, memberId: string, reason: string): CoordinatorResult {
@@ -267,7 +267,7 @@ export class ConsumerGroups implements ConsumerGroupStore, RegexHost {
       if (group !== undefined) this.publishState(group, reason);
     };
     if (reason !== null) this.context.ports.logger.info("A group is rebalancing.", { group: groupId, epoch, reason });
-    return { records, replays: true, isAtomic: true, completion: { onCommitted, onFailed: () => {} } };
+    return { records, shouldReplay: true, isAtomic: true, completion: { onCommitted, onFailed: () => {} } };
   }
 
   /**

@@ -7,7 +7,7 @@ import type { HeartbeatResult } from "./heartbeat.js";
 import { leavingMember } from "./identity.js";
 import { type ConsumerMember, LEFT_STATIC_EPOCH } from "./member.js";
 import { GroupPlan } from "./plan.js";
-import { assignmentWhileAway } from "./reconciliation.js";
+import { assignmentAfterStaticLeave } from "./reconciliation.js";
 import { Rejection } from "./rejection.js";
 
 /**
@@ -32,7 +32,7 @@ export function leaveGroup(
   }
   // A static member keeps its partitions until it returns or its session expires.
   const plan = new GroupPlan(group);
-  if (member.epoch !== memberEpoch) plan.setAssignment({ ...member, ...assignmentWhileAway(member, memberEpoch) });
+  if (member.epoch !== memberEpoch) plan.setAssignment({ ...member, ...assignmentAfterStaticLeave(member, memberEpoch) });
   return { plan, response };
 }
 

@@ -32,7 +32,7 @@ export function writeAssignment(assigned: Partitions, subscription: Uint8Array, 
     const topic = byId.get(topicId)?.name;
     return topic === undefined ? [] : { topic, partitions };
   });
-  const version = Math.min(versionOf(subscription), ConsumerProtocolAssignment.maxVersion);
+  const version = Math.min(readVersion(subscription), ConsumerProtocolAssignment.maxVersion);
   return encodePrefixed(version, ConsumerProtocolAssignment, version, { assignedPartitions });
 }
 
@@ -54,7 +54,7 @@ export function partitionsById(
 }
 
 function read<S extends Schema>(schema: S, bytes: Uint8Array): Value<S> | null {
-  const version = versionOf(bytes);
+  const version = readVersion(bytes);
   if (version < 0) return null;
   try {
     // Newer versions only add fields at the end.
@@ -65,6 +65,6 @@ function read<S extends Schema>(schema: S, bytes: Uint8Array): Value<S> | null {
   }
 }
 
-function versionOf(bytes: Uint8Array): number {
+function readVersion(bytes: Uint8Array): number {
   return bytes.length < 2 ? -1 : ((bytes[0] << 24) >> 16) | bytes[1];
 }

@@ -8,9 +8,9 @@ import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient }
 import type { GroupSettings } from "../group-settings.js";
 import { type ConvertedGroup, toConsumerGroup } from "./conversion.js";
 import { ConsumerGroup } from "./group.js";
-import { type Sender, senderOf } from "./identity.js";
+import { type Sender, identifySender } from "./identity.js";
 import { type ConsumerMember, LEFT_STATIC_EPOCH, newMember } from "./member.js";
-import { isSamePartitions, listPartitions, type Partitions, partitionsOf } from "./partitions.js";
+import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "./partitions.js";
 import { GroupPlan } from "./plan.js";
 import { reconcile } from "./reconciliation.js";
 import { groupEpochRecord } from "./records.js";
@@ -52,8 +52,8 @@ export class ConsumerHeartbeats {
     const converted = this.groupFor(existing, request);
     if (converted instanceof Rejection) return converted;
     const { group } = converted;
-    const owned = request.topicPartitions && partitionsOf(request.topicPartitions);
-    const sender = this.rejectionIfFull(group, request) ?? senderOf(group, request, owned);
+    const owned = request.topicPartitions && toPartitions(request.topicPartitions);
+    const sender = this.rejectionIfFull(group, request) ?? identifySender(group, request, owned);
     if (sender instanceof Rejection) return sender;
     const { subscribedTopicRegex: regex } = request;
     const isNewRegex = regex !== null && regex !== "" && !group.regexes.has(regex);
@@ -69,7 +69,7 @@ export class ConsumerHeartbeats {
     }
     const config = this.configs.consumerConfig(group.groupId, this.context.image);
     const includesAssignment =
-      request.memberEpoch === 0 || isFullHeartbeat(request) || !isSamePartitions(before.assigned, member.assigned);
+      request.memberEpoch === 0 || isFullHeartbeat(request) || !haveSamePartitions(before.assigned, member.assigned);
     const response = {
       memberId: member.memberId,
       memberEpoch: member.epoch,

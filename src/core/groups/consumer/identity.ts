@@ -17,7 +17,7 @@ export interface Sender {
  * Returns the sender of a heartbeat, or the reason to reject it. For members that leave, see
  * `leavingMember`.
  */
-export function senderOf(
+export function identifySender(
   group: ConsumerGroup,
   request: ConsumerHeartbeatRequest,
   owned: Partitions | null,

@@ -24,7 +24,7 @@ interface ListedPartitions {
   readonly partitions: readonly number[];
 }
 
-export function partitionsOf(topics: readonly ListedPartitions[]): Partitions {
+export function toPartitions(topics: readonly ListedPartitions[]): Partitions {
   const all = new Map<Uuid, Set<number>>();
   for (const { topicId, partitions } of topics) {
     if (partitions.length === 0) continue;
@@ -55,7 +55,7 @@ export function isSubset(some: Partitions, all: Partitions): boolean {
   return true;
 }
 
-export function isSamePartitions(a: Partitions, b: Partitions): boolean {
+export function haveSamePartitions(a: Partitions, b: Partitions): boolean {
   return a === b || (isSubset(a, b) && isSubset(b, a));
 }
 

@@ -3,7 +3,7 @@ import type { TopicsImage } from "../../metadata/image.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import type { ConsumerMember } from "./member.js";
 import { metadataHash } from "./metadata-hash.js";
-import { isSamePartitions, type Partitions } from "./partitions.js";
+import { haveSamePartitions, type Partitions } from "./partitions.js";
 import {
   currentAssignmentRecord,
   groupEpochRecord,
@@ -131,7 +131,7 @@ export class GroupPlan {
       image,
     );
     for (const [memberId, target] of targets) {
-      if (isSamePartitions(target, this.targetOf(memberId))) continue;
+      if (haveSamePartitions(target, this.targetOf(memberId))) continue;
       this.targets.set(memberId, target);
       this.records.push(targetRecord(group.groupId, memberId, target));
     }

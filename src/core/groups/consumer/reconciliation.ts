@@ -3,7 +3,7 @@ import { type ConsumerMember, type CurrentAssignment, MemberState } from "./memb
 import {
   hasPartition,
   haveCommonPartition,
-  isSamePartitions,
+  haveSamePartitions,
   NO_PARTITIONS,
   type Partitions,
   type PartitionsWithEpochs,
@@ -42,7 +42,7 @@ export function reconcile(
   const [assigned, isComplete] = addFreePartitions(kept, next);
   const state = isComplete ? MemberState.stable : MemberState.unreleased;
   const hasAdvanced = member.epoch !== assignmentEpoch;
-  if (!hasAdvanced && member.state === state && isSamePartitions(assigned, member.assigned)) return member;
+  if (!hasAdvanced && member.state === state && haveSamePartitions(assigned, member.assigned)) return member;
   const previousEpoch = hasAdvanced ? member.epoch : member.previousEpoch;
   return { epoch: assignmentEpoch, previousEpoch, state, assigned, revoking: NO_PARTITIONS };
 }
@@ -51,7 +51,7 @@ export function reconcile(
  * Returns the assignment of a static member that has left temporarily. The member keeps its
  * partitions.
  */
-export function assignmentWhileAway({ epoch, assigned }: ConsumerMember, leftEpoch: number): CurrentAssignment {
+export function assignmentAfterStaticLeave({ epoch, assigned }: ConsumerMember, leftEpoch: number): CurrentAssignment {
   const kept = new Map(
     Array.from(assigned, ([topicId, epochs]) => [topicId, new Map(Array.from(epochs.keys(), (index) => [index, 0]))]),
   );

@@ -3,7 +3,7 @@ import { GroupRecords } from "../../protocol/group-records.js";
 import { copyProtocols } from "../classic/member.js";
 import type { ConsumerGroup } from "./group.js";
 import { type ConsumerMember, type CurrentAssignment, type MemberState, NO_ASSIGNMENT, newMember } from "./member.js";
-import { type PartitionsWithEpochs, partitionsOf } from "./partitions.js";
+import { type PartitionsWithEpochs, toPartitions } from "./partitions.js";
 
 /** The store of consumer groups that replayed records are applied to. */
 export interface ConsumerGroupStore {
@@ -66,7 +66,7 @@ export function replayConsumerRecord(
       const group = store.getOrCreateGroup(groupId, isTombstone);
       const target = isTombstone
         ? null
-        : partitionsOf(
+        : toPartitions(
             decodeRecordValue(GroupRecords.ConsumerGroupTargetAssignmentMember, value).value.topicPartitions,
           );
       if (target === null || target.size === 0) group?.targets.delete(memberId);

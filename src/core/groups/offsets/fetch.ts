@@ -61,6 +61,6 @@ function fetchedOffset(partitionIndex: number, committed: CommittedOffset): Fetc
 /**
  * Returns whether an offset belongs to a deleted topic with the same name as the requested topic.
  */
-function belongsToDeletedTopic(topicId: Uuid, wanted: Uuid): boolean {
-  return topicId !== ZERO_UUID && wanted !== ZERO_UUID && topicId !== wanted;
+function belongsToDeletedTopic(topicId: Uuid, requestedId: Uuid): boolean {
+  return topicId !== ZERO_UUID && requestedId !== ZERO_UUID && topicId !== requestedId;
 }

@@ -14,7 +14,7 @@ import {
   CLUSTER_NAME,
   filterError,
   isKnownId,
-  selectsAcl,
+  matchesAcl,
 } from "../acls.js";
 import type { AccessControlEntryRecord } from "../records.js";
 import type { HandlerScope } from "./handler.js";
@@ -68,7 +68,7 @@ export function createAcls(scope: HandlerScope, _version: number, request: Creat
       continue;
     }
     results.push({ errorCode: ErrorCode.NONE, errorMessage: "" });
-    const acl = aclOf(creation);
+    const acl = toAcl(creation);
     const key = aclKey(acl);
     if (scope.state.acls.has(key) || created.has(key)) continue;
     created.add(key);
@@ -78,7 +78,7 @@ export function createAcls(scope: HandlerScope, _version: number, request: Creat
   return { records, response: { results } };
 }
 
-function aclOf({ resourcePatternType: patternType, ...creation }: Creation): Acl {
+function toAcl({ resourcePatternType: patternType, ...creation }: Creation): Acl {
   const { resourceType, resourceName, principal, host, operation, permissionType } = creation;
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
@@ -133,7 +133,7 @@ export function deleteAcls(scope: HandlerScope, _version: number, request: Delet
     }
     const matchingAcls: Acl[] = [];
     for (const acl of scope.state.acls.byId.values()) {
-      if (!selectsAcl(filter, acl)) continue;
+      if (!matchesAcl(filter, acl)) continue;
       matchingAcls.push(acl);
       deleted.add(acl.id);
     }

@@ -1,5 +1,5 @@
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ELR_VERSION, hasTransactions, METADATA_VERSION } from "../feature-levels.js";
+import { ELR_VERSION, supportsTransactions, METADATA_VERSION } from "../feature-levels.js";
 import { ConfigResource } from "../image.js";
 import type { ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";
@@ -21,7 +21,7 @@ export function activationRecords(
     records.push({ kind: "AbortTransactionRecord", version: 0, value: { reason: "Controller failover" } });
   }
   if (state.metadataVersion !== 0) return records;
-  const transactional = hasTransactions(levelOf(bootstrap, METADATA_VERSION));
+  const transactional = supportsTransactions(findFeatureLevel(bootstrap, METADATA_VERSION));
   if (transactional) {
     records.push({ kind: "BeginTransactionRecord", version: 0, value: { name: "Bootstrap records" } });
   }
@@ -36,7 +36,7 @@ export function activationRecords(
       value.name === name
     );
   });
-  if (levelOf(bootstrap, ELR_VERSION) > 0 && !isSet) {
+  if (findFeatureLevel(bootstrap, ELR_VERSION) > 0 && !isSet) {
     const value = options.configs.staticTopicValue(name);
     records.push({
       kind: "ConfigRecord",
@@ -48,7 +48,7 @@ export function activationRecords(
   return records;
 }
 
-function levelOf(records: readonly MetadataRecord[], feature: string): number {
+function findFeatureLevel(records: readonly MetadataRecord[], feature: string): number {
   let level = 0;
   for (const record of records) {
     if (record.kind === "FeatureLevelRecord" && record.value.name === feature) level = record.value.featureLevel;

@@ -6,7 +6,7 @@ import type {
   CreatePartitionsResponse,
 } from "../../protocol/messages/37-create-partitions.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { hasDirectories, partitionRecordVersion } from "../feature-levels.js";
+import { supportsDirectories, partitionRecordVersion } from "../feature-levels.js";
 import { RECOVERED } from "../image.js";
 import { defaultDirectory, hasUncordonedDirectory } from "../registration.js";
 import type { HandlerScope } from "./handler.js";
@@ -28,7 +28,7 @@ export function partitionRecord(
   assignment: Assignment,
 ): MetadataRecord {
   const { state } = scope;
-  const withDirectories = hasDirectories(state.metadataVersion);
+  const withDirectories = supportsDirectories(state.metadataVersion);
   return {
     kind: "PartitionRecord",
     version: partitionRecordVersion(state.metadataVersion),

@@ -2,7 +2,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { BrokerHeartbeatRequest } from "../../protocol/messages/63-broker-heartbeat.js";
 import type { UnregisterBrokerRequest } from "../../protocol/messages/64-unregister-broker.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { hasCordonedDirectories } from "../feature-levels.js";
+import { supportsCordonedDirectories } from "../feature-levels.js";
 import type { BrokerRegistration } from "../image.js";
 import { FENCE, IN_CONTROLLED_SHUTDOWN, UNFENCE } from "../registration.js";
 import { registrationChange } from "./broker-registration.js";
@@ -102,7 +102,7 @@ export function brokerHeartbeat(
   sessions.setMetadataOffset(brokerId, request.currentMetadataOffset);
   // The broker is about to stop, so its next incarnation need not wait for the session to expire.
   if (next === "shutdown-now") sessions.end(brokerId);
-  if (hasCordonedDirectories(state.metadataVersion) && request.cordonedLogDirs !== null) {
+  if (supportsCordonedDirectories(state.metadataVersion) && request.cordonedLogDirs !== null) {
     const cordoned = request.cordonedLogDirs.slice().sort();
     const known = broker.cordonedDirectories;
     if (known === null || known.length !== cordoned.length || cordoned.some((id) => !known.includes(id))) {

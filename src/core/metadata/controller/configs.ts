@@ -2,7 +2,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterConfigsRequest, AlterConfigsResponse } from "../../protocol/messages/33-alter-configs.js";
 import type { IncrementalAlterConfigsRequest } from "../../protocol/messages/44-incremental-alter-configs.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { hasCordonedDirectories } from "../feature-levels.js";
+import { supportsCordonedDirectories } from "../feature-levels.js";
 import { ConfigResource, configKey, parseConfigKey } from "../image.js";
 import { topicNameError } from "../topic-names.js";
 import type { HandlerScope } from "./handler.js";
@@ -235,7 +235,7 @@ function restrictionError(
     if (resource !== "") return invalid(`Broker-level ${MIN_ISR} cannot be altered while ELR is enabled.`);
     if (value === null) return invalid(`Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`);
   }
-  if (key === CORDONED_LOG_DIRS && !hasCordonedDirectories(scope.state.metadataVersion)) {
+  if (key === CORDONED_LOG_DIRS && !supportsCordonedDirectories(scope.state.metadataVersion)) {
     return invalid(
       `The ${CORDONED_LOG_DIRS} configuration value cannot be set because it requires metadata.version >= 30`,
     );

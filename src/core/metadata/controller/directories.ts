@@ -5,7 +5,7 @@ import type {
   AssignReplicasToDirsResponse,
 } from "../../protocol/messages/73-assign-replicas-to-dirs.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { hasDirectories } from "../feature-levels.js";
+import { supportsDirectories } from "../feature-levels.js";
 import type { BrokerRegistration, PartitionImage } from "../image.js";
 import { hasOnlineDirectory } from "../registration.js";
 import { brokerEpochError, registrationChange } from "./broker-registration.js";
@@ -27,7 +27,7 @@ export function handleOfflineDirectories(
   records: MetadataRecord[],
 ): void {
   const { state } = scope;
-  if (offline.length === 0 || !hasDirectories(state.metadataVersion)) return;
+  if (offline.length === 0 || !supportsDirectories(state.metadataVersion)) return;
   const failed = broker.directories.filter((id) => offline.includes(id));
   if (failed.length === 0) return;
   for (const id of failed) updateLeadersAndIsrs(scope, { remove: [broker.id] }, state.inDirectory.of(id), records);
@@ -50,7 +50,7 @@ export function assignReplicasToDirectories(
   request: AssignReplicasToDirsRequest,
 ): ControllerDecision {
   const { state } = scope;
-  if (!hasDirectories(state.metadataVersion)) {
+  if (!supportsDirectories(state.metadataVersion)) {
     return { records: [], response: { errorCode: ErrorCode.UNSUPPORTED_VERSION } };
   }
   const { brokerId } = request;

@@ -3,7 +3,7 @@ import type { UpdateFeaturesRequest } from "../../protocol/messages/57-update-fe
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
   ELR_VERSION,
-  hasControllerRegistration,
+  supportsControllerRegistration,
   KRAFT_VERSION,
   METADATA_VERSION,
   MINIMUM_METADATA_VERSION,
@@ -132,7 +132,7 @@ function unsupportedReason(scope: HandlerScope, name: string, level: number): st
     const reason = unsupportedBy(`Broker ${broker.id}`, broker.features.get(name), level);
     if (reason !== null) return reason;
   }
-  if (!hasControllerRegistration(state.metadataVersion)) return null;
+  if (!supportsControllerRegistration(state.metadataVersion)) return null;
   for (const controller of state.controllers.values()) {
     if (controller.id === options.nodeId) continue;
     const reason = unsupportedBy(`Controller ${controller.id}`, controller.features.get(name), level);

@@ -56,7 +56,7 @@ export interface ControllerOptions {
   /**
    * Whether the file system ignores case, so that `orders-0` and `Orders-0` are the same directory.
    */
-  readonly ignoresCase: boolean;
+  readonly isDiskCaseInsensitive: boolean;
   /**
    * Returns whether a broker is currently fetching the metadata log, and so can receive data from
    * this controller.

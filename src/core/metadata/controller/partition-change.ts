@@ -1,6 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { hasDirectories, hasLeaderEpochBumpOnShrink, partitionRecordVersion } from "../feature-levels.js";
+import { supportsDirectories, bumpsLeaderEpochOnShrink, partitionRecordVersion } from "../feature-levels.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.js";
 import { directoryOf, NO_LEADER_CHANGE, NO_RECOVERY_CHANGE } from "../partition.js";
 import type { PartitionChangeRecord } from "../records.js";
@@ -72,7 +72,7 @@ export function changePartition(
     record.isr = target.isr.slice();
   }
   if (
-    hasLeaderEpochBumpOnShrink(state.metadataVersion) &&
+    bumpsLeaderEpochOnShrink(state.metadataVersion) &&
     record.leader === NO_LEADER_CHANGE &&
     record.isr !== null &&
     !containsAll(record.isr, partition.isr)
@@ -178,7 +178,7 @@ function setAssignment(
   targets: PartitionTargets,
 ): void {
   if (target.replicas.length > 0) {
-    if (hasDirectories(state.metadataVersion)) {
+    if (supportsDirectories(state.metadataVersion)) {
       const chosen = targets.directory;
       const isSame = chosen === undefined && target.replicas === partition.replicas;
       const directories = isSame

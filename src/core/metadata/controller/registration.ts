@@ -4,8 +4,8 @@ import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broke
 import type { ControllerRegistrationRequest } from "../../protocol/messages/70-controller-registration.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
-  hasControllerRegistration,
-  hasDirectories,
+  supportsControllerRegistration,
+  supportsDirectories,
   KRAFT_VERSION,
   METADATA_VERSION,
   registerBrokerRecordVersion,
@@ -67,7 +67,7 @@ export function registerBroker(
       rack: request.rack,
       fenced: isAmendment ? existing.fenced : true,
       inControlledShutdown: isAmendment ? existing.inControlledShutdown : false,
-      logDirs: hasDirectories(state.metadataVersion) ? request.logDirs.slice() : [],
+      logDirs: supportsDirectories(state.metadataVersion) ? request.logDirs.slice() : [],
       cordonedLogDirs: null,
     },
   });
@@ -101,7 +101,7 @@ function registrationError(
   if (request.isMigratingZkBroker) {
     return { code: ErrorCode.BROKER_ID_NOT_REGISTERED, reason: "brokers of a ZooKeeper cluster are not supported" };
   }
-  if (hasDirectories(state.metadataVersion)) {
+  if (supportsDirectories(state.metadataVersion)) {
     const reason = directoriesError(scope, request.brokerId, request.logDirs);
     if (reason !== null) return { code: ErrorCode.INVALID_REGISTRATION, reason };
   }
@@ -171,7 +171,7 @@ export function registerController(
   _version: number,
   request: ControllerRegistrationRequest,
 ): ControllerDecision {
-  if (!hasControllerRegistration(scope.state.metadataVersion)) {
+  if (!supportsControllerRegistration(scope.state.metadataVersion)) {
     const errorMessage = "The current MetadataVersion is too old to support controller registrations.";
     return { records: [], response: { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage } };
   }

@@ -1,7 +1,7 @@
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterUserScramCredentialsRequest } from "../../protocol/messages/51-alter-user-scram-credentials.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { MAX_ITERATIONS, MIN_ITERATIONS, SCRAM_MECHANISMS, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
+import { MAX_ITERATIONS, MIN_ITERATIONS, SCRAM_MECHANISMS, deriveScramKeys } from "../../protocol/sasl/scram-mechanisms.js";
 import type { HandlerScope } from "./handler.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
 
@@ -73,7 +73,7 @@ function iterationsError(iterations: number): ApiError | null {
 function credentialRecord({ ports }: HandlerScope, { name, mechanism, ...upsertion }: Upsertion): MetadataRecord {
   const { iterations, salt, saltedPassword } = upsertion;
   const { hash } = SCRAM_MECHANISMS.find(({ id }) => id === mechanism)!;
-  const keys = scramKeysOf(ports.secrets, hash, saltedPassword);
+  const keys = deriveScramKeys(ports.secrets, hash, saltedPassword);
   const value = { name, mechanism, iterations, salt, ...keys };
   return { kind: "UserScramCredentialRecord", version: 0, value };
 }

@@ -18,11 +18,11 @@ import {
   isReassigning,
   isReservedDirectory,
   mergePartitionChange,
-  partitionOf,
+  partitionFromRecord,
   withoutElr,
 } from "../partition.js";
 import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
-import { brokerOf, changedBroker, controllerFromRecord, FENCE } from "../registration.js";
+import { brokerFromRecord, mergeBrokerChange, controllerFromRecord, FENCE } from "../registration.js";
 import { AclState } from "./acls.js";
 import { PartitionIndex, PartitionSet } from "./partition-index.js";
 
@@ -139,7 +139,7 @@ export class ControllerState {
         this.addTopic(record.value.topicId, record.value.name);
         break;
       case "PartitionRecord":
-        this.setPartition(record.value.topicId, partitionOf(record.value));
+        this.setPartition(record.value.topicId, partitionFromRecord(record.value));
         break;
       case "PartitionChangeRecord": {
         const { topicId, partitionId } = record.value;
@@ -155,7 +155,7 @@ export class ControllerState {
         this.clearElr(record.value.topicName);
         break;
       case "RegisterBrokerRecord":
-        this.setBroker(brokerOf(record.value));
+        this.setBroker(brokerFromRecord(record.value));
         this.registrationOffsets.set(record.value.brokerId, offset);
         break;
       case "UnregisterBrokerRecord":
@@ -170,7 +170,7 @@ export class ControllerState {
         break;
       case "BrokerRegistrationChangeRecord": {
         const { brokerId, brokerEpoch } = record.value;
-        this.setBroker(changedBroker(this.requireBroker(brokerId, brokerEpoch), record.value));
+        this.setBroker(mergeBrokerChange(this.requireBroker(brokerId, brokerEpoch), record.value));
         if (record.value.fenced === FENCE) this.fencingOffsets.set(brokerId, offset);
         break;
       }

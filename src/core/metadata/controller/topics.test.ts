@@ -46,7 +46,7 @@ test("with a manual assignment, fenced replicas are left out of the ISR and the 
 });
 
 test("topic names that differ only in case collide if the file system ignores case", () => {
-  const c = createCluster({ options: { ignoresCase: true } });
+  const c = createCluster({ options: { isDiskCaseInsensitive: true } });
   assert.equal(c.createTopic("orders").errorCode, ErrorCode.NONE);
   const { errorCode, errorMessage } = c.createTopic("Orders");
   assert.equal(errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION);

@@ -92,7 +92,7 @@ function nameError(scope: HandlerScope, name: string): ApiError | null {
  * as an existing topic or a topic in `created`.
  */
 function directoryError(scope: HandlerScope, name: string, created: readonly CreateResult[]): ApiError | null {
-  if (!scope.options.ignoresCase) return null;
+  if (!scope.options.isDiskCaseInsensitive) return null;
   const names = created.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((each) => each.name as string);
   const lowerCase = name.toLowerCase();
   for (const other of [...scope.state.topicsByName.keys(), ...names]) {

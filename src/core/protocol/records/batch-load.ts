@@ -14,7 +14,7 @@ const TURN_DECOMPRESSED_BYTES: readonly number[] = [0, 2097152, 8388608, 8388608
  * result of 1 is the maximum for one turn of the event loop. If `isUpperBound` is true, the result
  * is an upper bound, which is faster to compute for lz4.
  */
-export function batchLoad(bytes: Uint8Array, at: number, isUpperBound = false): number {
+export function estimateBatchLoad(bytes: Uint8Array, at: number, isUpperBound = false): number {
   if (bytes.length - at < BATCH_HEADER_BYTES || magic(bytes, at) !== 2) return 0;
   const end = Math.min(bytes.length, at + batchBytes(bytes, at));
   const load = Math.max((end - at) / TURN_BYTES, recordCount(bytes, at) / TURN_RECORDS);

@@ -22,7 +22,7 @@ export function controlKey(type: number): Uint8Array {
 }
 
 /** Returns the type stored in a control record's key, or −1 if `key` is not such a key. */
-export function controlTypeOf(key: Uint8Array | null): number {
+export function parseControlType(key: Uint8Array | null): number {
   return key === null || key.length < 4 || readInt16(key, 0) < 0 ? -1 : readInt16(key, 2);
 }
 

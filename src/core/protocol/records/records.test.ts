@@ -8,7 +8,7 @@ import { ErrorCode } from "../errors.js";
 import * as batch from "./batch.js";
 import { type BatchOptions, buildBatch, type RecordInput } from "./builder.js";
 import { compressRecords, decompressRecords } from "./compression.js";
-import { buildEndTransactionMarker, ControlType, controlTypeOf } from "./control.js";
+import { buildEndTransactionMarker, ControlType, parseControlType } from "./control.js";
 import { RecordCursor } from "./cursor.js";
 import { BatchValidator, type ValidationRules } from "./validate.js";
 
@@ -401,7 +401,7 @@ test("a transaction marker is a control batch that only a coordinator can write"
   const cursor = new RecordCursor(PORTS.compression);
   cursor.reset(result.bytes, 0);
   assert.ok(cursor.next());
-  assert.equal(controlTypeOf(cursor.key), ControlType.ABORT);
+  assert.equal(parseControlType(cursor.key), ControlType.ABORT);
 });
 
 test("a timestamp near the 64-bit maximum is rejected, not misread", () => {

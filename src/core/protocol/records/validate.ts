@@ -121,10 +121,10 @@ export class BatchValidator {
     const sourceCodec = codecOf(this.bytes, 0);
     const wanted = TARGET_CODEC[rules.compressionType];
     const targetCodec = wanted < 0 || isControl(this.bytes, 0) ? sourceCodec : wanted;
-    const isNumbered = this.checkRecords(rules, now, skippedMs);
+    const hasSequentialOffsets = this.checkRecords(rules, now, skippedMs);
     if (this.error !== 0) return false;
-    if (sourceCodec !== targetCodec || !isNumbered) {
-      if (!this.rebuild(targetCodec, rules, isNumbered)) return false;
+    if (sourceCodec !== targetCodec || !hasSequentialOffsets) {
+      if (!this.rebuild(targetCodec, rules, hasSequentialOffsets)) return false;
     }
     this.recordCount = recordCount(this.bytes, 0);
     return true;
@@ -263,7 +263,7 @@ export class BatchValidator {
     );
     let errors: RecordError[] | null = null;
     let hasInvalidTimestamp = false;
-    let isNumbered = true;
+    let hasSequentialOffsets = true;
     let newest = NO_TIMESTAMP;
     cursor.reset(this.bytes, 0);
     while (cursor.next()) {
@@ -284,7 +284,7 @@ export class BatchValidator {
         errors.push({ batchIndex: cursor.index, message });
       }
       if (timestamp > newest) newest = timestamp;
-      if (cursor.offsetDelta !== cursor.index) isNumbered = false;
+      if (cursor.offsetDelta !== cursor.index) hasSequentialOffsets = false;
     }
     if (cursor.isTooLarge) {
       this.fail(ErrorCode.MESSAGE_TOO_LARGE, `The batch is too large: ${cursor.flaw}.`);
@@ -303,14 +303,14 @@ export class BatchValidator {
       );
     }
     this.maxTimestamp = newest;
-    return isNumbered;
+    return hasSequentialOffsets;
   }
 
   /** Rebuilds the batch with another codec or with correct offset deltas. */
-  private rebuild(targetCodec: number, rules: ValidationRules, isNumbered: boolean): boolean {
+  private rebuild(targetCodec: number, rules: ValidationRules, hasSequentialOffsets: boolean): boolean {
     const old = this.bytes;
     let records: Uint8Array;
-    if (isNumbered) {
+    if (hasSequentialOffsets) {
       records = codecOf(old, 0) === 0 ? old.subarray(BATCH_HEADER_BYTES) : this.cursor.bytes;
     } else {
       records = this.renumber();

@@ -23,17 +23,17 @@ export interface ScramKeys {
   readonly serverKey: Uint8Array;
 }
 
-export function scramMechanismOf(name: string): ScramMechanism | null {
+export function findScramMechanism(name: string): ScramMechanism | null {
   return SCRAM_MECHANISMS.find((mechanism) => mechanism.name === name) ?? null;
 }
 
-export function clientKeyOf(secrets: Secrets, hash: HashName, saltedPassword: Uint8Array): Uint8Array {
+export function deriveClientKey(secrets: Secrets, hash: HashName, saltedPassword: Uint8Array): Uint8Array {
   return secrets.hmac(hash, saltedPassword, textBytes("Client Key"));
 }
 
-export function scramKeysOf(secrets: Secrets, hash: HashName, saltedPassword: Uint8Array): ScramKeys {
+export function deriveScramKeys(secrets: Secrets, hash: HashName, saltedPassword: Uint8Array): ScramKeys {
   return {
-    storedKey: secrets.hash(hash, clientKeyOf(secrets, hash, saltedPassword)),
+    storedKey: secrets.hash(hash, deriveClientKey(secrets, hash, saltedPassword)),
     serverKey: secrets.hmac(hash, saltedPassword, textBytes("Server Key")),
   };
 }

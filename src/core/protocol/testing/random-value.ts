@@ -1,6 +1,6 @@
 import type { SeededRandom } from "../../base/random.js";
 import { randomUuid } from "../../base/uuid.js";
-import { defaultOf } from "../layout.js";
+import { defaultValue } from "../layout.js";
 import { type Field, type Fields, hasVersion, INT64_MAX, type Primitive, type Schema } from "../schema.js";
 
 /**
@@ -16,7 +16,7 @@ function randomStruct(random: SeededRandom, fields: Fields, version: number): Re
   for (const name of Object.keys(fields)) {
     const field = fields[name];
     const isLeftOut = !hasVersion(field.versions, version) || (field.tag >= 0 && random.chance(0.3));
-    value[name] = isLeftOut ? defaultOf(field) : randomField(random, field, version);
+    value[name] = isLeftOut ? defaultValue(field) : randomField(random, field, version);
   }
   return value;
 }
@@ -61,7 +61,7 @@ function randomPrimitive(random: SeededRandom, type: Primitive): unknown {
     case "uuid":
       return random.chance(0.1) ? "AAAAAAAAAAAAAAAAAAAAAA" : randomUuid(random);
     case "string":
-      return randomText(random);
+      return randomString(random);
     case "bytes":
     case "records":
       return randomBytes(random, random.chance(0.1) ? 300 : 12);
@@ -78,7 +78,7 @@ function randomInteger(random: SeededRandom, low: number, high: number): number 
 
 const LETTERS = ["a", "Z", "0", "-", ".", "_", " ", '"', "\\", "\u0000", "ä", "ß", "€", "漢", "\ufffd", "😀", "𝄞"];
 
-function randomText(random: SeededRandom): string {
+function randomString(random: SeededRandom): string {
   const isPlain = random.chance(0.7);
   const length = random.chance(0.05) ? random.between(100, 300) : random.below(12);
   let text = "";

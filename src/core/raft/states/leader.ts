@@ -142,7 +142,7 @@ export class Leader implements EpochState {
    */
   onFetch(replica: ReplicaKey, offset: number, leaderEnd: number, nowMs: number, wallMs: number): boolean {
     if (replica.id < 0 || replica.id === this.local.id) return false;
-    const progress = this.progressOf(replica);
+    const progress = this.getOrCreateProgress(replica);
     if (offset >= leaderEnd) progress.lastCaughtUpTimestamp = Math.max(progress.lastCaughtUpTimestamp, wallMs);
     else if (progress.leaderEndAtFetch > 0 && offset >= progress.leaderEndAtFetch) {
       progress.lastCaughtUpTimestamp = Math.max(progress.lastCaughtUpTimestamp, progress.lastFetchTimestamp);
@@ -245,7 +245,7 @@ export class Leader implements EpochState {
     return progress.directoryId === ZERO_UUID || sameReplica(progress, replica);
   }
 
-  private progressOf(replica: ReplicaKey): ReplicaProgress {
+  private getOrCreateProgress(replica: ReplicaKey): ReplicaProgress {
     if (this.isFollower(replica)) return this.followers.get(replica.id) as ReplicaProgress;
     const key = observerKey(replica);
     let progress = this.observers.get(key);

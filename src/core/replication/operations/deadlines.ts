@@ -28,13 +28,13 @@ export class Deadlines implements TimerTask {
   private readonly operations: DelayedOperation[];
   private timer: Timer | null;
   /** Time at which the timer fires, in monotonic ms. */
-  private checkMs: number;
+  private nextCheckMs: number;
 
   constructor(ports: Ports) {
     this.ports = ports;
     this.operations = [];
     this.timer = null;
-    this.checkMs = 0;
+    this.nextCheckMs = 0;
   }
 
   /**
@@ -86,10 +86,10 @@ export class Deadlines implements TimerTask {
   }
 
   private scheduleCheck(deadlineMs: number, now: number): void {
-    const checkMs = Math.max(deadlineMs, now + CHECK_MS);
-    if (this.timer !== null && this.checkMs <= checkMs) return;
+    const nextCheckMs = Math.max(deadlineMs, now + CHECK_MS);
+    if (this.timer !== null && this.nextCheckMs <= nextCheckMs) return;
     this.timer?.cancel();
-    this.checkMs = checkMs;
-    this.timer = this.ports.timers.schedule(checkMs - now, this);
+    this.nextCheckMs = nextCheckMs;
+    this.timer = this.ports.timers.schedule(nextCheckMs - now, this);
   }
 }

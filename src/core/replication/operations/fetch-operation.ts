@@ -176,7 +176,7 @@ export class FetchPart extends LogRead {
    * Whether the response for this partition is final. Errors, divergence and preferred replicas are
    * returned immediately.
    */
-  get isDecided(): boolean {
+  get mustRespondNow(): boolean {
     return this.errorCode !== ErrorCode.NONE || this.divergingEpoch >= 0 || this.preferredReadReplica >= 0;
   }
 
@@ -236,7 +236,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   private isReading: boolean;
   private isWaiting: boolean;
   private isOverdue: boolean;
-  private isDecided: boolean;
+  private mustRespondNow: boolean;
   private deadlineMs: number;
   private timer: Timer | null;
 
@@ -273,7 +273,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.isReading = false;
     this.isWaiting = false;
     this.isOverdue = false;
-    this.isDecided = false;
+    this.mustRespondNow = false;
     this.deadlineMs = 0;
     this.timer = null;
   }
@@ -348,7 +348,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.hasOmittedBatch = false;
     this.unknownCount = 0;
     this.next = 0;
-    this.isDecided = false;
+    this.mustRespondNow = false;
     if (this.watched !== null) this.parts = this.watched.due;
     this.readNextParts();
   }
@@ -395,9 +395,9 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       // A consumer of several topics must not fetch in a tight loop because one of them was
       // deleted. A follower must retry soon, because this broker may learn about the partition at
       // any moment.
-      if (this.isFromFollower || this.unknownCount === this.parts.length) this.isDecided = true;
-    } else if (part.isDecided) {
-      this.isDecided = true;
+      if (this.isFromFollower || this.unknownCount === this.parts.length) this.mustRespondNow = true;
+    } else if (part.mustRespondNow) {
+      this.mustRespondNow = true;
     } else {
       this.canGrow = true;
       if (this.readCommitted && !this.isFromFollower) part.aborted = NO_ABORTED;
@@ -422,13 +422,13 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
           part.bytes === 0 ? NO_ABORTED : partition.log.abortedTransactions(part.fetchOffset, part.nextOffset);
       }
     }
-    if (part.isDecided) this.isDecided = true;
+    if (part.mustRespondNow) this.mustRespondNow = true;
   }
 
   private completeOrWait(): void {
     const isEnough =
       this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
-    if (this.isOverdue || this.isDecided || isEnough || this.hasNewHighWatermark) {
+    if (this.isOverdue || this.mustRespondNow || isEnough || this.hasNewHighWatermark) {
       this.isDone = true;
       this.onMemoryUsed(0);
       this.stopWaiting();

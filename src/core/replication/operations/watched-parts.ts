@@ -72,7 +72,7 @@ export class WatchedParts {
     const filled: FetchPart[] = [];
     for (const part of this.due) {
       if (part.bytes > 0) filled.push(part);
-      else if (part.isStale || part.isDecided || !part.isUpToDate) rest.push(part);
+      else if (part.isStale || part.mustRespondNow || !part.isUpToDate) rest.push(part);
       else part.isDue = false;
     }
     this.due = rest.concat(filled);

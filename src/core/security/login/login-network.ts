@@ -7,7 +7,7 @@ import type {
   NetworkListener,
   Ports,
 } from "../../ports/index.js";
-import { scramMechanismOf } from "../../protocol/sasl/scram-mechanisms.js";
+import { findScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
 import type { SaslClient } from "../sasl/exchange.js";
 import { PlainClient } from "../sasl/plain.js";
 import { SaltedPasswords, ScramClient } from "../sasl/scram-client.js";
@@ -54,7 +54,7 @@ export class LoginNetwork implements Network {
   }
 
   private newClient(login: PeerLogin): SaslClient {
-    const mechanism = scramMechanismOf(login.mechanism);
+    const mechanism = findScramMechanism(login.mechanism);
     if (mechanism === null) return new PlainClient(login);
     return new ScramClient(mechanism, this.ports, login, this.passwords);
   }

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textBytes } from "../../protocol/text.js";
-import { isSameSecret } from "./constant-time.js";
+import { constantTimeEquals } from "./constant-time.js";
 
 test("secrets are equal only if their lengths and all their bytes match", () => {
-  const isSame = (a: string, b: string): boolean => isSameSecret(textBytes(a), textBytes(b));
+  const isSame = (a: string, b: string): boolean => constantTimeEquals(textBytes(a), textBytes(b));
   assert.equal(isSame("secret", "secret"), true);
   for (const other of ["Secret", "secreT", "secre", "secret\0", ""]) {
     assert.deepEqual([isSame("secret", other), isSame(other, "secret")], [false, false], other);
@@ -21,7 +21,7 @@ test("a comparison reads every byte, regardless of where the first difference is
         return Reflect.get(bytes, key);
       },
     });
-    isSameSecret(textBytes(guess), watched);
+    constantTimeEquals(textBytes(guess), watched);
     assert.equal(read.join(""), "012345", guess);
   }
 });

@@ -1,5 +1,5 @@
 import { readText, textBytes } from "../../protocol/text.js";
-import { isSameSecret } from "./constant-time.js";
+import { constantTimeEquals } from "./constant-time.js";
 import { type SaslClient, SaslFailure, type SaslServer, type SendToken } from "./exchange.js";
 import type { Login } from "./scram-client.js";
 
@@ -19,7 +19,7 @@ export class PlainServer implements SaslServer {
   }
 
   evaluate(token: Uint8Array): Uint8Array {
-    const parts = splitAtZeros(token);
+    const parts = splitOnNul(token);
     if (parts.length !== 3) {
       throw new SaslFailure(`Invalid SASL/PLAIN response: expected 3 tokens, got ${parts.length}`);
     }
@@ -30,7 +30,7 @@ export class PlainServer implements SaslServer {
     const expected = this.users.get(user);
     // Compare passwords for unknown users too, so that the response time does not reveal which
     // users exist.
-    const isCorrect = isSameSecret(password, expected === undefined ? EMPTY : textBytes(expected));
+    const isCorrect = constantTimeEquals(password, expected === undefined ? EMPTY : textBytes(expected));
     if (!isCorrect || expected === undefined)
       throw new SaslFailure("Authentication failed: Invalid username or password");
     if (authorizationId.length > 0 && readText(authorizationId, 0, authorizationId.length) !== user) {
@@ -60,7 +60,7 @@ export class PlainClient implements SaslClient {
   }
 }
 
-function splitAtZeros(token: Uint8Array): Uint8Array[] {
+function splitOnNul(token: Uint8Array): Uint8Array[] {
   const parts: Uint8Array[] = [];
   let from = 0;
   for (let at = 0; at <= token.length; at++) {

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { NodeSecrets } from "../../../runtime/process/secrets.js";
 import { SeededRandom } from "../../base/random.js";
 import {
-  clientKeyOf,
+  deriveClientKey,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  scramKeysOf,
+  deriveScramKeys,
 } from "../../protocol/sasl/scram-mechanisms.js";
 import { textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
@@ -25,7 +25,7 @@ function saltedPasswordOf({ hash }: ScramMechanism, password: string): Promise<U
 
 async function credentialOf(mechanism: ScramMechanism, password: string): Promise<ScramCredential> {
   const derived = await saltedPasswordOf(mechanism, password);
-  return { ...scramKeysOf(secrets, mechanism.hash, derived), salt: SALT, iterations: 4096 };
+  return { ...deriveScramKeys(secrets, mechanism.hash, derived), salt: SALT, iterations: 4096 };
 }
 
 /**
@@ -76,7 +76,7 @@ for (const mechanism of SCRAM_MECHANISMS) {
   test(`${mechanism.name}: a final message with a wrong nonce is rejected, even if its proof is valid`, async () => {
     const { hash } = mechanism;
     const credential = await credentialOf(mechanism, "x");
-    const clientKey = clientKeyOf(secrets, hash, await saltedPasswordOf(mechanism, "x"));
+    const clientKey = deriveClientKey(secrets, hash, await saltedPasswordOf(mechanism, "x"));
     const loginWith = (change: (nonce: string) => string): string | null => {
       const server = serverOf(credential);
       const clientFirst = "n=al=3Di=2Cce,r=abc";
@@ -105,7 +105,7 @@ test("the SCRAM-SHA-256 server signature matches the example in the RFC", async 
   const derived = await new Promise<Uint8Array>((resolve) =>
     secrets.derive({ hash: "sha256", password: "pencil", salt, iterations: 4096 }, resolve),
   );
-  const { serverKey } = scramKeysOf(secrets, "sha256", derived);
+  const { serverKey } = deriveScramKeys(secrets, "sha256", derived);
   const authMessage =
     "n=user,r=rOprNGfwEbeRWgbNEkqO,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
   assert.equal(

@@ -1,8 +1,8 @@
 import type { Ports } from "../../ports/index.js";
-import { clientKeyOf, MIN_ITERATIONS, type ScramMechanism, scramKeysOf } from "../../protocol/sasl/scram-mechanisms.js";
+import { deriveClientKey, MIN_ITERATIONS, type ScramMechanism, deriveScramKeys } from "../../protocol/sasl/scram-mechanisms.js";
 import { readText, textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
-import { isSameSecret } from "./constant-time.js";
+import { constantTimeEquals } from "./constant-time.js";
 import { type SaslClient, SaslFailure, type SendToken } from "./exchange.js";
 
 const SERVER_FIRST = /^r=([\x21-\x2b\x2d-\x7e]+),s=([^,]+),i=(\d{1,9})$/;
@@ -82,7 +82,7 @@ export class ScramClient implements SaslClient {
     if (this.serverSignature === null) this.onServerFirstMessage(message, send);
     else {
       const signature = fromBase64(message.replace(/^v=/, ""));
-      if (signature === null || !isSameSecret(signature, this.serverSignature)) {
+      if (signature === null || !constantTimeEquals(signature, this.serverSignature)) {
         throw new SaslFailure(`the server does not know the password of ${this.login.username}`);
       }
       send(null);
@@ -104,9 +104,9 @@ export class ScramClient implements SaslClient {
       const { hash } = this.mechanism;
       const withoutProof = `c=biws,r=${match[1]}`;
       const authMessage = textBytes(`${this.firstMessage},${message},${withoutProof}`);
-      const { storedKey, serverKey } = scramKeysOf(secrets, hash, saltedPassword);
+      const { storedKey, serverKey } = deriveScramKeys(secrets, hash, saltedPassword);
       const signature = secrets.hmac(hash, storedKey, authMessage);
-      const proof = clientKeyOf(secrets, hash, saltedPassword).map((byte, at) => byte ^ signature[at]);
+      const proof = deriveClientKey(secrets, hash, saltedPassword).map((byte, at) => byte ^ signature[at]);
       this.serverSignature = secrets.hmac(hash, serverKey, authMessage);
       send(textBytes(`${withoutProof},p=${toBase64(proof)}`));
     });

@@ -2,7 +2,7 @@ import type { Ports } from "../../ports/index.js";
 import { MIN_ITERATIONS, type ScramKeys, type ScramMechanism } from "../../protocol/sasl/scram-mechanisms.js";
 import { readText, textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
-import { isSameSecret } from "./constant-time.js";
+import { constantTimeEquals } from "./constant-time.js";
 import { SaslFailure, type SaslServer } from "./exchange.js";
 
 export interface ScramCredential extends ScramKeys {
@@ -93,7 +93,7 @@ export class ScramServer implements SaslServer {
     const signature = secrets.hmac(hash, keys.storedKey, authMessage);
     const isProofComplete = proof !== null && proof.length === signature.length;
     const clientKey = signature.map((byte, at) => byte ^ (isProofComplete ? proof[at] : 0));
-    const isProofValid = isSameSecret(secrets.hash(hash, clientKey), keys.storedKey);
+    const isProofValid = constantTimeEquals(secrets.hash(hash, clientKey), keys.storedKey);
     if (
       !isProofValid ||
       !isProofComplete ||

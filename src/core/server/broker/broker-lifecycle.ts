@@ -2,7 +2,7 @@ import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
 import type { NoResponse } from "../../client/peer-link.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
-import { hasCordonedDirectories, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
+import { supportsCordonedDirectories, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
@@ -194,7 +194,7 @@ export class BrokerLifecycle implements TimerTask {
         logDirs: online.map(({ id }) => id).sort(),
         previousBrokerEpoch: this.hasRegistered ? this.channel.brokerEpoch : host.previousBrokerEpoch,
       },
-      { onResponse: (response) => this.onRegistration(response), onNoResponse: (why) => this.onNoRegistration(why) },
+      { onResponse: (response) => this.onRegistration(response), onNoResponse: (why) => this.onRegistrationNoResponse(why) },
       this.sessionMs,
     );
   }
@@ -217,7 +217,7 @@ export class BrokerLifecycle implements TimerTask {
     this.scheduleNext(EAGER_INTERVAL_MS);
   }
 
-  private onNoRegistration(why: NoResponse): void {
+  private onRegistrationNoResponse(why: NoResponse): void {
     if (this.state === "registering") this.onRegistrationFailed(why);
     else this.scheduleNext(EAGER_INTERVAL_MS);
   }
@@ -247,12 +247,12 @@ export class BrokerLifecycle implements TimerTask {
         wantShutDown: state === "leaving",
         offlineLogDirs: offline.map(({ id }) => id),
         cordonedLogDirs:
-          reportsCordoned && hasCordonedDirectories(host.image.features.metadataVersion)
+          reportsCordoned && supportsCordonedDirectories(host.image.features.metadataVersion)
             ? cordoned.map(({ id }) => id)
             : null,
         silentBrokers: host.silentBrokers(),
       },
-      { onResponse: (response) => this.onHeartbeat(response), onNoResponse: (why) => this.onNoHeartbeat(why) },
+      { onResponse: (response) => this.onHeartbeat(response), onNoResponse: (why) => this.onHeartbeatNoResponse(why) },
       this.sessionMs,
     );
   }
@@ -301,7 +301,7 @@ export class BrokerLifecycle implements TimerTask {
     }
   }
 
-  private onNoHeartbeat(why: NoResponse): void {
+  private onHeartbeatNoResponse(why: NoResponse): void {
     if (why !== "disconnected") this.ports.logger.warn("A heartbeat got no response.", { reason: why });
     this.scheduleNext(EAGER_INTERVAL_MS);
   }

@@ -42,7 +42,7 @@ export interface BrokerServiceHost {
   advertisedListeners(): readonly ListenerConfig[];
 }
 
-export interface BrokerServiceParts {
+export interface BrokerServiceDependencies {
   readonly config: NodeConfig;
   readonly clusterId: string;
   readonly events: EventFeed;
@@ -67,7 +67,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   /** All coordinators of this broker. */
   private readonly coordinators: readonly Coordinator[];
   private readonly ports: Ports;
-  private readonly parts: BrokerServiceParts;
+  private readonly parts: BrokerServiceDependencies;
   private readonly host: BrokerServiceHost;
   private isCaughtUp: boolean;
   private isLoaded: boolean;
@@ -78,7 +78,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   private leaveDeadlineMs: number;
   private leavingSinceMs: number;
 
-  constructor(ports: Ports, parts: BrokerServiceParts, host: BrokerServiceHost) {
+  constructor(ports: Ports, parts: BrokerServiceDependencies, host: BrokerServiceHost) {
     const { config, logs, events, channel, raft } = parts;
     this.ports = ports;
     this.parts = parts;

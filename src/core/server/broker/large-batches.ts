@@ -2,7 +2,7 @@ import type { Timer, TimerTask } from "../../ports/index.js";
 import type { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { CheckSettings } from "../../protocol/records/batch-checks.js";
-import { batchLoad } from "../../protocol/records/batch-load.js";
+import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
 import type { CheckedBatch } from "../../protocol/records/validate.js";
 import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
@@ -32,7 +32,7 @@ export function appendProduced(
 
 function totalLoad(parts: readonly AppendPart[], isUpperBound: boolean): number {
   let load = 0;
-  for (let i = 0; i < parts.length; i++) load += batchLoad(parts[i].records, 0, isUpperBound);
+  for (let i = 0; i < parts.length; i++) load += estimateBatchLoad(parts[i].records, 0, isUpperBound);
   return load;
 }
 
@@ -41,7 +41,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
   private readonly request: ProduceRequest;
   private readonly replicas: ReplicaManager;
   private readonly append: () => void;
-  private readonly checks: BatchesCheck[];
+  private readonly checks: BatchCheckJob[];
   private timer: Timer | null;
   private pendingCount: number;
 
@@ -56,7 +56,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
 
   begin(parts: readonly AppendPart[], jobs: JobQueue): void {
     const { request } = this;
-    let check = new BatchesCheck(this);
+    let check = new BatchCheckJob(this);
     for (const part of parts) {
       const settings = this.checkSettingsFor(part);
       // The append will fail anyway, because this broker does not lead the partition.
@@ -64,7 +64,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
       check.add(part, settings);
       if (!jobs.worker.takes(check.load)) continue;
       this.checks.push(check);
-      check = new BatchesCheck(this);
+      check = new BatchCheckJob(this);
     }
     if (check.load > 0) this.checks.push(check);
     this.pendingCount = this.checks.length;
@@ -131,7 +131,7 @@ class LargeProduce implements ConnectionObserver, TimerTask {
 }
 
 /** A job for the worker thread, with enough batches to be worth the transfer. */
-class BatchesCheck implements JobListener<CheckResult> {
+class BatchCheckJob implements JobListener<CheckResult> {
   load: number;
   private readonly produce: LargeProduce;
   private readonly parts: AppendPart[];
@@ -153,7 +153,7 @@ class BatchesCheck implements JobListener<CheckResult> {
   add(part: AppendPart, settings: CheckSettings): void {
     this.parts.push(part);
     this.settings.push(settings);
-    this.load += Math.max(batchLoad(part.records, 0), Number.MIN_VALUE);
+    this.load += Math.max(estimateBatchLoad(part.records, 0), Number.MIN_VALUE);
   }
 
   begin(jobs: JobQueue, owner: object): void {

@@ -36,16 +36,16 @@ export class TopicWaits {
 
   onImage(image: MetadataImage): void {
     for (const wait of this.waits) wait.removeCreated(image);
-    this.continueFinished();
+    this.resumeFinishedWaits();
   }
 
   /** Stops waiting for topics that will not be created. */
   giveUp(names: readonly string[]): void {
     for (const wait of this.waits) for (const name of names) wait.missing.delete(name);
-    this.continueFinished();
+    this.resumeFinishedWaits();
   }
 
-  private continueFinished(): void {
+  private resumeFinishedWaits(): void {
     const finished = this.waits.filter(({ missing }) => missing.size === 0);
     if (finished.length === 0) return;
     this.waits = this.waits.filter(({ missing }) => missing.size > 0);

@@ -5,7 +5,7 @@ import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { BATCH_HEADER_BYTES, isTransactional, magic } from "../../protocol/records/batch.js";
 import type { AppendOperation, AppendPart } from "../../replication/operations/append-operation.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
-import { admit, type ErrorOf, type Verifier } from "../../transactions/verifier.js";
+import { admit, type PartitionErrorLookup, type Verifier } from "../../transactions/verifier.js";
 import type { ClientConnection } from "../front/request.js";
 
 /** First version of Produce that adds partitions to the transaction implicitly. */
@@ -100,7 +100,7 @@ export class TransactionalAppends {
       transactionalId,
       partitions: unverified,
       addsPartitions,
-      reply: (errorOf: ErrorOf) => {
+      reply: (errorOf: PartitionErrorLookup) => {
         for (const { part, topic } of parts) {
           const error = toProduceError(errorOf(topic, part.index), operation.requestVersion);
           if (error !== 0) this.rejectPart(operation, part, error);

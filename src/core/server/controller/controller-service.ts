@@ -6,7 +6,7 @@ import { defaultReplicationFactor } from "../../config/defaults.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import { Controller } from "../../metadata/controller.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
-import { hasControllerRegistration, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
+import { supportsControllerRegistration, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
@@ -84,7 +84,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
         leaderImbalanceCheckMs: rebalances ? config.number("leader.imbalance.check.interval.seconds") * 1000 : 0,
         uncleanElectionIntervalMs: config.number("unclean.leader.election.interval.ms"),
         maxIdleIntervalMs: config.number("metadata.max.idle.interval.ms"),
-        ignoresCase: ports.disk.exists(`${config.metadataLogDir}/${META_PROPERTIES.toUpperCase()}`),
+        isDiskCaseInsensitive: ports.disk.exists(`${config.metadataLogDir}/${META_PROPERTIES.toUpperCase()}`),
         isFetching: (brokerId) => this.silenceDetector.isFetching(brokerId),
         configs: new ConfigRules(config),
         events: options.events,
@@ -160,7 +160,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   private registerIfNeeded(image: MetadataImage): void {
     const { config, incarnationId } = this.options;
     if (this.isRegistered || this.isRegistering || this.isStopped || !this.canRegister) return;
-    if (!hasControllerRegistration(image.features.metadataVersion)) return;
+    if (!supportsControllerRegistration(image.features.metadataVersion)) return;
     this.isRegistering = true;
     this.channel.call(
       Apis.ControllerRegistration,

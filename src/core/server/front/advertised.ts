@@ -5,7 +5,7 @@ import type { Input } from "../../protocol/schema.js";
 type AdvertisedApi = ResponseOf<typeof Apis.ApiVersions>["apiKeys"][number];
 
 /** Returns an API with its advertised versions. */
-export function advertised(api: Api): AdvertisedApi {
+export function toAdvertisedApi(api: Api): AdvertisedApi {
   return { apiKey: api.key, minVersion: api.minVersionAdvertised, maxVersion: api.maxVersion };
 }
 
@@ -14,5 +14,5 @@ export function advertised(api: Api): AdvertisedApi {
  * response that lists only ApiVersions (KIP-511).
  */
 export function unknownVersionResponse(): Input<(typeof Apis.ApiVersions)["response"]> {
-  return { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [advertised(Apis.ApiVersions)] };
+  return { errorCode: ErrorCode.UNSUPPORTED_VERSION, apiKeys: [toAdvertisedApi(Apis.ApiVersions)] };
 }

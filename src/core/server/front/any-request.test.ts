@@ -71,7 +71,7 @@ for (const kind of ["broker", "controller"] as const) {
   for (const api of new Set(HANDLERS.map((handler) => handler.api))) {
     test(`${api.name} on a ${kind}'s listener: no request crashes the handler`, () => {
       const bench = new FrontBench();
-      if (bench.front.dispatcher.handlerOf(kind, api.key) === null) return;
+      if (bench.front.dispatcher.getHandler(kind, api.key) === null) return;
       bench.startReplicas();
       for (const id of [2, 3]) bench.cluster.join(id);
       bench.cluster.createTopicWithReplicas("a", [1, 2, 3], [2, 3, 1]);

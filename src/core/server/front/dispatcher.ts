@@ -32,7 +32,7 @@ export class Dispatcher {
   }
 
   /** Returns the handler, or null if the API is not served on listeners of this type. */
-  handlerOf(kind: ListenerKind, apiKey: number): Handler | null {
+  getHandler(kind: ListenerKind, apiKey: number): Handler | null {
     const table = kind === "broker" ? this.brokerHandlers : this.controllerHandlers;
     return table[apiKey] ?? null;
   }

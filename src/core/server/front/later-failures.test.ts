@@ -48,7 +48,7 @@ for (const kind of ["broker", "controller"] as const) {
   for (const api of new Set(HANDLERS.map((handler) => handler.api))) {
     test(`an exception in a deferred response to ${api.name} on a ${kind}'s listener closes only the client's connection`, () => {
       const bench = completeBroker();
-      if (bench.front.dispatcher.handlerOf(kind, api.key) === null) return;
+      if (bench.front.dispatcher.getHandler(kind, api.key) === null) return;
       const failures = failLater(bench, () => new TypeError("planted"));
       const random = new SeededRandom(api.key);
       for (let i = 0; i < 20; i++) {

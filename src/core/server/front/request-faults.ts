@@ -44,7 +44,7 @@ const OWN_CLIENT = /^(broker-\d+-|raft-client-\d+$|holdfast-cli$)/;
  */
 export class RequestFaults implements RequestInterceptor {
   private readonly timers: Timers;
-  private active: { readonly fault: RequestFault; left: number }[];
+  private active: { readonly fault: RequestFault; remaining: number }[];
 
   constructor(timers: Timers) {
     this.timers = timers;
@@ -55,15 +55,15 @@ export class RequestFaults implements RequestInterceptor {
   set(faults: readonly RequestFault[]): void {
     this.active = faults.map((fault) => {
       const known = this.active.find((each) => each.fault.id === fault.id);
-      return { fault, left: known?.left ?? fault.times ?? Number.POSITIVE_INFINITY };
+      return { fault, remaining: known?.remaining ?? fault.times ?? Number.POSITIVE_INFINITY };
     });
   }
 
   intercept(handler: Handler, request: Request, proceed: (request: Request) => void): boolean {
     if (this.active.length === 0) return false;
-    const match = this.active.find(({ fault, left }) => left > 0 && affects(fault, request));
+    const match = this.active.find(({ fault, remaining }) => remaining > 0 && affects(fault, request));
     if (match === undefined) return false;
-    match.left--;
+    match.remaining--;
     const { fault } = match;
     switch (fault.type) {
       case "reset":

@@ -389,7 +389,7 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
       return true;
     }
     const header = decodeRequestHeader(frame);
-    const handler = this.handlerOf(header);
+    const handler = this.getHandler(header);
     const isPipelined = this.isOnControllerListener || handler.pipelined === true;
     if (!this.mayStart(isPipelined)) {
       this.nextFrame = frame;
@@ -408,8 +408,8 @@ export class ServerConnection implements ClientConnection, ConnectionHandler, Re
     return this.inFlightBytes < MAX_REQUEST_BYTES && (this.isOnControllerListener || this.front.memory.hasRoom);
   }
 
-  private handlerOf(header: DecodedRequestHeader): Handler {
-    const handler = this.front.dispatcher.handlerOf(this.listener.kind, header.apiKey);
+  private getHandler(header: DecodedRequestHeader): Handler {
+    const handler = this.front.dispatcher.getHandler(this.listener.kind, header.apiKey);
     if (handler === null) throw new ProtocolError(`API ${header.apiKey} is not supported on this listener`);
     if (!this.authentication.allows(header.apiKey, this.lastActiveMs)) {
       throw new ProtocolError(`${handler.api.name} requires authentication`);

@@ -1,4 +1,4 @@
-import { type Acl, aclText, filterError, selectsAcl } from "../../metadata/acls.js";
+import { type Acl, aclText, filterError, matchesAcl } from "../../metadata/acls.js";
 import { createAcls as decideCreation, deleteAcls as decideDeletion } from "../../metadata/controller/acls.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
@@ -35,7 +35,7 @@ export const describeAcls = handler({
       return;
     }
     const resources = new Map<string, Resource>();
-    for (const acl of scope.image.acls.values()) if (selectsAcl(filter, acl)) addToResource(resources, acl);
+    for (const acl of scope.image.acls.values()) if (matchesAcl(filter, acl)) addToResource(resources, acl);
     request.respond({ resources: [...resources.values()] });
   },
 });
@@ -104,13 +104,13 @@ function logChange(
 }
 
 /** Returns a handler that rejects the request on controllers without an authorizer. */
-function withAuthorizer(decided: Handler): Handler {
+function withAuthorizer(inner: Handler): Handler {
   return {
-    ...decided,
+    ...inner,
     handle(request, scope) {
       if (request.connection.listener.kind === "controller" && scope.authorizer === null) {
         request.respondWithError(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured.");
-      } else decided.handle(request, scope);
+      } else inner.handle(request, scope);
     },
   };
 }

@@ -5,7 +5,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import type { AddPartitionsToTxnResponse } from "../../protocol/messages/24-add-partitions-to-txn.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
 import type { PartitionSets } from "../../transactions/transaction.js";
-import type { ErrorOf } from "../../transactions/verifier.js";
+import type { PartitionErrorLookup } from "../../transactions/verifier.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
@@ -53,7 +53,7 @@ export const addPartitionsToTxn = handler({
       mayWrite,
       scope,
       request.wrapCallback((errorOf) => {
-        const producerErrorOf: ErrorOf = (topic, partition) =>
+        const producerErrorOf: PartitionErrorLookup = (topic, partition) =>
           producerError(errorOf(topic, partition), version, FENCED_FROM);
         request.respond({ resultsByTopicV3AndBelow: buildTopicResults(topics, producerErrorOf) });
       }),
@@ -90,7 +90,7 @@ function checkOrAddPartitions(
   transaction: Transaction,
   mayWrite: ((topic: string) => boolean) | null,
   scope: ServerScope,
-  reply: (errorOf: ErrorOf) => void,
+  reply: (errorOf: PartitionErrorLookup) => void,
 ): void {
   const { transactionalId, topics } = transaction;
   if (scope.transactions === null) {
@@ -104,7 +104,7 @@ function checkOrAddPartitions(
   }
   const denied = new Set(topics.filter(({ name }) => mayWrite?.(name) === false).map(({ name }) => name));
   const isFromBroker = mayWrite === null;
-  const validationErrorOf: ErrorOf = (topic, partition) =>
+  const validationErrorOf: PartitionErrorLookup = (topic, partition) =>
     denied.has(topic) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : topicError(topic, partition, isFromBroker, scope.image);
   if (topics.some(({ name, partitions }) => partitions.some((partition) => validationErrorOf(name, partition) !== 0))) {
     reply((topic, partition) => validationErrorOf(topic, partition) || ErrorCode.OPERATION_NOT_ATTEMPTED);
@@ -134,7 +134,7 @@ function toPartitionSets(topics: Topics): PartitionSets {
   return sets;
 }
 
-function buildTopicResults(topics: Topics, errorOf: ErrorOf): TopicResults {
+function buildTopicResults(topics: Topics, errorOf: PartitionErrorLookup): TopicResults {
   return topics.map(({ name, partitions }) => ({
     name,
     resultsByPartition: partitions.map((partitionIndex) => ({

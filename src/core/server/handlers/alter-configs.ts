@@ -105,7 +105,7 @@ function localOutcomes(
     if (isController && resource.resourceType !== brokerLogger) return null;
     const isDuplicate = (counts.get(`${resource.resourceType}:${resource.resourceName}`) as number) > 1;
     if (isDuplicate) return invalid("Each resource must appear at most once.");
-    return outcomeOf(resource, request.api.key !== LEGACY.api.key, validateOnly, scope);
+    return processResourceLocally(resource, request.api.key !== LEGACY.api.key, validateOnly, scope);
   });
 }
 
@@ -124,7 +124,7 @@ function deniedOutcome(
   return { code: rule.errorCode, message: errorMessage(rule.errorCode) };
 }
 
-function outcomeOf(
+function processResourceLocally(
   resource: Resource,
   isIncremental: boolean,
   validateOnly: boolean,

@@ -3,7 +3,7 @@ import type { FeaturesImage } from "../../metadata/image.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { STEPS_DOWN_FEATURES } from "../controller/silence-detector.js";
-import { advertised } from "../front/advertised.js";
+import { toAdvertisedApi } from "../front/advertised.js";
 import { handler } from "../front/handler.js";
 
 type Feature = ResponseOf<typeof Apis.ApiVersions>["finalizedFeatures"][number];
@@ -38,7 +38,7 @@ export const apiVersions = handler({
       for (const name of STEPS_DOWN_FEATURES) supported.push({ name, minVersion: 1, maxVersion: 1 });
     }
     request.respond({
-      apiKeys: connection.listener.served.map(advertised),
+      apiKeys: connection.listener.served.map(toAdvertisedApi),
       supportedFeatures: supported,
       finalizedFeatures: finalizedFeatures(features),
       finalizedFeaturesEpoch: offset,

@@ -1,4 +1,4 @@
-import { hasControllerRegistration } from "../../metadata/feature-levels.js";
+import { supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
@@ -19,7 +19,7 @@ export const describeCluster = handler({
     const { kind, name: listener } = connection.listener;
     const respondWithError = (errorCode: number, message: string) =>
       request.respond({ errorCode: version === 0 ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage: message });
-    if (kind === "controller" && !hasControllerRegistration(scope.image.features.metadataVersion)) {
+    if (kind === "controller" && !supportsControllerRegistration(scope.image.features.metadataVersion)) {
       request.respond({
         errorCode: ErrorCode.UNSUPPORTED_VERSION,
         errorMessage: errorMessage(ErrorCode.UNSUPPORTED_VERSION),

@@ -13,7 +13,7 @@ import type { TimerTask } from "../../ports/index.js";
 import { Apis } from "../../protocol/apis.js";
 import { encodeElements } from "../../protocol/codec.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";
-import { elementOf, type Input, type Value } from "../../protocol/schema.js";
+import { elementSchema, type Input, type Value } from "../../protocol/schema.js";
 import type { EncodedElements } from "../../protocol/wire.js";
 import { API_RULES, type Rule } from "../../security/authorizer-rules.js";
 import { authorize } from "../front/access.js";
@@ -49,7 +49,7 @@ const NO_CONFIGS: readonly DescribedConfig[] = [];
  */
 const DISTINCT_PER_TURN = 50;
 
-const CONFIG = elementOf(Apis.DescribeConfigs.response, "results", "configs");
+const CONFIG = elementSchema(Apis.DescribeConfigs.response, "results", "configs");
 
 export const describeConfigs = handler({
   api: Apis.DescribeConfigs,
@@ -144,29 +144,29 @@ function describe(
       const reason = topicNameError(name);
       if (reason !== null) return failed(ErrorCode.INVALID_TOPIC_EXCEPTION, reason);
       if (!image.topics.byName.has(name)) return failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
-      return described(describeTopic(own, overrides, config, options));
+      return successResult(describeTopic(own, overrides, config, options));
     }
     case ConfigResource.broker: {
-      if (name === "") return described(describeCluster(overrides.cluster, options));
+      if (name === "") return successResult(describeCluster(overrides.cluster, options));
       const reason = nodeIdError(name, config.nodeId);
       if (reason !== null) return failed(ErrorCode.INVALID_REQUEST, reason);
-      return described(describeBroker(overrides, config, options));
+      return successResult(describeBroker(overrides, config, options));
     }
     case ConfigResource.brokerLogger: {
       const reason = nodeIdError(name, config.nodeId);
       if (reason !== null) return failed(ErrorCode.INVALID_REQUEST, reason);
-      return described(scope.services.loggers.describe(options.keys));
+      return successResult(scope.services.loggers.describe(options.keys));
     }
     case ConfigResource.group:
       if (name === "") return failed(ErrorCode.INVALID_REQUEST, "Group name must not be empty");
-      return described(describeGroup(own, overrides, config, options));
+      return successResult(describeGroup(own, overrides, config, options));
     default:
       if (name === "") return failed(ErrorCode.INVALID_REQUEST, "Client metrics subscription name must not be empty");
-      return described(describeClientMetrics(own, options));
+      return successResult(describeClientMetrics(own, options));
   }
 }
 
-function described(configs: readonly DescribedConfig[]): Description {
+function successResult(configs: readonly DescribedConfig[]): Description {
   return { errorCode: ErrorCode.NONE, errorMessage: "", configs };
 }
 

@@ -1,4 +1,4 @@
-import { describeError } from "../../groups/group-description.js";
+import { errorDescription } from "../../groups/group-description.js";
 import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
@@ -21,9 +21,9 @@ export const describeGroups = handler({
       (authorize(request, scope, API_RULES.DescribeGroups.group, groupId) ? allowed : denied).push(groupId);
     }
     const groups = [
-      ...denied.map((groupId) => describeError(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
+      ...denied.map((groupId) => errorDescription(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED)),
       ...(scope.groups?.describe(allowed, version) ??
-        allowed.map((groupId) => describeError(groupId, ErrorCode.NOT_COORDINATOR))),
+        allowed.map((groupId) => errorDescription(groupId, ErrorCode.NOT_COORDINATOR))),
     ];
     const includesOperations = version >= OPERATIONS_VERSION && body.includeAuthorizedOperations;
     request.respond({

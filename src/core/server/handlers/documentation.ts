@@ -17,7 +17,7 @@ export function withSupportedApis(readme: string): string {
 export function protocolDocument(): string {
   const rows = apisByKey().map((api) => {
     const served = servedBy(api);
-    return `| ${api.key} | ${api.name} | ${served === "" ? "–" : `${api.minVersion}–${api.maxVersion}`} | ${served} | ${rightsOf(api, true)} | ${rightsOf(api, false)} |`;
+    return `| ${api.key} | ${api.name} | ${served === "" ? "–" : `${api.minVersion}–${api.maxVersion}`} | ${served} | ${describeRights(api, true)} | ${describeRights(api, false)} |`;
   });
   return `# Supported APIs
 
@@ -49,14 +49,14 @@ function missingApis(): string[] {
 }
 
 function servedBy(api: Api): string {
-  const kinds = new Set(registered(api).handlers.flatMap((handler) => handler.listeners ?? api.listeners));
+  const kinds = new Set(getServedApi(api).handlers.flatMap((handler) => handler.listeners ?? api.listeners));
   return (["broker", "controller"] as const)
     .filter((kind) => kinds.has(kind))
     .map((kind) => (kind === "broker" ? "clients and brokers" : "controllers' listeners"))
     .join(", ");
 }
 
-function rightsOf(api: Api, isWhole: boolean): string {
+function describeRights(api: Api, isWhole: boolean): string {
   const rules: readonly Rule[] = Object.values(API_RULES[api.name as ApiName]);
   return rules
     .filter(({ scope }) => (scope !== "resource") === isWhole)
@@ -67,7 +67,7 @@ function rightsOf(api: Api, isWhole: boolean): string {
     .join("; ");
 }
 
-function registered(api: Api): ServedApi {
+function getServedApi(api: Api): ServedApi {
   return API_REGISTRY[api.name as ApiName];
 }
 

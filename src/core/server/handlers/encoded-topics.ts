@@ -1,7 +1,7 @@
 import type { ClusterImage, TopicImage, TopicsImage } from "../../metadata/image.js";
 import { Apis } from "../../protocol/apis.js";
 import { encodeInto } from "../../protocol/codec.js";
-import { elementOf } from "../../protocol/schema.js";
+import { elementSchema } from "../../protocol/schema.js";
 import { EncodedElements, grow, Writer } from "../../protocol/wire.js";
 import { isError, type MetadataTopic, type TopicView } from "./topic-view.js";
 
@@ -14,7 +14,7 @@ const MAX_CACHE_BYTES = 16 * 1024 * 1024;
 const INITIAL_BYTES = 64 * 1024;
 
 /** Schema of one element of `topics` in a Metadata response. */
-const TOPIC = elementOf(Apis.Metadata.response, "topics");
+const TOPIC = elementSchema(Apis.Metadata.response, "topics");
 
 /**
  * An encoded list of all topics. Clients with the same request version, listener and rights share
@@ -30,7 +30,7 @@ interface TopicList {
    * Start position of each topic in the encoded bytes, by index. The final entry marks the end of
    * the last topic.
    */
-  readonly starts: readonly number[];
+  readonly startPositions: readonly number[];
   /** Leaders reported to clients, for topics where they differ from the leaders in the image. */
   readonly otherLeaders: ReadonlyMap<TopicImage, readonly number[]>;
 }
@@ -66,7 +66,7 @@ export class EncodedTopics {
 
   /** Returns the encoded topics and errors, in the given order. */
   encodeSome(view: TopicView, topics: readonly (TopicImage | MetadataTopic)[]): EncodedElements {
-    const { elements, topicIndexes, starts } = this.listFor(view);
+    const { elements, topicIndexes, startPositions } = this.listFor(view);
     const w = new Writer(INITIAL_BYTES);
     for (const topic of topics) {
       if (isError(topic)) {
@@ -74,7 +74,7 @@ export class EncodedTopics {
         continue;
       }
       const index = topicIndexes.get(topic) as number;
-      append(w, elements.bytes.subarray(starts[index], starts[index + 1]));
+      append(w, elements.bytes.subarray(startPositions[index], startPositions[index + 1]));
     }
     return new EncodedElements(topics.length, w.bytes.subarray(0, w.at));
   }
@@ -120,22 +120,22 @@ function encodeList(view: TopicView, before: TopicList | null): TopicList {
   const known = before?.brokers === cluster.brokers ? before : null;
   const w = new Writer((known?.elements.bytes.length ?? 0) + 1024);
   const topicIndexes = new Map<TopicImage, number>();
-  const starts = [0];
+  const startPositions = [0];
   const otherLeaders = new Map<TopicImage, readonly number[]>();
   for (const topic of topics.byName.values()) {
     const leaders = view.otherLeaders(topic);
     if (leaders !== null) otherLeaders.set(topic, leaders);
     const index = known?.topicIndexes.get(topic);
     if (known !== null && index !== undefined && sameNumbers(leaders, known.otherLeaders.get(topic) ?? null)) {
-      append(w, known.elements.bytes.subarray(known.starts[index], known.starts[index + 1]));
+      append(w, known.elements.bytes.subarray(known.startPositions[index], known.startPositions[index + 1]));
     } else {
       encodeInto(TOPIC, view.version, view.describeTopic(topic, leaders), w);
     }
     topicIndexes.set(topic, topicIndexes.size);
-    starts.push(w.at);
+    startPositions.push(w.at);
   }
   const elements = new EncodedElements(topicIndexes.size, w.bytes.slice(0, w.at));
-  return { topics, brokers: cluster.brokers, elements, topicIndexes, starts, otherLeaders };
+  return { topics, brokers: cluster.brokers, elements, topicIndexes, startPositions, otherLeaders };
 }
 
 function append(w: Writer, bytes: Uint8Array): void {

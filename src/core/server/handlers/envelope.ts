@@ -52,7 +52,7 @@ function unpack(
   if (header === null) return ErrorCode.UNSUPPORTED_VERSION;
   const api = apiByKey(header.apiKey);
   if (api === undefined || !isForwardable(api)) return ErrorCode.INVALID_REQUEST;
-  const innerHandler = scope.services.dispatcher?.handlerOf(connection.listener.kind, header.apiKey) ?? null;
+  const innerHandler = scope.services.dispatcher?.getHandler(connection.listener.kind, header.apiKey) ?? null;
   const innerBody = innerHandler === null ? null : readBody(api, header, body.requestData);
   if (innerHandler === null || innerBody === null) return ErrorCode.UNSUPPORTED_VERSION;
   const { receivedMs, size } = request;
@@ -74,9 +74,9 @@ function readBody(api: Api, header: DecodedRequestHeader, bytes: Uint8Array): Va
 }
 
 /** Returns the decoded value, or null if the data is malformed. */
-function decodeOrNull<T>(decoded: () => T): T | null {
+function decodeOrNull<T>(decodeValue: () => T): T | null {
   try {
-    return decoded();
+    return decodeValue();
   } catch (error) {
     if (error instanceof ProtocolError) return null;
     throw error;

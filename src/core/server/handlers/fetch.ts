@@ -270,7 +270,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 function hasChanged(part: FetchPart): boolean {
   return (
     part.bytes > 0 ||
-    part.isDecided ||
+    part.mustRespondNow ||
     part.sentError !== ErrorCode.NONE ||
     part.highWatermark !== part.sentHighWatermark ||
     part.logStart !== part.sentLogStart

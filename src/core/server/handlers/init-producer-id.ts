@@ -35,7 +35,7 @@ export const initProducerId = handler({
     } else if (transactionalId !== null) {
       initTransactional(request, transactionalId, scope);
     } else {
-      scope.services.producerIds.take(new IdempotentRequest(request));
+      scope.services.producerIds.take(new IdempotentInitRequest(request));
     }
   },
 });
@@ -84,7 +84,7 @@ function respondWithError(request: Request<InitProducerIdApi>, errorCode: number
   request.respond({ errorCode, producerId: NO_PRODUCER_ID, producerEpoch: NO_PRODUCER_EPOCH });
 }
 
-class IdempotentRequest implements ProducerIdReceiver {
+class IdempotentInitRequest implements ProducerIdReceiver {
   private readonly request: Request<InitProducerIdApi>;
 
   constructor(request: Request<InitProducerIdApi>) {

@@ -76,14 +76,14 @@ class ProduceOperation extends AppendOperation {
    * All partitions of the request, in order. Unlike `parts`, this includes partitions that were
    * rejected before the append.
    */
-  private readonly all: AppendPart[];
+  private readonly allParts: AppendPart[];
 
   constructor(request: Request<Produce>, scope: ServerScope) {
     const { acks, timeoutMs, topicData } = request.body;
     super(acks, timeoutMs, "client", request.version, 0, request.connection.rejected);
     this.request = request;
     this.scope = scope;
-    this.all = [];
+    this.allParts = [];
     const byId = request.version >= TOPIC_IDS_FROM;
     for (const topic of topicData) {
       const topicId = byId ? topic.topicId : "";
@@ -93,7 +93,7 @@ class ProduceOperation extends AppendOperation {
       const isDenied = scope.authorizer !== null && name !== "" && !authorize(request, scope, WRITE_TOPIC, name);
       for (const { index, records } of topic.partitionData) {
         const part = this.add(name, index, records ?? NOTHING, topicId);
-        this.all.push(part);
+        this.allParts.push(part);
         if (isDenied) this.rejectPart(part, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         else if (isReserved) this.rejectPart(part, ErrorCode.INVALID_TOPIC_EXCEPTION);
         else if (records === null) this.rejectPart(part, ErrorCode.INVALID_RECORD);
@@ -108,7 +108,7 @@ class ProduceOperation extends AppendOperation {
   }
 
   failAll(error: number): void {
-    for (const part of this.all) part.error = error;
+    for (const part of this.allParts) part.error = error;
     this.onAppended();
   }
 
@@ -147,7 +147,7 @@ class ProduceOperation extends AppendOperation {
     if (this.acks === 0) {
       // With acks=0, closing the connection is the only way to make the client refresh its
       // metadata.
-      if (this.all.some((part) => part.error !== ErrorCode.NONE)) request.abort("a request with acks=0 failed");
+      if (this.allParts.some((part) => part.error !== ErrorCode.NONE)) request.abort("a request with acks=0 failed");
       else request.finish();
       return;
     }
@@ -157,7 +157,7 @@ class ProduceOperation extends AppendOperation {
     for (const topic of request.body.topicData) {
       const partitionResponses: PartitionResponse[] = [];
       for (let i = 0; i < topic.partitionData.length; i++)
-        partitionResponses.push(this.responseFor(this.all[at++], leaders));
+        partitionResponses.push(this.responseFor(this.allParts[at++], leaders));
       responses.push({ name: topic.name, topicId: topic.topicId, partitionResponses });
     }
     const response: Input<typeof ProduceResponse> = { responses };
@@ -195,7 +195,7 @@ class ProduceOperation extends AppendOperation {
   }
 
   emitReceived(): void {
-    for (const { topic, index: partition, records } of this.all) {
+    for (const { topic, index: partition, records } of this.allParts) {
       const detail = { acks: this.acks, bytes: records.length, ...this.sender };
       this.scope.events.emit({ kind: "produce-received", ...(topic === "" ? {} : { topic }), partition, detail });
     }
@@ -203,7 +203,7 @@ class ProduceOperation extends AppendOperation {
 
   private emitResults(): void {
     const { events } = this.scope;
-    for (const part of this.all) {
+    for (const part of this.allParts) {
       const { topic, index: partition, error, baseOffset: offset } = part;
       const detail = { acks: this.acks, ...this.sender };
       if (error !== ErrorCode.NONE) {

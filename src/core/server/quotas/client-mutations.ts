@@ -38,7 +38,7 @@ export class TokenBucket {
 }
 
 /** Applies a client's quota to one request that changes topics (Kafka: ControllerMutationQuota). */
-export class ClientMutations implements MutationQuota {
+export class ClientMutationQuota implements MutationQuota {
   /** Throttle time of this request, in ms. */
   throttleTimeMs: number;
   private readonly clock: Clock;

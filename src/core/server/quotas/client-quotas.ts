@@ -1,10 +1,10 @@
 import { javaAddress } from "../../base/network-address.js";
 import type { NodeConfig } from "../../config/node-config.js";
-import { type ClientQuota, clientQuotaOf, type QuotaName } from "../../metadata/client-quotas.js";
+import { type ClientQuota, findClientQuota, type QuotaName } from "../../metadata/client-quotas.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Clock } from "../../ports/index.js";
 import type { RequestContext } from "../front/request-context.js";
-import { ClientMutations, TokenBucket } from "./client-mutations.js";
+import { ClientMutationQuota, TokenBucket } from "./client-mutations.js";
 import { Rate, type RateWindows } from "./rate.js";
 
 /** Number of tracked clients above which idle clients are evicted. */
@@ -107,11 +107,11 @@ export class ClientQuotas {
   /**
    * Returns the quota for a request that creates or deletes partitions, or null if there is none.
    */
-  mutationQuotaFor(client: Client, isStrict: boolean, quotas: Quotas): ClientMutations | null {
+  mutationQuotaFor(client: Client, isStrict: boolean, quotas: Quotas): ClientMutationQuota | null {
     const quota = this.findQuota("controller_mutation_rate", client, quotas);
     if (quota === null) return null;
     const bucket = this.buckets.of(quota.sharedBy, this.clock.monotonicMs());
-    return new ClientMutations(this.clock, bucket, quota.limit, isStrict);
+    return new ClientMutationQuota(this.clock, bucket, quota.limit, isStrict);
   }
 
   /**
@@ -141,7 +141,7 @@ export class ClientQuotas {
     const key = JSON.stringify([name, clientId, user]);
     let quota = this.quotaCache.get(key);
     if (quota === undefined) {
-      quota = clientQuotaOf(quotas, name, user, clientId ?? "");
+      quota = findClientQuota(quotas, name, user, clientId ?? "");
       if (this.quotaCache.size >= CLIENT_EVICTION_THRESHOLD) this.quotaCache.clear();
       this.quotaCache.set(key, quota);
     }

@@ -26,9 +26,9 @@ export type FilterOutcome = "all" | "some" | "nothing";
 
 /** The criteria by which records are removed. */
 export interface FilterSettings {
-  /** The latest offset of each key. Records at or above `mapEnd` are not in the map. */
+  /** The latest offset of each key. Records at or above `mapEndOffset` are not in the map. */
   readonly map: OffsetMap;
-  readonly mapEnd: number;
+  readonly mapEndOffset: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
 }
@@ -108,12 +108,12 @@ export class BatchFilter {
   /** Fills `kept` with the remaining records. Returns whether any of them is a tombstone. */
   private collectKept(bytes: Uint8Array, at: number, isMarker: boolean, isExpired: boolean): boolean {
     const { cursor, kept } = this;
-    const { map, mapEnd } = this.settings;
+    const { map, mapEndOffset } = this.settings;
     kept.length = 0;
     let hasTombstones = false;
     cursor.reset(bytes, at);
     while (cursor.next()) {
-      if (!isMarker && cursor.offset < mapEnd) {
+      if (!isMarker && cursor.offset < mapEndOffset) {
         // Records without keys are removed. Compacted topics reject such records, so these were
         // written before compaction was enabled.
         if (cursor.keyLength < 0) continue;

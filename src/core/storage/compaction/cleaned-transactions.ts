@@ -1,5 +1,5 @@
 import { isControl, isTransactional, lastOffset, producerId } from "../../protocol/records/batch.js";
-import { ControlType, controlTypeOf } from "../../protocol/records/control.js";
+import { ControlType, parseControlType } from "../../protocol/records/control.js";
 import type { RecordCursor } from "../../protocol/records/cursor.js";
 import type { IndexedTransaction, TransactionIndex } from "../transaction-index.js";
 
@@ -58,7 +58,7 @@ export class CleanedTransactions {
     cursor.reset(bytes, at);
     // An earlier cleaning emptied this batch and kept it only for the producer's sequence number.
     if (!cursor.next()) return true;
-    const type = controlTypeOf(cursor.key);
+    const type = parseControlType(cursor.key);
     if (type === ControlType.COMMIT) return !this.ongoingCommitted.delete(id);
     if (type !== ControlType.ABORT) return false;
     const aborted = this.ongoingAborted.get(id);

@@ -7,7 +7,7 @@ import type { Segment } from "../segment.js";
  */
 export interface CleaningPlan {
   /** Start of the dirty range, whose keys have not been compared with older records yet. */
-  readonly dirtyFrom: number;
+  readonly firstDirtyOffset: number;
   /** End of the dirty range, exclusive. This is always the base offset of a segment. */
   readonly end: number;
   /** Fraction of the bytes below `end` that has never been cleaned. */
@@ -25,17 +25,17 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
   if (log.pendingTruncations.length > 0) return null;
   const end = cleanableEnd(log, nowMs);
   const first = log.segmentList[0].baseOffset;
-  let dirtyFrom = Math.max(log.cleanedOffset, log.logStartOffset);
-  if (dirtyFrom < first) dirtyFrom = first;
-  const cleanPlan = evenIfClean && end > first ? { dirtyFrom: end, end, dirtyRatio: 0, isOverdue: false } : null;
-  if (dirtyFrom >= end) return cleanPlan;
+  let firstDirtyOffset = Math.max(log.cleanedOffset, log.logStartOffset);
+  if (firstDirtyOffset < first) firstDirtyOffset = first;
+  const cleanPlan = evenIfClean && end > first ? { firstDirtyOffset: end, end, dirtyRatio: 0, isOverdue: false } : null;
+  if (firstDirtyOffset >= end) return cleanPlan;
   let clean = 0;
   let dirty = 0;
   let isOverdue = false;
   const { clock } = log.context.ports;
   for (let i = 0; i < log.segmentList.length && log.segmentList[i].baseOffset < end; i++) {
     const segment = log.segmentList[i];
-    if (log.segmentList[i + 1].baseOffset <= dirtyFrom) {
+    if (log.segmentList[i + 1].baseOffset <= firstDirtyOffset) {
       clean += segment.size;
       continue;
     }
@@ -44,7 +44,7 @@ export function planCleaning(log: Log, nowMs: number, evenIfClean = false): Clea
     if (timestamp >= 0 && clock.clusterTimeOf(timestamp) < nowMs - log.config.maxCompactionLagMs) isOverdue = true;
   }
   if (dirty === 0) return cleanPlan;
-  return { dirtyFrom, end, dirtyRatio: dirty / (clean + dirty), isOverdue };
+  return { firstDirtyOffset, end, dirtyRatio: dirty / (clean + dirty), isOverdue };
 }
 
 /**

@@ -17,7 +17,7 @@ export interface KeysJob extends WorkerJob {
   readonly batchPositions: readonly number[];
   readonly map: OffsetMapMemory;
   /** Records below this offset are skipped. */
-  readonly dirtyFrom: number;
+  readonly firstDirtyOffset: number;
   readonly maxDecompressedBytes: number;
 }
 
@@ -30,7 +30,7 @@ export interface KeysResult extends WorkerResult {
 
 export const collectKeys: JobKind<KeysJob, KeysResult> = {
   name: "collect keys",
-  run(ports, { bytes: [piece], batchPositions, map: memory, dirtyFrom, maxDecompressedBytes }) {
+  run(ports, { bytes: [piece], batchPositions, map: memory, firstDirtyOffset, maxDecompressedBytes }) {
     const map = new OffsetMap(memory, ports);
     const cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
     const result = (overflowOffset: number, flaw: BatchFlaw | null) => ({
@@ -42,18 +42,18 @@ export const collectKeys: JobKind<KeysJob, KeysResult> = {
     for (const at of batchPositions) {
       cursor.reset(piece, at);
       while (cursor.next()) {
-        if (cursor.keyLength < 0 || cursor.offset < dirtyFrom) continue;
+        if (cursor.keyLength < 0 || cursor.offset < firstDirtyOffset) continue;
         // The map has no room for the remaining keys of this batch, but the entries already added
         // are valid.
         if (map.isFull) return result(baseOffset(piece, at), null);
         map.put(cursor.bytes, cursor.keyAt, cursor.keyLength, cursor.offset);
       }
-      if (cursor.flaw !== null) return result(-1, flawOf(cursor, piece, at));
+      if (cursor.flaw !== null) return result(-1, toBatchFlaw(cursor, piece, at));
     }
     return result(-1, null);
   },
 };
 
-export function flawOf(cursor: RecordCursor, bytes: Uint8Array, at: number): BatchFlaw {
+export function toBatchFlaw(cursor: RecordCursor, bytes: Uint8Array, at: number): BatchFlaw {
   return { offset: baseOffset(bytes, at), reason: cursor.flaw ?? "", isOutOfMemory: cursor.isOutOfMemory };
 }

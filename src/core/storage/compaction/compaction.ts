@@ -8,7 +8,7 @@ import type {
   WorkerResult,
 } from "../../ports/index.js";
 import { batchBytes, codecOf, isControl, lastOffset, producerEpoch, producerId } from "../../protocol/records/batch.js";
-import { batchLoad } from "../../protocol/records/batch-load.js";
+import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
 import { CLEANED_FILE_SUFFIX } from "../file-names.js";
 import type { JobKind } from "../jobs/job-kind.js";
@@ -64,7 +64,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   private readonly plan: CleaningPlan;
   private map: OffsetMapMemory;
   /** End of the range whose keys are in `map`. */
-  private mapEnd: number;
+  private mapEndOffset: number;
   private readonly nowMs: number;
   private readonly walk: SegmentWalk;
   private readonly cursor: RecordCursor;
@@ -102,7 +102,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.earliestHorizonMs = Number.POSITIVE_INFINITY;
     this.result = { bytesBefore: 0, bytesAfter: 0, segmentsBefore: 0, segmentsAfter: 0 };
     this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
-    this.mapEnd = plan.end;
+    this.mapEndOffset = plan.end;
     this.nowMs = nowMs;
     this.walk = new SegmentWalk(log.context, this, log.segmentList[0], config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
@@ -132,9 +132,9 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const { log, plan } = this;
     log.compaction = this;
     log.guard(() => {
-      this.transactions = new CleanedTransactions(this.findAbortedSince(plan.dirtyFrom));
+      this.transactions = new CleanedTransactions(this.findAbortedSince(plan.firstDirtyOffset));
     });
-    const first = log.segmentIndexFor(plan.dirtyFrom);
+    const first = log.segmentIndexFor(plan.firstDirtyOffset);
     const last = log.segmentIndexFor(plan.end);
     this.queue = log.segmentList.slice(first, last).reverse();
     this.startNextSegment();
@@ -209,32 +209,32 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   // ---- Reading the segments
 
   private startNextSegment(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const next = this.queue.pop();
     if (next !== undefined) this.walk.begin(next);
     else if (this.phase === "keys") this.beginRewriting();
     else this.finishFiles();
   }
 
-  private get isOver(): boolean {
+  private get isFinished(): boolean {
     return this.phase === "done" || this.log.failure !== null;
   }
 
   onBatch(bytes: Uint8Array, at: number): boolean {
-    if (this.isOver) return false;
+    if (this.isFinished) return false;
     const { cursor, found } = this;
     if (this.phase === "keys") {
-      if (lastOffset(bytes, at) < this.plan.dirtyFrom) return true;
+      if (lastOffset(bytes, at) < this.plan.firstDirtyOffset) return true;
       if (this.transactions.onBatch(bytes, at, cursor, null) || isControl(bytes, at)) return true;
       found.push({ at, isDiscardable: false, mustKeepEmpty: false });
-      this.load += batchLoad(bytes, at, true);
+      this.load += estimateBatchLoad(bytes, at, true);
       return true;
     }
     const isDiscardable = this.transactions.onBatch(bytes, at, cursor, (this.cleaned as Segment).transactionIndex);
     found.push({ at, isDiscardable, mustKeepEmpty: this.mustKeepEmpty(bytes, at) });
     // zstd batches always go to the worker thread. If Node has no built-in zstd, this thread may
     // not have loaded a compressor, and would write the records uncompressed.
-    this.load += codecOf(bytes, at) === ZSTD ? Number.POSITIVE_INFINITY : batchLoad(bytes, at, true);
+    this.load += codecOf(bytes, at) === ZSTD ? Number.POSITIVE_INFINITY : estimateBatchLoad(bytes, at, true);
     return true;
   }
 
@@ -245,7 +245,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
    */
   private mustKeepEmpty(bytes: Uint8Array, at: number): boolean {
     const last = lastOffset(bytes, at);
-    if (last + 1 === this.mapEnd) return true;
+    if (last + 1 === this.mapEndOffset) return true;
     const id = producerId(bytes, at);
     const lastBatch = id < 0 ? undefined : this.lastBatches.get(id);
     if (lastBatch === undefined) return false;
@@ -255,7 +255,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   }
 
   onPiece(bytes: Uint8Array, bytesRead: number): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const { found: batches, map } = this;
     this.found = [];
     if (batches.length === 0) {
@@ -266,14 +266,14 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const { decompressedBatchBytes: maxDecompressedBytes } = this.log.context.config;
     if (this.phase === "keys") {
       this.load += OffsetMap.growthLoad(map);
-      const { dirtyFrom } = this.plan;
-      const job = { bytes: [piece], batchPositions: batches.map(({ at }) => at), map, dirtyFrom, maxDecompressedBytes };
+      const { firstDirtyOffset } = this.plan;
+      const job = { bytes: [piece], batchPositions: batches.map(({ at }) => at), map, firstDirtyOffset, maxDecompressedBytes };
       this.processPiece(collectKeys, job, (result) => this.onKeys(result, bytesRead));
       return;
     }
-    const { mapEnd, nowMs } = this;
+    const { mapEndOffset, nowMs } = this;
     const { deleteRetentionMs } = this.log.config;
-    const job = { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, maxDecompressedBytes };
+    const job = { bytes: [piece], batches, map, mapEndOffset, nowMs, deleteRetentionMs, maxDecompressedBytes };
     this.processPiece(filterBatches, job, (result) => this.onFiltered(result, piece));
   }
 
@@ -294,7 +294,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     }
     const onJobDone = (result: R | null, failure: string): void => {
       this.job = null;
-      if (this.isOver) return;
+      if (this.isFinished) return;
       if (result === null) this.interrupt(failure);
       else onDone(result);
     };
@@ -305,10 +305,10 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.map = map;
     if (flaw !== null) this.onFlaw(flaw);
     else if (overflowOffset < 0) this.continueReading(bytesRead);
-    else if (overflowOffset <= this.plan.dirtyFrom) {
+    else if (overflowOffset <= this.plan.firstDirtyOffset) {
       this.fail("log.cleaner.dedupe.buffer.size is too small for the keys of one batch");
     } else {
-      this.mapEnd = overflowOffset;
+      this.mapEndOffset = overflowOffset;
       this.queue = [];
       this.beginRewriting();
     }
@@ -357,7 +357,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
 
   onTimer(): void {
     this.timer = null;
-    if (!this.isOver) this.walk.resume();
+    if (!this.isFinished) this.walk.resume();
   }
 
   onSegmentEnd(): void {
@@ -366,10 +366,10 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   }
 
   onBadBytes(_segment: Segment, detail: string): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const { log } = this;
     this.fail(detail);
-    log.markDamaged({ offset: this.plan.dirtyFrom, reason: "bad bytes", expectedEnd: log.flushedOffset, detail });
+    log.markDamaged({ offset: this.plan.firstDirtyOffset, reason: "bad bytes", expectedEnd: log.flushedOffset, detail });
   }
 
   onSegmentRemoved(): void {
@@ -377,7 +377,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
   }
 
   onReadFailed(error: DiskError): void {
-    if (!this.isOver) this.log.fail(error, false);
+    if (!this.isFinished) this.log.fail(error, false);
   }
 
   // ---- Writing the cleaned segment
@@ -386,17 +386,17 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const { log } = this;
     this.phase = "records";
     const isRead = log.guard(() => {
-      this.groups = groupSegments(log, this.mapEnd).reverse();
+      this.groups = groupSegments(log, this.mapEndOffset).reverse();
       this.transactions = new CleanedTransactions(this.findAbortedSince(0));
     });
     if (isRead) this.startNextGroup();
   }
 
   private startNextGroup(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const group = this.groups.pop();
     if (group === undefined) {
-      this.log.cleanedOffset = this.mapEnd;
+      this.log.cleanedOffset = this.mapEndOffset;
       this.isComplete = true;
       this.end(null);
       return;
@@ -424,7 +424,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
       this.isSyncing = false;
       for (const file of this.files.splice(0, 1)) file.close();
     }
-    if (this.isOver) return;
+    if (this.isFinished) return;
     if (error !== null) {
       this.log.fail(error, this.phase === "files");
       return;

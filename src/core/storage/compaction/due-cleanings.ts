@@ -81,7 +81,7 @@ export class DueCleanings {
     if (skipped === undefined) return null;
     const nowMs = this.context.ports.clock.wallMs();
     const plan = planCleaning(log, nowMs);
-    if (plan !== null && plan.dirtyFrom < skipped.end) {
+    if (plan !== null && plan.firstDirtyOffset < skipped.end) {
       return { plan, atMs: Math.min(nowMs, Math.max(this.fromMs, this.cleanableSinceMs(log, plan.end))) };
     }
     // The horizons that were written before this broker started are unknown.

@@ -3,7 +3,7 @@ import type { WorkerJob, WorkerResult } from "../../ports/index.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
 import type { JobKind } from "../jobs/job-kind.js";
 import { BatchFilter, wholeBatch } from "./batch-filter.js";
-import { type BatchFlaw, flawOf } from "./collect-keys.js";
+import { type BatchFlaw, toBatchFlaw } from "./collect-keys.js";
 import { OffsetMap, type OffsetMapMemory } from "./offset-map.js";
 
 /**
@@ -20,7 +20,7 @@ export interface MarkedBatch {
 export interface FilterJob extends WorkerJob {
   readonly batches: readonly MarkedBatch[];
   readonly map: OffsetMapMemory;
-  readonly mapEnd: number;
+  readonly mapEndOffset: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
   readonly maxDecompressedBytes: number;
@@ -36,15 +36,15 @@ export interface FilterResult extends WorkerResult {
 
 export const filterBatches: JobKind<FilterJob, FilterResult> = {
   name: "filter batches",
-  run(ports, { bytes: [piece], batches, map, mapEnd, nowMs, deleteRetentionMs, maxDecompressedBytes }) {
+  run(ports, { bytes: [piece], batches, map, mapEndOffset, nowMs, deleteRetentionMs, maxDecompressedBytes }) {
     const cursor = new RecordCursor(ports.compression, maxDecompressedBytes);
-    const settings = { map: new OffsetMap(map, ports), mapEnd, nowMs, deleteRetentionMs };
+    const settings = { map: new OffsetMap(map, ports), mapEndOffset, nowMs, deleteRetentionMs };
     const filter = new BatchFilter(ports, settings, cursor);
     const kept: Uint8Array[] = [];
     let hasChanged = false;
     for (const { at, isDiscardable, mustKeepEmpty } of batches) {
       const remains = filter.apply(piece, at, isDiscardable, mustKeepEmpty);
-      if (filter.flaw !== null) return { bytes: [], hasChanged, flaw: flawOf(cursor, piece, at) };
+      if (filter.flaw !== null) return { bytes: [], hasChanged, flaw: toBatchFlaw(cursor, piece, at) };
       if (remains !== "all") hasChanged = true;
       if (remains === "all") kept.push(wholeBatch(piece, at));
       else if (remains === "some") kept.push(filter.result);

@@ -2,7 +2,7 @@ import { lastOffset } from "../../protocol/records/batch.js";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
-  offsetOfName,
+  parseOffsetName,
   SWAP_FILE_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
@@ -32,9 +32,9 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
   for (const name of names) {
     if (!name.endsWith(SWAP_FILE_SUFFIX)) continue;
     const final = name.slice(0, -SWAP_FILE_SUFFIX.length);
-    const suffix = [LOG_SUFFIX, ...INDEXES].find((each) => offsetOfName(final, each) >= 0);
+    const suffix = [LOG_SUFFIX, ...INDEXES].find((each) => parseOffsetName(final, each) >= 0);
     if (suffix === undefined) continue;
-    const base = offsetOfName(final, suffix);
+    const base = parseOffsetName(final, suffix);
     if (!swaps.some((each) => each.base === base)) swaps.push({ prefix: final.slice(0, 20), base });
   }
   for (const { prefix, base } of swaps) {
@@ -45,7 +45,7 @@ export function finishSwaps(context: LogContext, log: Log, names: readonly strin
       logger.info("Completed an interrupted swap of compacted segments.", { path: `${directory}/${records}` });
       const end = segmentEndOffset(context, log, base);
       for (const name of [...present]) {
-        const other = Math.max(...[LOG_SUFFIX, ...INDEXES].map((each) => offsetOfName(name, each)));
+        const other = Math.max(...[LOG_SUFFIX, ...INDEXES].map((each) => parseOffsetName(name, each)));
         if (other > base && other < end) remove(name);
       }
       // Sync before the new segment gets its final name, so that no old segment can reappear next

@@ -128,12 +128,12 @@ export class JobQueue implements WorkerCompletion, TurnTask {
     else if (queued === this.running && this.worker.takes(queued.load / CANCEL_LOAD_FACTOR)) this.run?.cancel();
   }
 
-  private startNext(takesNewest: boolean): void {
+  private startNext(preferNewest: boolean): void {
     const { waiting } = this;
     if (this.running !== null || waiting.length === 0) return;
     let first = 0;
     for (let i = 1; i < waiting.length; i++) if (waiting[i].rank < waiting[first].rank) first = i;
-    const chosen = takesNewest ? waiting.length - 1 : first;
+    const chosen = preferNewest ? waiting.length - 1 : first;
     const [next] = waiting.splice(chosen, 1);
     next.hasStarted = true;
     this.running = next;

@@ -55,15 +55,15 @@ export class TransactionLab {
     this.nextProducerId = 1000;
     this.epoch = 0;
     const topics = [
-      topicOf(TRANSACTION_COORDINATOR.topic, [1]),
-      topicOf("orders", [1, 1, 1]),
-      topicOf("payments", [1]),
+      buildTopicImage(TRANSACTION_COORDINATOR.topic, [1]),
+      buildTopicImage("orders", [1, 1, 1]),
+      buildTopicImage("payments", [1]),
     ];
     const finalized = new Map(level > 0 ? [["transaction.version", level]] : []);
     this.image = {
       ...emptyImage(),
       features: { metadataVersion: 30, kraftVersion: 0, finalized },
-      topics: imageOf(topics),
+      topics: buildTopicsImage(topics),
     };
     this.coordinator = this.start();
     this.lead();
@@ -115,8 +115,8 @@ export class TransactionLab {
   /** Sets the leader of each partition of a topic; −1 for none. An empty list deletes the topic. */
   setLeaders(topic: string, leaders: readonly number[]): void {
     const others = [...this.image.topics.byName.values()].filter(({ name }) => name !== topic);
-    const topics = leaders.length === 0 ? others : [...others, topicOf(topic, leaders)];
-    this.image = { ...this.image, topics: imageOf(topics) };
+    const topics = leaders.length === 0 ? others : [...others, buildTopicImage(topic, leaders)];
+    this.image = { ...this.image, topics: buildTopicsImage(topics) };
     this.coordinator.onMetadata(new MetadataDelta(this.image), this.image);
   }
 
@@ -135,7 +135,7 @@ export class TransactionLab {
     const reply = new Reply();
     const { producerId = -1, epoch = -1, timeoutMs = 60_000 } = request;
     this.coordinator.initProducerId(ID, { producerId, producerEpoch: epoch, timeoutMs }, (response) => {
-      reply.value = response.errorCode === 0 ? idOf(response) : errorName(response.errorCode);
+      reply.value = response.errorCode === 0 ? formatIdentity(response) : errorName(response.errorCode);
     });
     this.logs.settle();
     return reply;
@@ -168,7 +168,7 @@ export class TransactionLab {
     const request = { ...identity(producer), isCommit: outcome === "commit", isV2 };
     this.coordinator.endTransaction(ID, request, (response) => {
       const hasProducerId = response.errorCode === 0 && response.producerId >= 0;
-      reply.value = hasProducerId ? idOf(response) : errorName(response.errorCode);
+      reply.value = hasProducerId ? formatIdentity(response) : errorName(response.errorCode);
     });
     this.logs.settle();
     return reply;
@@ -204,7 +204,7 @@ class Reply {
   }
 }
 
-function idOf({ producerId, producerEpoch }: TransactionResponse): string {
+function formatIdentity({ producerId, producerEpoch }: TransactionResponse): string {
   return `${producerId}/${producerEpoch}`;
 }
 
@@ -213,7 +213,7 @@ function identity(producer: string): { producerId: number; producerEpoch: number
   return { producerId, producerEpoch };
 }
 
-function imageOf(topics: readonly TopicImage[]): MetadataImage["topics"] {
+function buildTopicsImage(topics: readonly TopicImage[]): MetadataImage["topics"] {
   let byName = PersistentMap.empty<string, TopicImage>();
   let byId = PersistentMap.empty<string, TopicImage>();
   for (const topic of topics) {
@@ -223,7 +223,7 @@ function imageOf(topics: readonly TopicImage[]): MetadataImage["topics"] {
   return { byName, byId };
 }
 
-function topicOf(name: string, leaders: readonly number[]): TopicImage {
+function buildTopicImage(name: string, leaders: readonly number[]): TopicImage {
   const partitions = leaders.map(
     (leader, index): PartitionImage => ({
       index,

@@ -24,7 +24,7 @@ import { RunningBrokers } from "../stage/running";
 import { Stage } from "../stage/stage";
 import type { ActionErrors } from "./action-errors";
 import { type Acks, injectFault, REPLICATED_TOPIC, read, send } from "./actions";
-import { type Panel, panelWith as panelContaining } from "./panels";
+import { type Panel, findPanelContaining as panelContaining } from "./panels";
 import { usePredictions } from "./predictions";
 import { type PartitionLocation, StoryStore } from "./store";
 
@@ -265,11 +265,11 @@ export function Breakdown() {
             onRun={() => void sendMessage()}
             onFault={(verb, broker) => void breakBroker(verb, broker)}
             onMinInsync={(each) => void setMinInsync(each)}
-            onPlace={go}
+            onLocationChange={go}
             selected={selected}
             onSelect={setSelected}
             predictions={predictions}
-            onPredicting={setPredicting}
+            onTogglePredictions={setPredicting}
             hasLetterKeys={hasLetterKeys}
             onLetterKeys={(on) => {
               setLetterKeys(on);
@@ -296,7 +296,7 @@ export function Breakdown() {
           onMessage={setValue}
           busy={sending ? "send" : isReading ? "read" : null}
           problem={firstProblemIn(errors)}
-          onAct={(next) => void act(next)}
+          onAction={(next) => void act(next)}
         />
       )}
       <nav
@@ -377,8 +377,8 @@ function needsLab({ topic, partition, cluster, predict }: Record<string, string 
   return [topic, partition, cluster, predict].some((each) => each !== undefined);
 }
 
-function firstProblemIn({ run, fault: broken, all, read: unread }: ActionErrors): string {
-  const problem = run ?? broken ?? all ?? unread;
+function firstProblemIn({ run, fault: faultError, all, read: readError }: ActionErrors): string {
+  const problem = run ?? faultError ?? all ?? readError;
   return problem === null ? "" : describeError(problem);
 }
 

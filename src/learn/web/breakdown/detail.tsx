@@ -87,7 +87,7 @@ function DetailPanel(props: DetailProps) {
         </>
       ) : (
         <div className="pair">
-          <Quiz predictions={props.predictions} story={story} onPredicting={props.onPredicting} />
+          <Quiz predictions={props.predictions} story={story} onTogglePredictions={props.onTogglePredictions} />
           <div>
             <KeyMoments story={story} base={base} />
             <Snapshot story={story} />

@@ -11,7 +11,7 @@ interface Props {
   story: Story;
   base: StoryBase;
   onFault(verb: string, broker: number | null): void;
-  onPlace(place: PartitionLocation): void;
+  onLocationChange(place: PartitionLocation): void;
   /** Error from the last experiment; null if the experiment succeeded. */
   error: unknown;
 }
@@ -20,7 +20,7 @@ interface Props {
  * Renders an experiment that kills all brokers at the same time. On the scratch cluster, the
  * experiment can also wipe their disks.
  */
-export function KillAllExperiment({ store, story, base, onFault, onPlace, error }: Props) {
+export function KillAllExperiment({ store, story, base, onFault, onLocationChange, error }: Props) {
   const [guess, setGuess] = useState<string | null>(null);
   if (base.noFaults !== null) return null;
   const isPast = store.cursor !== null || store.feed === "file";
@@ -70,7 +70,7 @@ export function KillAllExperiment({ store, story, base, onFault, onPlace, error 
           >
             Kill all and wipe
           </button>
-          {isScratch || base.scratch === null ? null : <ScratchButton base={base} onPlace={onPlace} />}
+          {isScratch || base.scratch === null ? null : <ScratchButton base={base} onLocationChange={onLocationChange} />}
         </div>
         <div>
           <h3>Then</h3>
@@ -87,7 +87,7 @@ export function KillAllExperiment({ store, story, base, onFault, onPlace, error 
         {outcome(story, guess)}
       </p>
       <ErrorNote error={error} />
-      <StaleReplica store={store} story={story} base={base} isPast={isPast} onPlace={onPlace} />
+      <StaleReplica store={store} story={story} base={base} isPast={isPast} onLocationChange={onLocationChange} />
     </section>
   );
 }

@@ -10,7 +10,7 @@ export function JourneyView({ story, base }: { story: Story; base: StoryBase }) 
   const { stops } = story.journey;
   // Show only the write in the chart, because the record may be read minutes later. The read is
   // listed below with its times.
-  const write = stops.filter((stop) => !isLater(stop));
+  const write = stops.filter((stop) => !isConsumerStop(stop));
   const end = Math.max(1, ...write.map(({ low, high }) => (Number.isFinite(high) ? high : low)));
   const why = explainBounds(stops);
   const acknowledged = stops.find((stop) => stop.key === "acknowledged");
@@ -68,7 +68,7 @@ export function JourneyView({ story, base }: { story: Story; base: StoryBase }) 
   );
 }
 
-function isLater({ key }: JourneyStop): boolean {
+function isConsumerStop({ key }: JourneyStop): boolean {
   return key === "read" || key === "position";
 }
 
@@ -78,7 +78,7 @@ function isLater({ key }: JourneyStop): boolean {
  * spans the interval in which the event may have occurred.
  */
 function barGeometry(stop: JourneyStop, before: readonly JourneyStop[], end: number): { left: number; width: number } {
-  if (isLater(stop)) return { left: 99, width: 0 };
+  if (isConsumerStop(stop)) return { left: 99, width: 0 };
   const from = isExact(stop) ? (before.findLast(isExact)?.low ?? 0) : stop.low;
   const to = Number.isFinite(stop.high) ? stop.high : end;
   return { left: Math.min((from / end) * 100, 99), width: Math.max(0.6, ((to - from) / end) * 100) };

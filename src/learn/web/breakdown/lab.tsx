@@ -25,11 +25,11 @@ export interface LabProps {
   onRun(): void;
   onFault(verb: string, broker: number | null): void;
   onMinInsync(value: number): void;
-  onPlace(place: PartitionLocation): void;
+  onLocationChange(place: PartitionLocation): void;
   readonly selected: number | null;
   onSelect(broker: number | null): void;
   readonly predictions: Predictions;
-  onPredicting(on: boolean): void;
+  onTogglePredictions(on: boolean): void;
   /** Whether single letters are keyboard shortcuts. */
   readonly hasLetterKeys: boolean;
   onLetterKeys(on: boolean): void;
@@ -41,8 +41,8 @@ export interface LabProps {
  * timeline.
  */
 export function Lab(props: LabProps & { readonly highlighted: number | null }) {
-  const { store, value, onValue, acks, onAcks, sending, answer, errors, onRun, onFault, onMinInsync, onPlace } = props;
-  const { selected, onSelect, predictions, onPredicting, hasLetterKeys, onLetterKeys, onHelp, highlighted } = props;
+  const { store, value, onValue, acks, onAcks, sending, answer, errors, onRun, onFault, onMinInsync, onLocationChange } = props;
+  const { selected, onSelect, predictions, onTogglePredictions, hasLetterKeys, onLetterKeys, onHelp, highlighted } = props;
   const { story, base } = store;
   return (
     <>
@@ -50,7 +50,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
         <button type="button" className="primary big" onClick={onRun} disabled={sending || base?.readOnly === true}>
           {sending ? "Sending …" : story?.run ? "Run again" : "Run"}
         </button>
-        <button type="button" aria-pressed={predictions.isOn} onClick={() => onPredicting(!predictions.isOn)}>
+        <button type="button" aria-pressed={predictions.isOn} onClick={() => onTogglePredictions(!predictions.isOn)}>
           Predict first
         </button>
         <FeedBadge store={store} />
@@ -69,7 +69,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
           This console is read-only: it shows what happens, but cannot send, read or inject faults.
         </div>
       ) : null}
-      {base === null || store.feed === "file" ? null : <ScratchNote base={base} onPlace={onPlace} />}
+      {base === null || store.feed === "file" ? null : <ScratchNote base={base} onLocationChange={onLocationChange} />}
       {story === null || base === null ? null : (
         <>
           <Stepper story={story} />
@@ -86,7 +86,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
                 store={store}
                 story={story}
                 readOnly={base.readOnly}
-                onPlace={onPlace}
+                onLocationChange={onLocationChange}
                 onMinInsync={onMinInsync}
                 predictions={predictions}
                 error={errors.run}
@@ -117,7 +117,7 @@ export function Lab(props: LabProps & { readonly highlighted: number | null }) {
             story={story}
             base={base}
             onFault={onFault}
-            onPlace={onPlace}
+            onLocationChange={onLocationChange}
             error={errors.all}
           />
           <RunFile store={store} />

@@ -26,7 +26,7 @@ const ELEMENT_PANELS: readonly (readonly [RegExp, readonly Panel[]])[] = [
  * Returns the panel that contains an element, or null if none does. Prefers the panel that is
  * already open.
  */
-export function panelWith(part: string, current: Panel | null): Panel | null {
+export function findPanelContaining(part: string, current: Panel | null): Panel | null {
   const [, panels = []] = ELEMENT_PANELS.find(([name]) => name.test(part)) ?? [];
   return current !== null && panels.includes(current) ? current : (panels[0] ?? null);
 }

@@ -22,7 +22,7 @@ interface ProducerProps {
   store: StoryStore;
   story: Story;
   readOnly: boolean;
-  onPlace(place: PartitionLocation): void;
+  onLocationChange(place: PartitionLocation): void;
   onMinInsync(value: number): void;
   predictions: Predictions;
   /** Error from the last send; null if the send succeeded. */
@@ -87,7 +87,7 @@ export function Producer(props: ProducerProps) {
           </label>
         )}
       </div>
-      <TopicPicker store={store} onPlace={props.onPlace} />
+      <TopicPicker store={store} onLocationChange={props.onLocationChange} />
       <Guess
         predictions={props.predictions}
         kind="offset"

@@ -143,13 +143,13 @@ function evaluatePrediction(
   return null;
 }
 
-interface ProvenGuess {
+interface CorrectAnswer {
   /** Id of the answer that this event proves right. */
   readonly guess: string;
   readonly text: string;
 }
 
-function checkLeader({ kind, leader = -1, epoch, isr = [] }: ConsoleEvent): ProvenGuess | null {
+function checkLeader({ kind, leader = -1, epoch, isr = [] }: ConsoleEvent): CorrectAnswer | null {
   if (kind !== "leader") return null;
   const text =
     leader < 0
@@ -158,14 +158,14 @@ function checkLeader({ kind, leader = -1, epoch, isr = [] }: ConsoleEvent): Prov
   return { guess: String(leader), text };
 }
 
-function checkOffset({ kind, offset }: ConsoleEvent): ProvenGuess | null {
+function checkOffset({ kind, offset }: ConsoleEvent): CorrectAnswer | null {
   if (kind !== "acknowledged") return null;
   return { guess: String(offset), text: `It is at offset ${offset}, the log end offset before it was appended.` };
 }
 
 const OUTCOME_CHECKS = { leader: checkLeader, offset: checkOffset, read: checkRead } as const;
 
-function checkRead({ kind, broker, offset, hw, cause, detail }: ConsoleEvent): ProvenGuess | null {
+function checkRead({ kind, broker, offset, hw, cause, detail }: ConsoleEvent): CorrectAnswer | null {
   if (kind !== "read") return null;
   if (detail?.failed === true) return { guess: "no", text: `The consumer got nothing: ${cause}.` };
   const where = `Broker ${broker} served offset ${offset}, below high watermark ${hw}`;

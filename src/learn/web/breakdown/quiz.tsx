@@ -52,10 +52,10 @@ const QUESTIONS: readonly Question[] = [
 interface QuizProps {
   readonly predictions: Predictions;
   readonly story: Story;
-  onPredicting(on: boolean): void;
+  onTogglePredictions(on: boolean): void;
 }
 
-export function Quiz({ predictions, story, onPredicting }: QuizProps) {
+export function Quiz({ predictions, story, onTogglePredictions }: QuizProps) {
   return (
     <section className="card quiz" id="quiz" aria-label="Quiz">
       <header>
@@ -64,12 +64,12 @@ export function Quiz({ predictions, story, onPredicting }: QuizProps) {
       {QUESTIONS.map((question, index) => (
         <QuestionCard key={question.text} question={question} number={index + 1} story={story} />
       ))}
-      <Score predictions={predictions} onPredicting={onPredicting} />
+      <Score predictions={predictions} onTogglePredictions={onTogglePredictions} />
     </section>
   );
 }
 
-function Score({ predictions, onPredicting }: Pick<QuizProps, "predictions" | "onPredicting">) {
+function Score({ predictions, onTogglePredictions }: Pick<QuizProps, "predictions" | "onTogglePredictions">) {
   const { isOn, results } = predictions;
   const right = results.filter(({ isRight }) => isRight).length;
   return (
@@ -80,7 +80,7 @@ function Score({ predictions, onPredicting }: Pick<QuizProps, "predictions" | "o
           ? "Under Experiment, there is now a question next to each button that sends, kills or reads."
           : "Predict the result before you act. The cluster's next event shows whether you were right."}
       </p>
-      <button type="button" aria-pressed={isOn} onClick={() => onPredicting(!isOn)}>
+      <button type="button" aria-pressed={isOn} onClick={() => onTogglePredictions(!isOn)}>
         Predict first
       </button>
       {results.length === 0 ? null : (

@@ -9,19 +9,19 @@ import type { PartitionLocation } from "./store";
 
 interface Props {
   base: StoryBase;
-  onPlace(place: PartitionLocation): void;
+  onLocationChange(place: PartitionLocation): void;
 }
 
 /**
  * Returns a function that starts or deletes the scratch cluster, shows the cluster now in use, and
  * then calls `done`.
  */
-function useScratch(onPlace: Props["onPlace"], done: () => void = () => undefined) {
+function useScratch(onLocationChange: Props["onLocationChange"], done: () => void = () => undefined) {
   const { busy, error, act } = useAct();
   const switchTo = (on: boolean): Promise<void> =>
     act(async () => {
       await command("/api/scratch", { on });
-      onPlace({ topic: REPLICATED_TOPIC, partition: 0, isScratch: on });
+      onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: on });
       done();
     });
   return { busy, error, turn: switchTo };
@@ -33,8 +33,8 @@ function startText({ scratch }: StoryBase, busy: boolean): string {
 }
 
 /** Renders a button that opens the scratch cluster, for experiments that can run only there. */
-export function ScratchButton({ base, onPlace }: Props) {
-  const { busy, error, turn } = useScratch(onPlace);
+export function ScratchButton({ base, onLocationChange }: Props) {
+  const { busy, error, turn } = useScratch(onLocationChange);
   return (
     <>
       <button type="button" disabled={busy} onClick={() => void turn(true)}>
@@ -49,11 +49,11 @@ export function ScratchButton({ base, onPlace }: Props) {
  * Explains the scratch cluster while it is displayed. Offers to start one if the main cluster's
  * data is persistent.
  */
-export function ScratchNote({ base, onPlace }: Props) {
+export function ScratchNote({ base, onLocationChange }: Props) {
   const note = useRef<HTMLDivElement>(null);
   // Move the focus away from the pressed button, because a button that deletes the new cluster
   // takes its place.
-  const { busy, error, turn } = useScratch(onPlace, () => note.current?.focus({ preventScroll: true }));
+  const { busy, error, turn } = useScratch(onLocationChange, () => note.current?.focus({ preventScroll: true }));
   const isHere = base.scratch === "here";
   // A page with simulated brokers has no second cluster.
   if (backend.isInPage) return null;
@@ -76,7 +76,7 @@ export function ScratchNote({ base, onPlace }: Props) {
       <span className="buttons">
         {isHere ? (
           <>
-            <button type="button" onClick={() => onPlace({ topic: REPLICATED_TOPIC, partition: 0, isScratch: false })}>
+            <button type="button" onClick={() => onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: false })}>
               Back to your cluster
             </button>
             <button type="button" disabled={busy} onClick={() => void turn(false)}>

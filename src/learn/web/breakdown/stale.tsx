@@ -22,14 +22,14 @@ interface Props {
   story: Story;
   base: StoryBase;
   isPast: boolean;
-  onPlace(place: PartitionLocation): void;
+  onLocationChange(place: PartitionLocation): void;
 }
 
 /**
  * Renders an experiment in which all replicas are down and the first replica to restart lacks an
  * acknowledged record. Each step is complete when its events have arrived.
  */
-export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
+export function StaleReplica({ store, story, base, isPast, onLocationChange }: Props) {
   const [guess, setGuess] = useState<string | null>(null);
   const { busy, error, act } = useAct();
   const isHere = story.topic === STALE_TOPIC;
@@ -46,7 +46,7 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
     await store.command("/api/experiment/stale", {});
     const place = { ...store.place, topic: STALE_TOPIC, partition: 0 };
     const opening = store.open(place);
-    onPlace(place);
+    onLocationChange(place);
     await opening;
     await store.waitUntilLive();
     await send(store, FIRST_MESSAGE, -1);
@@ -147,15 +147,15 @@ export function StaleReplica({ store, story, base, isPast, onPlace }: Props) {
  * Moves the keyboard focus to the next step's button once that button is enabled. The previous
  * button is disabled when pressed, so it loses the focus.
  */
-function useFocusOnNext(whole: RefObject<HTMLDivElement | null>, done: number, busy: boolean): () => void {
+function useFocusOnNext(containerRef: RefObject<HTMLDivElement | null>, done: number, busy: boolean): () => void {
   const pressedAt = useRef<number | null>(null);
   useEffect(() => {
     if (pressedAt.current === null || pressedAt.current === done || busy) return;
     pressedAt.current = null;
     if (document.activeElement !== document.body) return;
     const next = ".is-next button:not(:disabled), [data-stale-outcome] + button";
-    whole.current?.querySelector<HTMLButtonElement>(next)?.focus({ preventScroll: true });
-  }, [whole, done, busy]);
+    containerRef.current?.querySelector<HTMLButtonElement>(next)?.focus({ preventScroll: true });
+  }, [containerRef, done, busy]);
   return () => {
     pressedAt.current = done;
   };

@@ -4,7 +4,7 @@ import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "./actions";
 import type { PartitionLocation, StoryStore } from "./store";
 
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
-export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(place: PartitionLocation): void }) {
+export function TopicPicker({ store, onLocationChange }: { store: StoryStore; onLocationChange(place: PartitionLocation): void }) {
   const { place } = store;
   const topics = useQuery({
     queryKey: ["breakdown-topics", place.isScratch],
@@ -22,7 +22,7 @@ export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(pla
         <span>topic</span>
         <select
           value={place.topic}
-          onChange={(event) => onPlace({ ...place, topic: event.target.value, partition: 0 })}
+          onChange={(event) => onLocationChange({ ...place, topic: event.target.value, partition: 0 })}
         >
           <option value={REPLICATED_TOPIC}>three replicas</option>
           <option value={SINGLE_REPLICA_TOPIC}>without replication</option>
@@ -39,7 +39,7 @@ export function TopicPicker({ store, onPlace }: { store: StoryStore; onPlace(pla
           <span>partition</span>
           <select
             value={place.partition}
-            onChange={(event) => onPlace({ ...place, partition: Number(event.target.value) })}
+            onChange={(event) => onLocationChange({ ...place, partition: Number(event.target.value) })}
           >
             {Array.from({ length: partitions }, (_, index) => index).map((index) => (
               <option key={index}>{index}</option>

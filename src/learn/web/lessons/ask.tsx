@@ -1,6 +1,6 @@
 import type { Question } from "../../lessons/inside";
 
-interface AskProps<Id extends string> {
+interface QuestionPromptProps<Id extends string> {
   readonly question: Question<Id>;
   readonly guess: Id | null;
   onGuess(id: Id): void;
@@ -12,7 +12,7 @@ interface AskProps<Id extends string> {
  * Renders an optional question. The page's buttons work whether or not it is answered. The answer
  * stays visible next to the result.
  */
-export function Ask<Id extends string>({ question: { ask, answers }, guess, onGuess, reply = "" }: AskProps<Id>) {
+export function QuestionPrompt<Id extends string>({ question: { ask, answers }, guess, onGuess, reply = "" }: QuestionPromptProps<Id>) {
   return (
     <div className="guess">
       <span>{ask}</span>

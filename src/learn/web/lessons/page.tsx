@@ -3,7 +3,7 @@ import { type ReactNode, Suspense } from "react";
 import { Loading } from "../../../console/web/ui/parts";
 import { CHAPTERS } from "../../chapters/chapters";
 import { ChapterList } from "../lessons/chapter-list";
-import { WayList } from "../lessons/way-list";
+import { LearningPathList } from "../lessons/way-list";
 import { findLearningPath, simulatedPageUrl } from "../lessons/ways";
 import "../styles/lessons.css";
 
@@ -34,7 +34,7 @@ export function Page() {
         </Suspense>
         <nav className="now" aria-labelledby="other-ways">
           <h2 id="other-ways">Other ways</h2>
-          <WayList except={way.id} />
+          <LearningPathList except={way.id} />
           <Link to="/">Back to your message</Link>
         </nav>
       </div>
@@ -53,7 +53,7 @@ function Ways({ title, children }: { title: string; children?: ReactNode }) {
         <div className="onwards">
           <nav className="now" aria-label="Ways to learn">
             <h2>Nine ways to learn</h2>
-            <WayList />
+            <LearningPathList />
           </nav>
           <nav className="now" aria-label="Chapters">
             <h2>Break something</h2>

@@ -6,22 +6,22 @@ import { type LearningPath, simulatedPageUrl, WAYS } from "./ways";
  * Lists the learning paths and the goal that each one suits. `except` is the id of the path that
  * the page already shows.
  */
-export function WayList({ except }: { except?: string }) {
+export function LearningPathList({ except }: { except?: string }) {
   return (
     <ul>
       {WAYS.filter(({ id }) => id !== except).map((way) => (
         <li key={way.id}>
-          <WayLink way={way}>
+          <LearningPathLink way={way}>
             <b>{way.name}</b> <span className="wide muted">{way.what}</span>{" "}
             <span className="minutes muted">{way.minutes} min</span>
-          </WayLink>
+          </LearningPathLink>
         </li>
       ))}
     </ul>
   );
 }
 
-function WayLink({ way, children }: { way: LearningPath; children: ReactNode }) {
+function LearningPathLink({ way, children }: { way: LearningPath; children: ReactNode }) {
   const address = simulatedPageUrl(way);
   return address === null ? <Link {...linkTarget(way)}>{children}</Link> : <a href={address}>{children}</a>;
 }

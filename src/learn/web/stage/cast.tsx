@@ -6,7 +6,7 @@ import {
   newestPerOffset,
   nextMessageOffset,
   type Watermark,
-  watermarkIn,
+  findWatermark,
 } from "../../story/log-cells";
 import type { Lane } from "../../story/parts";
 import type { Play, SentMessage } from "../../story/play";
@@ -40,15 +40,15 @@ interface CastProps {
   /** Whether the last message was copied to another topic, and therefore outlives this topic. */
   readonly isMoved: boolean;
   /** Whether animations are off. If so, numbers indicate the order of the events. */
-  readonly isStill: boolean;
-  onAct(act: PageAction): void;
+  readonly isMotionReduced: boolean;
+  onAction(act: PageAction): void;
 }
 
 /**
  * Draws the learner, the brokers with their logs, and the consumer. Each offset occupies the same
  * column in every log. Screen readers get a table instead.
  */
-export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: CastProps) {
+export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, onAction }: CastProps) {
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
   const messages = isWriting ? [] : messagesIn(play);
@@ -58,8 +58,8 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
   const isLed = leaderRow > 0 && story.isUp(lanes[leaderRow - 1]);
   const alignedRow = isWriting || leaderRow === 0 ? middle : leaderRow;
   const { last } = play;
-  const order = isStill && telling.scene === "break" ? arrivalOrder(play) : [];
-  const watermark = isWriting ? null : watermarkIn(story, messages);
+  const order = isMotionReduced && telling.scene === "break" ? arrivalOrder(play) : [];
+  const watermark = isWriting ? null : findWatermark(story, messages);
   const next = nextMessageOffset(story);
   const columns = Math.max(MAX_MESSAGES, messages.length);
   const mayKill = telling.scene === "break" && telling.next?.do === "kill";
@@ -136,7 +136,7 @@ export function Cast({ play, story, telling, frame, isMoved, isStill, onAct }: C
             next={next}
             watermark={watermark}
             order={order.indexOf(lane.id) + 1}
-            onAct={onAct}
+            onAction={onAction}
           />
         ))}
         <FetchLines play={play} story={story} lanes={lanes} />
@@ -221,10 +221,10 @@ interface BrokerProps {
    * unknown.
    */
   readonly order: number;
-  onAct(act: PageAction): void;
+  onAction(act: PageAction): void;
 }
 
-function Broker({ lane, place, story, telling, view, next: nextOffset, watermark, order, onAct }: BrokerProps) {
+function Broker({ lane, place, story, telling, view, next: nextOffset, watermark, order, onAction }: BrokerProps) {
   const { scene, next } = telling;
   const isUp = story.isUp(lane);
   const isDead = !isUp && lane.state !== "running" && lane.state !== "paused";
@@ -281,7 +281,7 @@ function Broker({ lane, place, story, telling, view, next: nextOffset, watermark
           type="button"
           className="kill"
           aria-label={`Kill broker ${lane.id}`}
-          onClick={() => onAct({ do: "kill", broker: lane.id, label: "" })}
+          onClick={() => onAction({ do: "kill", broker: lane.id, label: "" })}
         >
           Kill
         </button>

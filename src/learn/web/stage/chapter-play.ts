@@ -7,8 +7,8 @@ import {
   type Chapter,
   ChapterRun,
   type Move,
-  movesTo,
-  topicOf,
+  movesUpTo,
+  lessonTopicName,
 } from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";
@@ -20,7 +20,7 @@ import type { StoryStore } from "../breakdown/store";
  * Returns null if the page is read-only or the topic could not be loaded.
  */
 export async function openChapter(store: StoryStore, chapter: Chapter, isAside = false): Promise<ChapterRun | null> {
-  const topic = topicOf(chapter.id);
+  const topic = lessonTopicName(chapter.id);
   const { lesson } = store;
   const here = await ask<StoryBase>(`/api/story?topic=${topic}&partition=0`);
   if (here.readOnly) {
@@ -90,7 +90,7 @@ export async function demonstrateAnswer(store: StoryStore, answer: Answer, home:
     if (run === null) return;
     run.whatIf = { answer, home };
     store.setChapter(run);
-    await playMoves(store, run, movesTo(chapter, move));
+    await playMoves(store, run, movesUpTo(chapter, move));
     run.isOver = true;
     if (store.chapter === run) store.setChapter(run);
   } finally {

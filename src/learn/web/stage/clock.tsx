@@ -43,14 +43,14 @@ interface ClockProps {
   readonly store: StoryStore;
   readonly highlight: Highlight | null;
   readonly isRunning: boolean;
-  onAgain: (() => void) | null;
+  onReplay: (() => void) | null;
 }
 
 /**
  * Renders a number, usually a duration, in large type. While a duration is still being measured,
  * also shows the slow-motion factor.
  */
-export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
+export function Clock({ store, highlight, isRunning, onReplay }: ClockProps) {
   useFrames(isRunning);
   const { period } = store.play;
   if (isRunning && period !== null) {
@@ -77,10 +77,10 @@ export function Clock({ store, highlight, isRunning, onAgain }: ClockProps) {
         {highlight.lost === undefined ? timeText(highlight.ns) : `${highlight.lost} lost`}
       </strong>{" "}
       {highlight.says}
-      {onAgain === null ? null : (
+      {onReplay === null ? null : (
         <>
           <br />{" "}
-          <button type="button" className="quiet" onClick={onAgain}>
+          <button type="button" className="quiet" onClick={onReplay}>
             Play again <kbd>P</kbd>
           </button>
         </>
@@ -170,9 +170,9 @@ function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
   });
 }
 
-type Words = Pick<Point, "icon" | "says" | "tone">;
+type PointLabel = Pick<Point, "icon" | "says" | "tone">;
 
-const MARK_LABELS: Readonly<Record<Mark["kind"], (broker: number) => Words>> = {
+const MARK_LABELS: Readonly<Record<Mark["kind"], (broker: number) => PointLabel>> = {
   sent: () => ({ icon: "dot", says: "Received", tone: "" }),
   has: (broker) => ({ icon: "broker", says: `${broker} has it`, tone: colourClass(broker) }),
   fetches: (broker) => ({ icon: "broker", says: `${broker} fetches it`, tone: colourClass(broker) }),

@@ -6,7 +6,7 @@ import type { Story } from "../../story/story";
 import { explainTerms } from "../../story/terms";
 import { ChapterList } from "../lessons/chapter-list";
 import { markSceneSeen } from "../lessons/seen";
-import { WayList } from "../lessons/way-list";
+import { LearningPathList } from "../lessons/way-list";
 import { timeText } from "./clock";
 import { buildReceipt } from "./receipt";
 import { ReceiptCard } from "./slip";
@@ -27,13 +27,13 @@ export function Ending({ play, story }: EndingProps) {
       <div className="end">
         <ReceiptCard receipt={buildReceipt(play)} />
         <dl className="terms">
-          {explainTerms(play, story, timeText).map(({ id, name, means, here }) => (
+          {explainTerms(play, story, timeText).map(({ id, name, meaning, here }) => (
             <div key={id}>
               <dt>
                 <Link to="/glossary" search={{ term: id }}>
                   {name}
                 </Link>{" "}
-                {means}
+                {meaning}
               </dt>
               <dd>{here}</dd>
             </div>
@@ -43,7 +43,7 @@ export function Ending({ play, story }: EndingProps) {
       <div className="onwards">
         <nav className="now" aria-labelledby="what-now">
           <h2 id="what-now">Nine ways to learn this</h2>
-          <WayList />
+          <LearningPathList />
         </nav>
         <nav className="now" aria-labelledby="chapters">
           <h2 id="chapters">Break something else</h2>

@@ -25,42 +25,42 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
     sum: `700 32px ${sans}`,
   };
   const canvas = document.createElement("canvas");
-  const draw = canvas.getContext("2d");
-  if (draw === null) throw new Error("This browser cannot draw pictures.");
-  draw.font = fonts.own;
-  const own = wrapText(draw, value, WIDTH - 2 * MARGIN);
+  const context = canvas.getContext("2d");
+  if (context === null) throw new Error("This browser cannot draw pictures.");
+  context.font = fonts.own;
+  const own = wrapText(context, value, WIDTH - 2 * MARGIN);
   // Add a QR code, so that people who see the picture need not type the long link.
   const code = link === null ? null : qrCode(link);
   const codeHeight = code === null ? 0 : ROW + QR_SIZE + ROW;
   const height = 2 * MARGIN + ROW * (lines.length + 2) + own.length * 32 + 60 + TOOTH + codeHeight;
   canvas.width = WIDTH * PIXEL_RATIO;
   canvas.height = height * PIXEL_RATIO;
-  draw.scale(PIXEL_RATIO, PIXEL_RATIO);
+  context.scale(PIXEL_RATIO, PIXEL_RATIO);
 
-  draw.fillStyle = paper;
-  draw.beginPath();
-  draw.moveTo(0, 0);
-  draw.lineTo(WIDTH, 0);
+  context.fillStyle = paper;
+  context.beginPath();
+  context.moveTo(0, 0);
+  context.lineTo(WIDTH, 0);
   // Draw the lower edge as if the paper had been torn off.
-  for (let x = WIDTH, isLow = false; x >= 0; x -= TOOTH, isLow = !isLow) draw.lineTo(x, height - (isLow ? 0 : TOOTH));
-  draw.fill();
+  for (let x = WIDTH, isLow = false; x >= 0; x -= TOOTH, isLow = !isLow) context.lineTo(x, height - (isLow ? 0 : TOOTH));
+  context.fill();
 
-  draw.fillStyle = ink;
-  draw.strokeStyle = ink;
-  draw.textBaseline = "middle";
+  context.fillStyle = ink;
+  context.strokeStyle = ink;
+  context.textBaseline = "middle";
   let y = MARGIN + ROW / 2;
   const write = (text: string, font: string, align: CanvasTextAlign = "left"): void => {
-    draw.font = font;
-    draw.textAlign = align;
-    draw.fillText(text, align === "left" ? MARGIN : WIDTH - MARGIN, y);
+    context.font = font;
+    context.textAlign = align;
+    context.fillText(text, align === "left" ? MARGIN : WIDTH - MARGIN, y);
   };
   const rule = (): void => {
-    draw.lineWidth = 2;
-    draw.setLineDash([8, 6]);
-    draw.beginPath();
-    draw.moveTo(MARGIN, y);
-    draw.lineTo(WIDTH - MARGIN, y);
-    draw.stroke();
+    context.lineWidth = 2;
+    context.setLineDash([8, 6]);
+    context.beginPath();
+    context.moveTo(MARGIN, y);
+    context.lineTo(WIDTH - MARGIN, y);
+    context.stroke();
     y += ROW;
   };
   write(HEADING, fonts.small);
@@ -83,14 +83,14 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
     write(REPLAY_TEXT, fonts.small);
     const left = (WIDTH - QR_SIZE) / 2;
     const top = y + ROW;
-    draw.fillStyle = "#fff";
-    draw.fillRect(left, top, QR_SIZE, QR_SIZE);
-    draw.fillStyle = "#000";
+    context.fillStyle = "#fff";
+    context.fillRect(left, top, QR_SIZE, QR_SIZE);
+    context.fillStyle = "#000";
     // A QR code needs a margin that is four modules wide.
     const edge = QR_SIZE / (code.length + 8);
     for (const [down, row] of code.entries())
       for (const [right, isDark] of row.entries())
-        if (isDark) draw.fillRect(left + (right + 4) * edge, top + (down + 4) * edge, edge, edge);
+        if (isDark) context.fillRect(left + (right + 4) * edge, top + (down + 4) * edge, edge, edge);
   }
   return new Promise((resolve, reject) => {
     canvas.toBlob(
@@ -101,17 +101,17 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
 }
 
 /** Breaks text into lines at most `width` pixels wide, between words if possible. */
-function wrapText(draw: CanvasRenderingContext2D, text: string, width: number): string[] {
+function wrapText(context: CanvasRenderingContext2D, text: string, width: number): string[] {
   const lines: string[] = [];
   for (const paragraph of text.split("\n")) {
     let line = "";
     for (const word of paragraph.split(/(?<=\s)/)) {
-      if (line !== "" && draw.measureText((line + word).trimEnd()).width > width) {
+      if (line !== "" && context.measureText((line + word).trimEnd()).width > width) {
         lines.push(line.trimEnd());
         line = "";
       }
       for (const letter of word) {
-        if (line !== "" && draw.measureText(line + letter).width > width && letter.trim() !== "") {
+        if (line !== "" && context.measureText(line + letter).width > width && letter.trim() !== "") {
           lines.push(line);
           line = "";
         }

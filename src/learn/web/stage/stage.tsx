@@ -8,7 +8,7 @@ import type { Story } from "../../story/story";
 import { answerQuestions, buildPageTexts, numberWord, type PageAction, type Question } from "../../story/telling";
 import type { StoryStore } from "../breakdown/store";
 import { storeGuess } from "../lessons/guesses/kept";
-import { WayList } from "../lessons/way-list";
+import { LearningPathList } from "../lessons/way-list";
 import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
@@ -26,7 +26,7 @@ interface StageProps {
   readonly busy: PageAction["do"] | null;
   /** Error from the last action; "" if the action succeeded. */
   readonly problem: string;
-  onAct(act: PageAction): void;
+  onAction(act: PageAction): void;
 }
 
 /**
@@ -34,9 +34,9 @@ interface StageProps {
  * next action, and shows the cluster below.
  */
 export function Stage(props: StageProps) {
-  const { store, story, base, message, onMessage, busy, problem, onAct } = props;
+  const { store, story, base, message, onMessage, busy, problem, onAction } = props;
   const { play } = store;
-  const isStill = useMedia("(prefers-reduced-motion: reduce)");
+  const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
   const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play);
   const { scene, heading, why, next, alternatives, highlight, question } = telling;
@@ -58,7 +58,7 @@ export function Stage(props: StageProps) {
     if (act.do === "more") {
       onMessage("And this?");
       setWritingMore(true);
-    } else onAct(act);
+    } else onAction(act);
   };
   useEffect(() => {
     // The main button keeps the focus, because it stays in place. The focus moves only when the
@@ -117,7 +117,7 @@ export function Stage(props: StageProps) {
               chapter.guess = answer;
               store.setChapter(chapter);
             }}
-            onSee={() => press({ do: "see", label: "" })}
+            onDemonstrate={() => press({ do: "see", label: "" })}
           />
         )}
         <div className="act" ref={controls}>
@@ -186,7 +186,7 @@ export function Stage(props: StageProps) {
           store={store}
           highlight={highlight}
           isRunning={isRunning}
-          onAgain={isStill || store.play.period === null ? null : () => store.playAgain()}
+          onReplay={isMotionReduced || store.play.period === null ? null : () => store.playAgain()}
         />
       </div>
       {problem === "" ? null : (
@@ -204,8 +204,8 @@ export function Stage(props: StageProps) {
             telling={telling}
             frame={frame}
             isMoved={isMoved}
-            isStill={isStill}
-            onAct={onAct}
+            isMotionReduced={isMotionReduced}
+            onAction={onAction}
           />
           {chapter?.step?.showsIndicators === true && chapter.move === null && !chapter.isTrapped ? (
             <Indicators store={store} story={story} />
@@ -216,7 +216,7 @@ export function Stage(props: StageProps) {
                 <h2 id="ways">Nine ways to learn this</h2>
                 <p>{describeCluster(base)}</p>
               </header>
-              <WayList />
+              <LearningPathList />
             </nav>
           ) : (
             <>
@@ -252,14 +252,14 @@ interface GuessProps {
   readonly question: Question;
   onAnswer(answer: Question["answers"][number]): void;
   /** Demonstrates the answer by playing the chapter in which it would be right. */
-  onSee(): void;
+  onDemonstrate(): void;
 }
 
 /**
  * Renders an optional question. The feedback on a wrong answer explains when that answer would be
  * right.
  */
-function Guess({ question: { ask, answers, guess }, onAnswer, onSee }: GuessProps) {
+function Guess({ question: { ask, answers, guess }, onAnswer, onDemonstrate }: GuessProps) {
   return (
     <div className="guess">
       <span>{ask}</span>
@@ -273,7 +273,7 @@ function Guess({ question: { ask, answers, guess }, onAnswer, onSee }: GuessProp
           <>
             {guess.reply}{" "}
             {guess.see === undefined ? null : (
-              <button type="button" className="quiet" onClick={onSee}>
+              <button type="button" className="quiet" onClick={onDemonstrate}>
                 See it
               </button>
             )}

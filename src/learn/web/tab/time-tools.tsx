@@ -82,7 +82,7 @@ export function TimeTools({ backend, link, store }: TimeToolsProps) {
         <div className="time-rest" id="time-rest" data-open={isOpen}>
           {store === null ? null : (
             <>
-              <LookBack backend={backend} store={store} />
+              <HistorySlider backend={backend} store={store} />
               <button type="button" className="quiet" onClick={() => setTelling(true)} disabled={script.length === 0}>
                 What you did
               </button>
@@ -144,7 +144,7 @@ function shownEventIndex({ events, cursor }: StoryStore): number {
 /**
  * Renders a slider that lets the learner view the state after any event that the page has received.
  */
-function LookBack({ backend, store }: { backend: WorkerBackend; store: StoryStore }) {
+function HistorySlider({ backend, store }: { backend: WorkerBackend; store: StoryStore }) {
   const { events } = store;
   const at = shownEventIndex(store);
   const event = events[at];

@@ -1,7 +1,7 @@
 import { useRef, useState } from "react";
 import { backend } from "../../../../console/web/ui/backend";
 import { useStatus } from "../../../../console/web/ui/status";
-import { withKafkajs } from "../../../lessons/code-lines";
+import { withKafkajsSetup } from "../../../lessons/code-lines";
 import type { StepResult } from "../../../lessons/code-steps";
 import type { StoryStore } from "../../breakdown/store";
 import { PrimaryButton } from "../go";
@@ -18,21 +18,21 @@ interface LinesProps {
   /** Code that the step offers to insert. */
   readonly offered?: { readonly label: string; readonly code: string };
   /** Whether the program keeps running when the next step begins. */
-  readonly continues?: boolean;
+  readonly keepsRunning?: boolean;
 }
 
 /**
  * Renders a code editor, buttons to run and stop the program, the result of the step's check, and a
  * button for the next step.
  */
-export function Lines({ store, code, onCode, checked, onNext, offered, continues }: LinesProps) {
+export function Lines({ store, code, onCode, checked, onNext, offered, keepsRunning }: LinesProps) {
   const program = useProgram(store);
   const go = useRef<HTMLButtonElement>(null);
   const run = (): void => program.run(code);
   const isRunning = program.state.status === "running";
   const press = (): void => {
     if (checked.isDone) {
-      if (continues !== true) program.clear();
+      if (keepsRunning !== true) program.clear();
       onNext();
     } else run();
   };
@@ -82,7 +82,7 @@ function CopyForKafkajs({ code }: { code: string }) {
     <button
       type="button"
       className="quiet"
-      onClick={() => void navigator.clipboard.writeText(withKafkajs(code, servers)).then(() => setCopied(code))}
+      onClick={() => void navigator.clipboard.writeText(withKafkajsSetup(code, servers)).then(() => setCopied(code))}
     >
       <span aria-live="polite">{copied === code ? "Copied" : "Copy for kafkajs"}</span>
     </button>

@@ -1,4 +1,4 @@
-import { CODE_FILE, errorText, findSyntaxError, lineInStack } from "../../../lessons/code-lines";
+import { CODE_FILE, errorText, findSyntaxError, findLineInStack } from "../../../lessons/code-lines";
 
 // Runs the learner's code in a worker, which the page can terminate. Under the content security
 // policy, only this file may evaluate strings as code, and it has no network access. The page
@@ -71,17 +71,17 @@ const linesBefore = ((): number => {
   try {
     new Function(`throw new Error();\n//# sourceURL=${CODE_FILE}`)();
   } catch (error) {
-    return (lineInStack((error as Error).stack, 0) ?? 1) - 1;
+    return (findLineInStack((error as Error).stack, 0) ?? 1) - 1;
   }
   return 0;
 })();
 
 function currentLine(): number {
-  lastLine = lineInStack(new Error().stack, linesBefore) ?? lastLine;
+  lastLine = findLineInStack(new Error().stack, linesBefore) ?? lastLine;
   return lastLine;
 }
 
-function ask<T>(request: ClusterRequest, line: number): Promise<T> {
+function sendRequest<T>(request: ClusterRequest, line: number): Promise<T> {
   const id = ++lastId;
   post({ type: "request", id, line, request });
   return new Promise<T>((resolve, reject) => {
@@ -91,7 +91,7 @@ function ask<T>(request: ClusterRequest, line: number): Promise<T> {
 
 function reportError(error: unknown): void {
   const { message, stack } = error instanceof Error ? error : { message: String(error), stack: undefined };
-  const line = error instanceof CodeError ? error.line : (lineInStack(stack, linesBefore) ?? lastLine);
+  const line = error instanceof CodeError ? error.line : (findLineInStack(stack, linesBefore) ?? lastLine);
   post({ type: "failed", line, text: errorText(message, lines[line - 1] ?? "") });
 }
 
@@ -138,7 +138,7 @@ const producer = () => ({
       if (++sent > MAX_SENT)
         throw new CodeError(`At most ${MAX_SENT} messages can be sent here, so your code was stopped`, line);
       const key = each.key === undefined || each.key === null ? null : String(each.key);
-      const answer = await ask<object | null>({ do: "send", topic, acks, key, value: each.value }, line);
+      const answer = await sendRequest<object | null>({ do: "send", topic, acks, key, value: each.value }, line);
       if (answer !== null) answers.push(answer);
     }
     return answers;
@@ -166,7 +166,7 @@ const consumer = ({ groupId }: { groupId?: unknown } = {}) => {
       if (typeof eachMessage !== "function")
         throw new CodeError("eachMessage must be a function that processes a message", at);
       for (const { topic, fromBeginning } of topics) {
-        const offset = await ask<number>({ do: "begin", topic, group: groupId, fromBeginning }, at);
+        const offset = await sendRequest<number>({ do: "begin", topic, group: groupId, fromBeginning }, at);
         readers++;
         void deliverMessages(topic, groupId, offset, eachMessage as EachMessage, at).catch(reportError);
       }
@@ -182,7 +182,7 @@ async function deliverMessages(
   line: number,
 ): Promise<void> {
   for (let offset = from; ; ) {
-    const value = await ask<string | null>({ do: "read", topic, group, offset }, line);
+    const value = await sendRequest<string | null>({ do: "read", topic, group, offset }, line);
     if (value === null) {
       reportEndIfFinished();
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
@@ -202,7 +202,7 @@ const admin = () => ({
     if (!Array.isArray(topics))
       throw new CodeError('topics must be a list: [{ topic: "proof", replicationFactor: 3 }]', line);
     for (const { topic, replicationFactor } of topics as { topic?: unknown; replicationFactor?: unknown }[])
-      await ask({ do: "create", topic: String(topic), copies: Number(replicationFactor ?? 3) }, line);
+      await sendRequest({ do: "create", topic: String(topic), copies: Number(replicationFactor ?? 3) }, line);
     return true;
   },
 });

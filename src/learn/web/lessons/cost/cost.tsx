@@ -6,7 +6,7 @@ import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { ackTimes, countWork } from "../../../lessons/cost";
 import { CHOICES, COST_STEPS, type CostStep } from "../../../lessons/cost-steps";
 import type { StoryStore } from "../../breakdown/store";
-import { Ask } from "../ask";
+import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
 import { buildAccount, useTopic } from "../topic";
 import { DEFAULT_DELAY, type Delay, Delays } from "./delays";
@@ -92,7 +92,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
         <h1>{heading}</h1>
         <p className="lede">{text}</p>
       </div>
-      <Ask
+      <QuestionPrompt
         question={question}
         guess={guess}
         onGuess={setGuess}
@@ -152,7 +152,7 @@ function Choices() {
       {CHOICES.map((choice, index) => {
         const guess = guesses[index];
         return (
-          <Ask
+          <QuestionPrompt
             key={choice.ask}
             question={choice}
             guess={guess}

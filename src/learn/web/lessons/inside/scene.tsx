@@ -6,7 +6,7 @@ import { Logs } from "../../../lessons/logs";
 import type { StoryStore } from "../../breakdown/store";
 import { openChapter, playMove } from "../../stage/chapter-play";
 import { BrokerMark } from "../../stage/icons";
-import { Ask } from "../ask";
+import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
 import { storeGuess } from "../guesses/kept";
 import { useStoryStore } from "../topic";
@@ -52,7 +52,7 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
             : say(run.explanation)}
       </p>
       {step?.ask === undefined || move !== null ? null : (
-        <Ask
+        <QuestionPrompt
           question={{ ask: say(step.ask), answers: answers.map((each) => ({ id: each.say, say: each.say })) }}
           guess={guess}
           onGuess={(id) => {

@@ -16,7 +16,7 @@ import { read, send } from "../../breakdown/actions";
 import type { StoryStore } from "../../breakdown/store";
 import { timeText } from "../../stage/clock";
 import { BrokerMark } from "../../stage/icons";
-import { Ask } from "../ask";
+import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
 
 const PART_NAMES: Readonly<Record<PathPart, string>> = {
@@ -46,7 +46,7 @@ export function Stops({ store, onNext }: StepProps) {
     });
   return (
     <>
-      <Ask<PathPart>
+      <QuestionPrompt<PathPart>
         question={STOPS_QUESTION}
         guess={guess}
         onGuess={setGuess}

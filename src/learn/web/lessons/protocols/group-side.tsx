@@ -1,4 +1,4 @@
-import { type GroupState, ownersOf, VICTIM } from "../../../lessons/protocols";
+import { type GroupState, partitionOwners, VICTIM } from "../../../lessons/protocols";
 
 const TITLES = { classic: "Classic protocol", consumer: "Consumer protocol" } as const;
 
@@ -7,7 +7,7 @@ const TITLES = { classic: "Classic protocol", consumer: "Consumer protocol" } as
  */
 export function GroupSide({ side, nowNs }: { side: GroupState; nowNs: number }) {
   const { protocol, killedNs, takeoverNs, givenUp, lines } = side;
-  const partitions = ownersOf(side).map((owner, partition) => ({ owner, partition }));
+  const partitions = partitionOwners(side).map((owner, partition) => ({ owner, partition }));
   const unownedClass = killedNs === null ? "is-free" : "is-orphan";
   return (
     <section aria-label={TITLES[protocol]} data-protocol={protocol}>

@@ -9,7 +9,7 @@ import {
   PROTOCOLS_QUESTION,
   PROTOCOLS_TOPIC,
 } from "../../../lessons/protocols";
-import { Ask } from "../ask";
+import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
 import { useTopic } from "../topic";
 import { GroupSide } from "./group-side";
@@ -54,7 +54,7 @@ export function Page() {
       </div>
       <ErrorNote error={error ?? store.problem ?? sides.find(({ problem }) => problem !== null)?.problem} />
       {phase === "before" || phase === "joining" ? null : (
-        <Ask question={PROTOCOLS_QUESTION} guess={guess} onGuess={setGuess} reply={reply} />
+        <QuestionPrompt question={PROTOCOLS_QUESTION} guess={guess} onGuess={setGuess} reply={reply} />
       )}
       <div className="protocols" data-phase={phase}>
         {sides.map((side) => (

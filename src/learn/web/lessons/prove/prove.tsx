@@ -59,7 +59,7 @@ export function Page() {
             setLines(STEPS[at + 1]?.code || lines);
             next();
           }}
-          continues={STEPS[at + 1]?.code === ""}
+          keepsRunning={STEPS[at + 1]?.code === ""}
         />
       ) : (
         <>

@@ -84,14 +84,14 @@ function Scene({ card: { scene } }: { card: Card }) {
   );
 }
 
-interface NothingProps {
+interface NoCardsDueProps {
   readonly cards: readonly Card[];
   readonly days: number | null;
   readonly score: { readonly known: number; readonly all: number };
 }
 
 /** Tells the learner that no cards are due today, or that there are no cards yet. */
-function NoCardsDue({ cards, days, score }: NothingProps) {
+function NoCardsDue({ cards, days, score }: NoCardsDueProps) {
   const title = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     if (score.all > 0) title.current?.focus();

@@ -1,6 +1,6 @@
 import { type KeyboardEvent, type PointerEvent, useRef } from "react";
 import type { Death, Way } from "../../../../console/moments";
-import { Sign } from "./signs";
+import { FateIcon } from "./signs";
 
 interface BarProps {
   readonly name: string;
@@ -10,7 +10,7 @@ interface BarProps {
   /** Index of the selected event; null if the selected event is on another bar. */
   readonly chosen: number | null;
   /** Returns a description of an event for screen readers. */
-  textOf(index: number): string;
+  describeEvent(index: number): string;
   onChoose(index: number): void;
   onPress(index: number): void;
 }
@@ -26,7 +26,7 @@ const STEPS: Readonly<Record<string, (at: number, last: number) => number>> = {
  * Renders a slider over the events on a message's path. The learner can use touch or the arrow
  * keys, or click an event.
  */
-export function Bar({ name, says, way, deaths, chosen, textOf, onChoose, onPress }: BarProps) {
+export function Bar({ name, says, way, deaths, chosen, describeEvent, onChoose, onPress }: BarProps) {
   const group = useRef<HTMLFieldSetElement>(null);
   const last = way.marks.length - 1;
   const onKey = (event: KeyboardEvent): void => {
@@ -65,12 +65,12 @@ export function Bar({ name, says, way, deaths, chosen, textOf, onChoose, onPress
               key={`${mark.us}-${mark.nth}-${mark.kind}`}
               type="button"
               tabIndex={index === (chosen ?? 0) ? 0 : -1}
-              aria-label={textOf(index)}
+              aria-label={describeEvent(index)}
               aria-pressed={index === chosen}
               data-fate={death?.fate}
               onClick={() => onPress(index)}
             >
-              {death === null ? <i /> : <Sign fate={death.fate} />}
+              {death === null ? <i /> : <FateIcon fate={death.fate} />}
             </button>
           );
         })}

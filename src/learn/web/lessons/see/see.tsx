@@ -6,7 +6,7 @@ import { FATES, ROWS, type RowId, SEE_STEPS, SENT_ONCE, stationText } from "../.
 import { Icon } from "../../stage/icons";
 import { Bar, Phases } from "./bar";
 import { Logs } from "./logs";
-import { Legend, Sign } from "./signs";
+import { Legend, FateIcon } from "./signs";
 import { type TrialResults, Trials } from "./trials";
 import "../../styles/see.css";
 
@@ -58,7 +58,7 @@ function See({ moments }: { moments: MomentRuns }) {
   const rows = (Object.keys(ROWS) as RowId[]).filter(
     (id) => id === "whole" || id === currentStep?.row || deaths[id].length > 0,
   );
-  const textOf = (row: RowId, index: number): string => {
+  const describeEvent = (row: RowId, index: number): string => {
     const death = deaths[row][index];
     if (death != null) return `Moment ${index + 1}: ${FATES[death.fate]}.`;
     if (row === "whole") return `Moment ${index + 1}: ${stationText(way.marks[index], leader)}.`;
@@ -153,7 +153,7 @@ function See({ moments }: { moments: MomentRuns }) {
               way={way}
               deaths={deaths[id]}
               chosen={chosen.row === id ? chosen.index : null}
-              textOf={(index) => textOf(id, index)}
+              describeEvent={(index) => describeEvent(id, index)}
               onChoose={(index) => choose(id, index)}
               onPress={(index) => press(id, index)}
             />
@@ -161,8 +161,8 @@ function See({ moments }: { moments: MomentRuns }) {
             {chosen.row === id ? (
               <div className="pick">
                 <p role={isPlaying || runningRow !== null ? undefined : "status"}>
-                  {death === null ? null : <Sign fate={death.fate} />}
-                  <b>{textOf(id, chosen.index)}</b>
+                  {death === null ? null : <FateIcon fate={death.fate} />}
+                  <b>{describeEvent(id, chosen.index)}</b>
                   {death === null && id === "whole" ? <EventName mark={way.marks[chosen.index]} /> : null}
                 </p>
                 <Logs

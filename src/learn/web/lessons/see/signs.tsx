@@ -12,7 +12,7 @@ const SIGNS: Readonly<Record<Fate, { readonly colour: string; readonly says: str
   lost: { colour: "bad", says: "acknowledged, and lost" },
 };
 
-export function Sign({ fate }: { fate: Fate }) {
+export function FateIcon({ fate }: { fate: Fate }) {
   return (
     <span className={`sign ${SIGNS[fate].colour}`}>
       {fate === "lost" ? (
@@ -37,7 +37,7 @@ export function Legend() {
     <p className="legend" aria-hidden="true">
       {(Object.keys(SIGNS) as Fate[]).map((fate) => (
         <span key={fate}>
-          <Sign fate={fate} /> {SIGNS[fate].says}
+          <FateIcon fate={fate} /> {SIGNS[fate].says}
         </span>
       ))}
     </p>

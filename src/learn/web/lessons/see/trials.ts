@@ -63,7 +63,7 @@ export class Trials {
 
   async kill(row: RowId, index: number): Promise<void> {
     if (this.results.runningRow !== null || this.results.deaths[row][index] != null) return;
-    await this.runTimed(row, () => this.tryOne(row, index));
+    await this.runTimed(row, () => this.runTrial(row, index));
   }
 
   /** Tries all remaining events of a row, in order, until `stop` is called. */
@@ -74,24 +74,24 @@ export class Trials {
     const runNext = async (): Promise<void> => {
       while (this.results.runningRow === row && next < way.marks.length) {
         const index = next++;
-        if (this.results.deaths[row][index] == null) await this.tryOne(row, index);
+        if (this.results.deaths[row][index] == null) await this.runTrial(row, index);
       }
     };
     await this.runTimed(row, () => Promise.all(Array.from({ length: PARALLEL_RUNS }, runNext)));
   }
 
   stop(): void {
-    if (this.results.runningRow !== null) this.change({ runningRow: null });
+    if (this.results.runningRow !== null) this.update({ runningRow: null });
   }
 
   private async open(): Promise<void> {
     const { seed } = this;
-    this.change({});
+    this.update({});
     try {
       const way = await this.moments.way(seed);
-      if (seed === this.seed) this.change({ way });
+      if (seed === this.seed) this.update({ way });
     } catch (problem) {
-      this.change({ problem: (problem as Error).message });
+      this.update({ problem: (problem as Error).message });
     }
   }
 
@@ -100,16 +100,16 @@ export class Trials {
     const { ms } = this.results;
     const began = performance.now();
     let problem = "";
-    this.change({ runningRow: row, problem });
+    this.update({ runningRow: row, problem });
     try {
       await work();
     } catch (error) {
       problem = (error as Error).message;
     }
-    if (seed === this.seed) this.change({ runningRow: null, ms: ms + performance.now() - began, problem });
+    if (seed === this.seed) this.update({ runningRow: null, ms: ms + performance.now() - began, problem });
   }
 
-  private async tryOne(row: RowId, index: number): Promise<void> {
+  private async runTrial(row: RowId, index: number): Promise<void> {
     const { seed } = this;
     const mark = this.results.way?.marks[index];
     if (mark === undefined) return;
@@ -118,10 +118,10 @@ export class Trials {
     const { deaths, runs } = this.results;
     const rowDeaths = [...deaths[row]];
     rowDeaths[index] = death;
-    this.change({ deaths: { ...deaths, [row]: rowDeaths }, runs: runs + 1 });
+    this.update({ deaths: { ...deaths, [row]: rowDeaths }, runs: runs + 1 });
   }
 
-  private change(changes: Partial<TrialResults>): void {
+  private update(changes: Partial<TrialResults>): void {
     this.results = { ...this.results, ...changes };
     for (const listener of this.listeners) listener();
   }
