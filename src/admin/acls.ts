@@ -63,7 +63,7 @@ export async function createAcl(admin: Admin, acl: Acl): Promise<void> {
       },
     ],
   });
-  throwIfRejected(results[0].errorCode, results[0].errorMessage, "The ACL was not created");
+  throwIfRejected(results[0].errorCode, results[0].errorMessage, "Could not create the ACL");
 }
 
 /** Deletes the matching entries and returns them. */

@@ -15,7 +15,7 @@ export function parseBootstrapServers(text: string, source = ""): Address[] {
     if (match === null || port < 1 || port > 65_535) {
       throw new Failure(
         `${given}invalid broker address "${word}".`,
-        "Use HOST:PORT, comma-separated: localhost:9092,localhost:9093.",
+        "Use a comma-separated list of HOST:PORT, such as localhost:9092,localhost:9093.",
         ExitCode.usage,
       );
     }

@@ -176,7 +176,7 @@ export class Admin {
     const given = responses.filter((each) => each !== null);
     if (given.length > 0) return given;
     throw new NoResponseFailure(
-      `No broker responds. ${reasons.slice(0, 3).join(" ")}`,
+      `No broker is responding. ${reasons.slice(0, 3).join(" ")}`,
       "Is the cluster running? `holdfast doctor` lists the clusters on this machine.",
     );
   }

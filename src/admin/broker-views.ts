@@ -69,7 +69,7 @@ export class BrokerViews {
         lastError = error.message;
       }
     }
-    throw new Failure(`No broker responds: ${lastError}`);
+    throw new Failure(`No broker is responding: ${lastError}`);
   }
 
   /** Returns whether a broker lists itself as active in its metadata. */
@@ -84,7 +84,7 @@ export class BrokerViews {
   async metadata(topic: string): Promise<{ id: number; response: MetadataResponse }[]> {
     const results = await Promise.all(this.runningBrokers().map((id) => this.fetchMetadata(id, topic)));
     const responses = results.filter((each) => each !== null);
-    if (responses.length === 0) throw new Failure("No broker responds.");
+    if (responses.length === 0) throw new Failure("No broker is responding.");
     return responses;
   }
 

@@ -51,7 +51,7 @@ export function parseResource(text: string): Resource {
   }
   const isForAllBrokers = type === "broker" && name === "";
   if (name === "" && !isForAllBrokers)
-    throw new Failure(`The name of the ${type} is missing in "${text}".`, `Use ${type}/NAME.`, ExitCode.usage);
+    throw new Failure(`Missing ${type} name in "${text}".`, `Use ${type}/NAME.`, ExitCode.usage);
   if (BROKER_TYPES.has(type as ResourceType) && !isForAllBrokers && !/^\d+$/.test(name))
     throw new Failure(
       `Invalid broker id: "${name}".`,
@@ -158,7 +158,7 @@ async function linkFor(admin: Admin, resource: Resource): Promise<BrokerLink> {
 function throwIfRejected(resource: Resource, errorCode: number, text: string | null): void {
   if (errorCode === ErrorCode.NONE) return;
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    throw new Failure(`Topic ${resource.name} does not exist.`, "`holdfast topic list` lists all topics.");
+    throw new Failure(`Topic ${resource.name} does not exist.`, "`holdfast topic list` shows all topics.");
   const what = resource.name === "" ? "all brokers" : `${resource.type} ${resource.name}`;
   throw new Failure(`Configs of ${what}: ${text || errorMessage(errorCode)} (${errorName(errorCode)})`);
 }

@@ -78,6 +78,6 @@ export async function deleteRecords(admin: Admin, deletions: readonly RecordDele
     );
     for (const { name, partitions } of response.topics)
       for (const { partitionIndex, errorCode } of partitions)
-        throwIfError(errorCode, null, `The records of ${name}-${partitionIndex} were not deleted`);
+        throwIfError(errorCode, null, `Could not delete records from ${name}-${partitionIndex}`);
   }
 }

@@ -68,7 +68,7 @@ async function uncleanPlan(
   const plan = { topic, partition, leader };
   const elects = replicas.find((id) => !offlineReplicas.includes(id)) ?? null;
   if (elects === null) {
-    const says = `No broker with a replica is running (${replicas.join(", ")}). Start one first.`;
+    const says = `None of the brokers with a replica (${replicas.join(", ")}) is running. Start one first.`;
     return { ...plan, elects, logEnd: null, givenUp: [], says };
   }
   const logEnd = await fetchLogEndOffset(admin, elects, plan);
@@ -130,7 +130,7 @@ export async function electLeaders(
     const mayBecomeEligible = failed.every((each) => each.errorCode === ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE);
     if (mayBecomeEligible && admin.runtime.wallMs() < deadline) continue;
     const [{ topic, partitionId, errorCode: code, errorMessage: text }] = failed;
-    throwIfError(code, text ?? errorMessage(code), `The ${kind} election of ${topic}-${partitionId} failed`);
+    throwIfError(code, text ?? errorMessage(code), `The ${kind} election for ${topic}-${partitionId} failed`);
   }
   return Promise.all(places.map((place) => fetchLeader(admin, place)));
 }

@@ -149,8 +149,8 @@ export class EventSource {
 export function requireHttp(ports: readonly (number | null)[]): void {
   if (ports.every((port) => port === null)) {
     throw new Failure(
-      "This cluster's brokers publish no events over HTTP. Apache Kafka and `exec --in-process` do not support this.",
-      "Use a cluster of `holdfast up`, or pass its `http.listeners` with --http.",
+      "This cluster's brokers do not publish events over HTTP. Apache Kafka and `exec --in-process` do not support this.",
+      "Use a cluster started by `holdfast up`, or pass its `http.listeners` with --http.",
     );
   }
 }

@@ -67,7 +67,7 @@ async function locateGroupLog(admin: Admin, group: string): Promise<GroupLog> {
   const place = { topic, partition: GROUP_COORDINATOR.partitionOf(group, partitions.length) };
   const leader = partitions.find(({ partitionIndex }) => partitionIndex === place.partition)?.leaderId ?? -1;
   const offsets = leader < 0 ? undefined : (await logOffsets(admin, [{ ...place, leader }])).get(nameOf(place));
-  if (offsets === undefined) throw new Failure(`No leader of ${nameOf(place)} responds.`);
+  if (offsets === undefined) throw new Failure(`No leader is responding for ${nameOf(place)}.`);
   return { ...place, leader, ...offsets };
 }
 

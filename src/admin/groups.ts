@@ -158,7 +158,7 @@ export async function commitOffsets(admin: Admin, group: string, resets: readonl
 }
 
 export function groupNotEmptyFailure(group: string): Failure {
-  return new Failure(`Group ${group} has members, so its offsets cannot be reset.`, STOP_ADVICE);
+  return new Failure(`Group ${group} has active members, so its offsets cannot be reset.`, STOP_ADVICE);
 }
 
 const STOP_ADVICE =
@@ -170,9 +170,9 @@ export async function deleteGroup(admin: Admin, group: string): Promise<void> {
     return { errorCode: result, result };
   });
   if (errorCode === ErrorCode.NON_EMPTY_GROUP)
-    throw new Failure(`Group ${group} has members, so it cannot be deleted.`, STOP_ADVICE);
+    throw new Failure(`Group ${group} has active members, so it cannot be deleted.`, STOP_ADVICE);
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw groupNotFound(group);
-  throwIfError(errorCode, null, `The group ${group} was not deleted`);
+  throwIfError(errorCode, null, `Could not delete group ${group}`);
 }
 
 /** Deletes groups at their coordinator. Returns Kafka's error code for each. */

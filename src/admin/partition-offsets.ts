@@ -36,7 +36,7 @@ export async function offsetsAt(
     if (remaining.length === 0) return found;
     if (admin.runtime.wallMs() > deadline) throw new Failure(`${nameOf(remaining[0])}: ${problem}`);
     if (problem !== "") await admin.runtime.pause(RETRY_PAUSE_MS);
-    problem = "no leader responds.";
+    problem = "no leader is responding.";
     for (const [leader, wanted] of await groupByLeader(admin, remaining)) {
       try {
         const link = await admin.broker(leader);

@@ -106,9 +106,9 @@ export class ProducerTransaction {
         isOutcomeKnown = false;
       }
       if (!isTemporary || this.admin.runtime.wallMs() > deadline) {
-        if (isOutcomeKnown) throw new Failure(`The transaction ${transactionalId} was not ${action}: ${reason}`);
+        if (isOutcomeKnown) throw new Failure(`Transaction ${transactionalId} was not ${action}: ${reason}`);
         throw new Failure(
-          `It is unknown whether the transaction ${transactionalId} was ${action}: ${reason}`,
+          `It is unknown whether transaction ${transactionalId} was ${action}: ${reason}`,
           `\`holdfast transaction describe ${transactionalId}\` shows its state.`,
         );
       }

@@ -9,7 +9,7 @@ export async function describeQuotas(admin: Admin): Promise<QuotasReport> {
   const link = await admin.any();
   const isSupported = link.versionOf(Apis.AlterClientQuotas) !== null;
   const { errorCode, errorMessage, entries } = await link.call(Apis.DescribeClientQuotas, {});
-  throwIfError(errorCode, errorMessage, "The quotas could not be listed");
+  throwIfError(errorCode, errorMessage, "Could not list quotas");
   const quotas = (entries ?? []).map(({ entity, values }) => ({
     clients: entity.map(({ entityType, entityName }) => ({
       type: entityType as QuotaClient["type"],
@@ -33,7 +33,7 @@ export async function alterQuotas(
   const ops = limits.map(({ name, value }) => ({ key: name, value: value ?? 0, remove: value === null }));
   const { entries } = await link.call(Apis.AlterClientQuotas, { entries: [{ entity, ops }] });
   const [{ errorCode, errorMessage } = { errorCode: ErrorCode.NONE, errorMessage: null }] = entries;
-  throwIfError(errorCode, errorMessage, "The quota could not be changed");
+  throwIfError(errorCode, errorMessage, "Could not change the quota");
 }
 
 function sortKey(clients: readonly QuotaClient[]): string {

@@ -78,7 +78,7 @@ export async function waitForTopics(
     const existing = results.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_ALREADY_EXISTS);
     for (const { name, errorCode, errorMessage } of results) {
       if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue;
-      throw new Failure(`The topic ${name} could not be created: ${errorMessage ?? errorName(errorCode)}`);
+      throw new Failure(`Could not create topic ${name}: ${errorMessage ?? errorName(errorCode)}`);
     }
     for (;;) {
       const missing = (await Promise.all(links.map((link) => firstTopicProblem(link, topics)))).find(
@@ -137,7 +137,7 @@ async function reportDifference(
       ? ` \`holdfast topic alter ${name} --partitions ${wanted.partitions}\` adds partitions.`
       : "";
   report(
-    `The topic ${name} exists, with ${count} ${count === 1 ? "partition" : "partitions"} and replication factor ${replicationFactor}; --topic ${requested} changes nothing.${more}`,
+    `Topic ${name} already exists with ${count} ${count === 1 ? "partition" : "partitions"} and replication factor ${replicationFactor}; --topic ${requested} has no effect.${more}`,
   );
 }
 

@@ -89,13 +89,13 @@ async function alter(
   const link = await admin.anyWithController();
   const request = { topics: [{ name, partitions }], timeoutMs: DECISION_TIMEOUT_MS };
   const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
-  throwIfError(response.errorCode, response.errorMessage, `The replicas of ${name} were not moved`);
+  throwIfError(response.errorCode, response.errorMessage, `Could not reassign the replicas of ${name}`);
   // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
   // error.
   for (const topic of response.responses)
     for (const { partitionIndex, errorCode, errorMessage } of topic.partitions)
       if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
-        throwIfError(errorCode, errorMessage, `The replicas of ${name}-${partitionIndex} were not moved`);
+        throwIfError(errorCode, errorMessage, `Could not reassign the replicas of ${name}-${partitionIndex}`);
 }
 
 /** Returns a topic's ongoing reassignments. */
@@ -111,7 +111,7 @@ export async function fetchReassignments(admin: Admin, topic: string): Promise<R
     request,
     DECISION_TIMEOUT_MS,
   );
-  throwIfError(errorCode, errorMessage, `The reassignments of ${topic} could not be listed`);
+  throwIfError(errorCode, errorMessage, `Could not list the reassignments of ${topic}`);
   return topics.flatMap((each) =>
     each.partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
       topic: each.name,

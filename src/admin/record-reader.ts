@@ -292,7 +292,7 @@ export class RecordReader {
   private async recover(): Promise<void> {
     if (this.failingSinceMs === 0) this.failingSinceMs = this.admin.runtime.wallMs();
     if (this.admin.runtime.wallMs() - this.failingSinceMs > RETRY_LIMIT_MS)
-      throw new Failure(`Topic ${this.topic}: no leader responds.`);
+      throw new Failure(`Topic ${this.topic}: no leader is responding.`);
     await this.admin.runtime.pause(RETRY_PAUSE_MS);
     await this.refresh();
   }

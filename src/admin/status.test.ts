@@ -45,7 +45,7 @@ test("the health line uses the singular for one broker with one partition", () =
 test("the health line reports the loss of acknowledged records first, even after the cluster recovers", () => {
   assert.equal(
     healthLine({ ...HEALTHY, lost: ["a-0"] }),
-    "Acknowledged records of a-0 are lost: the disk with their only complete replica was wiped. " +
+    "Acknowledged records of a-0 are lost: the disk holding the only complete replica was wiped. " +
       "All 3 brokers are up; all 4 partitions have their full ISR.",
   );
 });

@@ -183,7 +183,7 @@ interface Health {
 export function healthLine(found: Health): string {
   const { lost } = found;
   if (lost.length === 0) return currentHealthLine(found);
-  return `Acknowledged records of ${abbreviate(lost)} are lost: the disk with their only complete replica was wiped. ${currentHealthLine(found)}`;
+  return `Acknowledged records of ${abbreviate(lost)} are lost: the disk holding the only complete replica was wiped. ${currentHealthLine(found)}`;
 }
 
 /** Describes the running brokers, the leaders and the ISRs. */

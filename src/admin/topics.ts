@@ -92,7 +92,7 @@ export async function createTopic(
       created: false,
     };
   }
-  throwIfError(result.errorCode, result.errorMessage, `The topic ${topic.name} was not created`);
+  throwIfError(result.errorCode, result.errorMessage, `Could not create topic ${topic.name}`);
   return {
     name: result.name,
     topicId: result.topicId,
@@ -113,7 +113,7 @@ export async function deleteTopics(admin: Admin, names: readonly string[]): Prom
     RESPONSE_TIMEOUT_MS,
   );
   for (const { name, errorCode, errorMessage } of responses)
-    throwIfError(errorCode, errorMessage, `The topic ${name} was not deleted`);
+    throwIfError(errorCode, errorMessage, `Could not delete topic ${name}`);
 }
 
 const STOP_SERVING_TIMEOUT_MS = 5000;
@@ -153,5 +153,5 @@ export async function addPartitions(admin: Admin, name: string, count: number): 
     validateOnly: false,
   };
   const { results } = await link.call(Apis.CreatePartitions, request, RESPONSE_TIMEOUT_MS);
-  throwIfError(results[0].errorCode, results[0].errorMessage, `The topic ${name} was not altered`);
+  throwIfError(results[0].errorCode, results[0].errorMessage, `Could not alter topic ${name}`);
 }

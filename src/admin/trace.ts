@@ -311,7 +311,7 @@ function buildVerdict(
   const leaderCopy = copies.find((copy) => copy.broker === leader);
   if (leaderCopy === undefined || leaderCopy.problem !== null)
     return {
-      verdict: `The leader, broker ${leader}, does not respond: ${leaderCopy?.problem ?? "unknown"}`,
+      verdict: `The leader, broker ${leader}, is not responding: ${leaderCopy?.problem ?? "unknown"}`,
       ok: false,
     };
   const hw = leaderCopy.highWatermark;
@@ -326,7 +326,7 @@ function buildVerdict(
     };
   }
   if (leaderCopy.start !== null && offset < leaderCopy.start)
-    return { verdict: `Deleted: the log starts at ${leaderCopy.start} (retention, or DeleteRecords).`, ok: true };
+    return { verdict: `Deleted: the log starts at ${leaderCopy.start} (due to retention or DeleteRecords).`, ok: true };
   if (leaderCopy.end !== null && offset >= leaderCopy.end)
     return {
       verdict: `Does not exist: the log ends at ${leaderCopy.end}, so no record has this offset yet.`,
@@ -334,7 +334,7 @@ function buildVerdict(
     };
   if (hw !== null && offset >= hw)
     return {
-      verdict: `Written by the leader, but not committed yet: the high watermark, ${hw}, waits for the ISR (${isr.join(", ")}).`,
+      verdict: `Written by the leader, but not committed yet: the high watermark, ${hw}, is waiting for the ISR (${isr.join(", ")}).`,
       ok: false,
     };
   if (batch !== null && isControl(batch, 0))
@@ -356,7 +356,7 @@ function brokersText(ids: readonly number[]): string {
 function leaderlessVerdict(elr: readonly number[]): string {
   const waits =
     elr.length === 0 ? "" : ` Replicas with all committed records: ${elr.join(", ")}; the first to start will lead.`;
-  return `No leader: the partition cannot be written or read.${waits}`;
+  return `No leader: the partition cannot be written to or read from.${waits}`;
 }
 
 function powerLossNote(ackAfter: PartitionTrace["ackAfter"]): string {

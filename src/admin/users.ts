@@ -26,7 +26,7 @@ export interface UserReport {
 export async function describeUsers(admin: Admin): Promise<UserReport[]> {
   const link = await admin.any();
   const { errorCode, errorMessage, results } = await link.call(Apis.DescribeUserScramCredentials, { users: null });
-  throwIfError(errorCode, errorMessage, "The users could not be listed");
+  throwIfError(errorCode, errorMessage, "Could not list users");
   return results
     .map(({ user, credentialInfos }) => ({
       user,
@@ -61,7 +61,7 @@ export async function setPassword(
 export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const found = (await describeUsers(admin)).find((each) => each.user === user);
   if (found === undefined)
-    throw new Failure(`The user ${user} does not exist.`, "`holdfast user list` shows all users.");
+    throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
   const link = await admin.anyWithController();
   // A request may change each user only once, so each mechanism needs its own request.
   for (const { mechanism } of found.mechanisms) {
@@ -75,5 +75,5 @@ type Changes = Input<(typeof Apis.AlterUserScramCredentials)["request"]>;
 async function alter(link: BrokerLink, user: string, changes: Changes, action: string): Promise<void> {
   const { results } = await link.call(Apis.AlterUserScramCredentials, changes);
   const [{ errorCode, errorMessage } = { errorCode: ErrorCode.NONE, errorMessage: null }] = results;
-  throwIfError(errorCode, errorMessage, `The password of ${user} could not be ${action}`);
+  throwIfError(errorCode, errorMessage, `The password for user ${user} could not be ${action}`);
 }

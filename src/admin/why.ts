@@ -81,7 +81,7 @@ class Investigation {
     this.addEvidence("Metadata", `broker ${leader} leads ${name}`);
     const log = (await logOffsets(this.admin, [{ topic, partition, leader }])).get(name);
     if (log === undefined)
-      return this.explanation("no-leader", `The leader of ${name}, broker ${leader}, does not respond.`);
+      return this.explanation("no-leader", `The leader of ${name}, broker ${leader}, is not responding.`);
     this.leader = leader;
     this.start = log.start;
     this.end = log.end;
@@ -89,7 +89,7 @@ class Investigation {
     if (offset < log.start)
       return this.explanation(
         "deleted",
-        `The record was deleted: the log starts at ${log.start} (retention, or DeleteRecords).`,
+        `The record was deleted: the log starts at ${log.start} (due to retention or DeleteRecords).`,
       );
     if (offset >= log.end) return this.explainMissing(leader, log.end);
     return this.explainAtOffset();
@@ -167,7 +167,7 @@ class Investigation {
     if (committed !== null && committed > this.end)
       return this.explanation(
         "offset-beyond-log",
-        `The committed offset, ${committed}, is beyond the log's end, ${this.end}. Was the topic recreated? \`holdfast group reset\` changes the offset.`,
+        `The committed offset, ${committed}, is beyond the end of the log, ${this.end}. Was the topic recreated? \`holdfast group reset\` changes the offset.`,
       );
     if (committed !== null && committed > offset)
       return this.explanation("already-read", `The group has passed the record: its committed offset is ${committed}.`);
@@ -187,7 +187,7 @@ class Investigation {
     if (owner === undefined)
       return this.explanation(
         "not-assigned",
-        `No member of ${group} is assigned ${name}. Do they subscribe to the topic?`,
+        `No member of ${group} is assigned ${name}. Are its members subscribed to the topic?`,
       );
     this.addEvidence("DescribeGroups", `${owner.clientId} on ${owner.host} is assigned ${name}`);
     if (committed === null) {

@@ -74,7 +74,7 @@ async function create(options: AclOptions): Promise<void> {
   if (resourceName === null || principal === undefined || operation === undefined) {
     throw new Failure(
       "An ACL needs a resource, a principal and an operation.",
-      "Use one of --topic, --group, --transactional-id and --on-cluster, then --principal and --operation.",
+      "Specify --principal, --operation and one resource: --topic, --group, --transactional-id or --on-cluster.",
       ExitCode.usage,
     );
   }

@@ -57,7 +57,7 @@ async function collectSources(options: PropertyOptions): Promise<Sources> {
     if (RESERVED_PROPERTIES.has(name.trim())) {
       throw new Failure(
         `--set ${name}=${value}: the cluster sets ${name} itself, from its brokers and ports.`,
-        "Use --brokers, --port, --data-dir or --advertise, or run single nodes with `holdfast serve`.",
+        "Use --brokers, --port, --data-dir or --advertise, or run individual nodes with `holdfast serve`.",
         ExitCode.usage,
       );
     }
@@ -159,7 +159,7 @@ async function validateTogether(sources: Sources): Promise<string[]> {
     return nodeConfigFrom({ properties: new Map([...reserved, ...given]), workingDirectory: "/" });
   };
   const sentenceOf = ({ name, message }: { name: string; message: string }): string =>
-    `${sources.get(name)?.where ?? "Together with the properties of the cluster:"} ${message}`;
+    `${sources.get(name)?.where ?? "In combination with the cluster's properties:"} ${message}`;
   const removed: string[] = [];
   for (;;) {
     const { problems, warnings } = validate();

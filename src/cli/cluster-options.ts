@@ -24,7 +24,7 @@ export async function clusterOptionsFrom(
   if (unplaceable !== undefined && options.dataDir === undefined) {
     throw new Failure(
       `--topic ${unplaceable.name}: ${unplaceable.replicationFactor} replicas need at least ${unplaceable.replicationFactor} brokers, but the cluster has ${options.brokers}.`,
-      "Use more --brokers, or a smaller replication factor.",
+      "Increase --brokers or lower the replication factor.",
       ExitCode.usage,
     );
   }
@@ -32,7 +32,7 @@ export async function clusterOptionsFrom(
     // An empty value is an error, because it usually comes from an unset variable in a script.
     // Without a data directory, the data would be deleted on exit.
     const what = process.env.HOLDFAST_DATA_DIR === "" ? "--data-dir (HOLDFAST_DATA_DIR)" : "--data-dir";
-    throw new Failure(`${what} is empty.`, "Use the path of a directory.", ExitCode.usage);
+    throw new Failure(`${what} is empty.`, "Specify a directory path.", ExitCode.usage);
   }
   const lastPort = options.port + options.brokers - 1;
   if (lastPort > MAX_PORT && options.anyPort !== true) {

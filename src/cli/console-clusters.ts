@@ -59,7 +59,7 @@ async function parseCluster(
     throw invalidFile(
       path,
       `${name}.bootstrap.servers is missing`,
-      `Each property begins with a cluster's name: ${EXAMPLE}.`,
+      `Each property must start with a cluster name, as in ${EXAMPLE}.`,
     );
   parseBootstrapServers(bootstrapServers, `${path}: ${name}.bootstrap.servers`);
   const http = properties.get("http.listeners");

@@ -134,7 +134,7 @@ test("an error includes its line number, and the preceding rows are still return
     ["id,,name\n1,a,b\n", 0, /^line 1: column 2 has no name/],
     ["id,name,\n1,a,\n2,b,c\n", 1, /^line 3: this row has 3 cells/],
     ["17,3.5\n18,4\n", 0, /^line 1: this line should be the header, but no name in it contains a letter/],
-    ["id,name\n1,a\n", 0, /^line 1: --key city: this column does not exist/, { keyColumn: "city" }],
+    ["id,name\n1,a\n", 0, /^line 1: --key city: no such column/, { keyColumn: "city" }],
     ["id,name\n1,a\n,b\n", 1, /^line 3: the key is missing, because column id is empty/, { keyColumn: "id" }],
     ['id,name\n1,a\n2,5" pipe\n', 1, /^line 3: a quotation mark appears inside a value/],
     ['id,name\n1,a\n2,"5" pipe"\n', 1, /^line 3: a closing quotation mark must be followed by/],

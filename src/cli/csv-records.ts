@@ -140,7 +140,7 @@ function columnIndex(column: string, names: readonly string[]): number {
   if (exact >= 0) return exact;
   const matches = names.filter((name) => name.toLowerCase() === column.trim().toLowerCase());
   if (matches.length === 1) return names.indexOf(matches[0]);
-  throw new Failure(`--key ${column}: this column does not exist.`, `The columns are ${names.join(", ")}.`);
+  throw new Failure(`--key ${column}: no such column.`, `The columns are ${names.join(", ")}.`);
 }
 
 const SHOWN_CHARACTERS = 200;

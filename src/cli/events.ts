@@ -95,7 +95,7 @@ async function run(options: EventsOptions): Promise<void> {
         {
           onEvent: (event) => printer.add(event),
           onConnected: (id, clock) => printer.onConnected(id, clock),
-          onLost: (id, reason) => note(`The connection to broker ${id} was lost: ${reason}. Reconnecting.`),
+          onLost: (id, reason) => note(`Lost the connection to broker ${id}: ${reason}. Reconnecting.`),
         },
       ),
   );

@@ -130,7 +130,7 @@ async function startInProcess(
   try {
     for (const broker of cluster.brokers)
       broker.stateListeners.add(({ state, plan, lastEnd }) => {
-        if (state === "died") note(`Broker ${plan.id} ended: ${lastEnd}`);
+        if (state === "died") note(`Broker ${plan.id} exited: ${lastEnd}`);
       });
     const addresses = cluster.plan.brokers.map(({ port }) => ({ host: cluster.plan.host, port }));
     const watch = { deadline, check: async () => stop.cancel.throwIfAborted() };

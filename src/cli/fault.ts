@@ -129,7 +129,7 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
   for (const each of processes) {
     if (options.json) printJson(each);
     else if (started.length === 0 || listening.has(each.broker)) print(processLine(each, request.verb));
-    else print(`Broker ${each.broker} (process ${each.pid}) is starting, but does not accept connections yet.`);
+    else print(`Broker ${each.broker} (process ${each.pid}) is starting but is not accepting connections yet.`);
   }
 }
 

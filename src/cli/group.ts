@@ -130,7 +130,7 @@ async function create(name: string, options: ResetOptions): Promise<void> {
 async function reset(name: string, options: ResetOptions): Promise<void> {
   const target = toResetTarget(options);
   if (options.topic.length === 0 && !options.allTopics)
-    throw new Failure("No topics were given.", "Use --topic TOPIC, or --all-topics.", ExitCode.usage);
+    throw new Failure("No topics were specified.", "Use --topic TOPIC or --all-topics.", ExitCode.usage);
   if (options.topic.length > 0 && options.allTopics)
     throw new Failure("--topic and --all-topics cannot be combined.", "", ExitCode.usage);
   await resetOffsets(name, options, target, false);
@@ -207,8 +207,8 @@ function toResetTarget(options: ResetOptions): ResetTarget {
   if (options.toDatetime !== undefined) targets.push({ kind: "time", ms: options.toDatetime });
   if (targets.length === 1) return targets[0];
   throw new Failure(
-    targets.length === 0 ? "No target was given." : "Only one target is allowed.",
-    "Use one of --to-earliest, --to-latest, --to-offset, --shift-by, --to-datetime.",
+    targets.length === 0 ? "No reset target was specified." : "Only one target is allowed.",
+    "Use one of --to-earliest, --to-latest, --to-offset, --shift-by or --to-datetime.",
     ExitCode.usage,
   );
 }

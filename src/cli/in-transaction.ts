@@ -37,9 +37,9 @@ async function abort(transaction: ProducerTransaction, error: unknown): Promise<
   const { transactionalId } = transaction;
   const result = await transaction.end(false).then(
     () =>
-      `The transaction ${transactionalId} was aborted, so consumers with read_committed skip all records of this run.`,
+      `Transaction ${transactionalId} was aborted, so consumers with read_committed skip all records of this run.`,
     (problem) =>
-      `The coordinator will abort the transaction ${transactionalId} after its timeout. ${messageOf(problem)}`,
+      `The coordinator will abort transaction ${transactionalId} when it times out. ${messageOf(problem)}`,
   );
   if (!(error instanceof Failure)) throw error;
   throw new Failure(error.message, result, error.exitCode);

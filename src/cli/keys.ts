@@ -58,7 +58,7 @@ export function listenForKeys(
 
   function runOnSelected(verb: FaultVerb): void {
     if (selected === null) {
-      note("Select a broker first: press its number.");
+      note("Select a broker first by pressing its number.");
       return;
     }
     executeCommand(cluster, { verb, broker: selected }).then(

@@ -157,7 +157,7 @@ export function topicName(value: string): string {
 export function nonEmptyName(subject: string): (value: string) => string {
   return (value) => {
     if (value !== "") return value;
-    throw new Failure(`The name of the ${subject} is empty.`, `Specify a ${subject}.`, ExitCode.usage);
+    throw new Failure(`The ${subject} name is empty.`, `Specify a ${subject}.`, ExitCode.usage);
   };
 }
 

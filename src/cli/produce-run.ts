@@ -159,7 +159,7 @@ class ProduceRun {
     // The name may be misspelled, so point out that a new topic was created.
     if (isMissing) {
       const size = `${counted(sender.partitionCount, "partition")}, ${counted(sender.replicationFactor, "replica")}`;
-      note(`Created the topic ${topic} (${size}).`);
+      note(`Created topic ${topic} (${size}).`);
     }
     if (partition !== undefined && partition >= sender.partitionCount)
       throw new Failure(

@@ -99,7 +99,7 @@ export class SeedRecording implements Recorder {
       brokers,
       clusterId: `seed ${this.seed}`,
       source: "events",
-      noFaults: "This is a run of the simulator.",
+      noFaults: "This is a simulated run.",
       inProcess: true,
       scratch: null,
       ephemeral: true,

@@ -29,7 +29,7 @@ Examples:
     const { clusterId, supervisor, controlSocket, ephemeral, directory } = await chosenCluster(options);
     if (!(await endSupervisor(controlSocket, TIMEOUT_MS)))
       throw new Failure(
-        `The cluster ${clusterId} is still stopping after ${TIMEOUT_MS / 1000} s: its \`holdfast up\` is process ${supervisor.pid}.`,
+        `Cluster ${clusterId} is still stopping after ${TIMEOUT_MS / 1000} s (\`holdfast up\` is running as process ${supervisor.pid}).`,
         "A second SIGTERM to that process stops it immediately.",
       );
     if (options.json) printJson({ stopped: clusterId });

@@ -52,5 +52,5 @@ export function parseDuration(text: string): number {
   const ms = parts.reduce((total, part) => total + Number(part.slice(0, -1)) * UNITS_MS[part.slice(-1)], 0);
   if (parts.length > 0 && ms <= MAX_SKIP_MS) return ms;
   const problem = parts.length > 0 ? "more than 36500 days" : "not a duration";
-  throw new Failure(`"${text}" is ${problem}.`, "Use a number with d, h, m or s, such as 8d.", ExitCode.usage);
+  throw new Failure(`"${text}" is ${problem}.`, "Use a number followed by d, h, m or s, such as 8d.", ExitCode.usage);
 }

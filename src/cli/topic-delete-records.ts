@@ -71,7 +71,7 @@ async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise
     if (options.json) printJson({ topic, dryRun: isDryRun, deleted: plan.map(({ topic: _, ...rest }) => rest) });
     else if (plan.length === 0) note(`${topic} has no matching records.`);
     else if (isDryRun) note("Nothing was deleted (--dry-run).");
-    else print(`Deleted these records of ${topic}.`);
+    else print(`Deleted these records from ${topic}.`);
   });
 }
 
@@ -83,7 +83,7 @@ function toDeletionTarget({ all, beforeOffset, beforeDatetime }: DeleteRecordsOp
   if (targets.length === 1) return targets[0];
   throw new Failure(
     targets.length === 0 ? "No records were selected." : "Only one way of selecting records is allowed.",
-    "Use one of --all, --before-offset and --before-datetime.",
+    "Use one of --all, --before-offset or --before-datetime.",
     ExitCode.usage,
   );
 }

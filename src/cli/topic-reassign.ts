@@ -55,7 +55,7 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
   if (choices.filter(Boolean).length !== 1)
     throw new Failure(
       "Specify where to move the replicas.",
-      "Use one of --brokers, --replicas and --cancel.",
+      "Use one of --brokers, --replicas or --cancel.",
       ExitCode.usage,
     );
   if (options.replicationFactor !== undefined && options.brokers === undefined)
@@ -73,7 +73,7 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
         print(
           cancelled === 0
             ? `${topic} is not being moved.`
-            : `Cancelled the move of ${counted(cancelled, "partition")}.`,
+            : `Cancelled the reassignment of ${counted(cancelled, "partition")}.`,
         );
       return;
     }

@@ -143,7 +143,7 @@ class EventCollector {
     if (collector.unconnected.size < brokers.length) return collector;
     collector.close();
     throw new Failure(
-      "No broker reports events.",
+      "No broker is reporting events.",
       "Are their `http.listeners` reachable? Use --http for other addresses.",
     );
   }

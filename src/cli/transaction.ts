@@ -97,7 +97,7 @@ function parseTransactionStart(text: string): TransactionStart {
   const [, topic, partition, offset] = /^([a-zA-Z0-9._-]{1,249}):(\d{1,6})@(\d{1,15})$/.exec(text) ?? [];
   if (topic !== undefined) return { topic, partition: Number(partition), startOffset: Number(offset) };
   throw new Failure(
-    `Invalid start of a transaction: "${text}".`,
+    `Invalid transaction start: "${text}".`,
     "Use TOPIC:PARTITION@OFFSET, such as orders:0@42.",
     ExitCode.usage,
   );

@@ -39,7 +39,7 @@ async function runCluster(
   const endReporter = new BrokerEndReporter();
   const observer: ClusterObserver = {
     onPortsShifted: (taken, plan) =>
-      note(`Port ${taken} is taken: using ${plan.brokers.map((each) => each.port).join(", ")} instead.`),
+      note(`Port ${taken} is taken; using ${plan.brokers.map((each) => each.port).join(", ")} instead.`),
     onWarning: note,
     onBrokerDied: (broker, end, startsAgain) => {
       if (!stop.requested) endReporter.add(broker, end, startsAgain);
@@ -177,6 +177,6 @@ async function openInBrowser(url: string): Promise<void> {
   const { spawn } = await import("node:child_process");
   const opener = process.platform === "darwin" ? "open" : process.platform === "win32" ? "explorer" : "xdg-open";
   const child = spawn(opener, [url], { detached: true, stdio: "ignore" });
-  child.on("error", (error) => note(`The browser could not be opened: ${messageOf(error)}. The console is at ${url}`));
+  child.on("error", (error) => note(`Could not open the browser: ${messageOf(error)}. The console is at ${url}`));
   child.unref();
 }

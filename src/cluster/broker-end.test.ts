@@ -42,7 +42,7 @@ for (const [what, given, reason, isPermanent] of [
   [
     "is explained by a crash of Node on Windows",
     { exitStatus: "exit code 3221226505" },
-    /^Node crashed, .* before 24\.16 .* Install a newer version\.$/,
+    /^Node\.js crashed\. .* before 24\.16 .* Install a newer version\.$/,
     false,
   ],
   [
@@ -65,7 +65,7 @@ for (const [words, reason] of [
     "java.nio.file.FileSystemException: /data: Read-only file system",
     /^The disk that holds \S+ is read-only .*Mount it/,
   ],
-  ["java.nio.file.AccessDeniedException: /data/meta.properties", /^This user may not use \S+ .*chown/],
+  ["java.nio.file.AccessDeniedException: /data/meta.properties", /^This user does not have permission to access \S+ .*chown/],
   ["java.io.IOException: Too many open files", /too many open files .*ulimit -n/],
   ["java.lang.OutOfMemoryError: Java heap space", /^The broker ran out of memory\./],
 ] as const) {

@@ -58,7 +58,7 @@ export async function explainEnd(engine: Engine, evidence: EndEvidence): Promise
 function permanentReason(lastLogLines: string, { exitStatus, plan }: EndEvidence): string | null {
   // A shell uses these exit codes when it cannot start the program.
   if (exitStatus === "exit code 126" || exitStatus === "exit code 127") {
-    return `The broker's program could not be started (${lastLogLines.split("\n").at(-1)}). Was it updated or removed? Start the cluster again.`;
+    return `The broker executable could not be started (${lastLogLines.split("\n").at(-1)}). Was it updated or removed? Start the cluster again.`;
   }
   if (exitStatus === "SIGKILL") return null;
   const known = SYSTEM_ERRORS.find(([words]) => words.test(lastLogLines));
@@ -98,7 +98,7 @@ const STACK_DAMAGE_STATUS = "exit code 3221226505";
 
 function crashReason(exitStatus: string): string {
   if (exitStatus !== STACK_DAMAGE_STATUS) return "";
-  return "Node crashed, which versions before 24.16 sometimes do on Windows when they open a connection. Install a newer version.";
+  return "Node.js crashed. On Windows, versions before 24.16 can crash when opening a connection. Install a newer version.";
 }
 
 /**

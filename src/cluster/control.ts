@@ -129,7 +129,7 @@ export async function sendControl(path: string, request: ControlRequest): Promis
 export async function saveSnapshot(path: string, file: string): Promise<SnapshotSummary> {
   const reply = await send(path, { file });
   if ("saved" in reply) return reply.saved;
-  throw new Failure("The cluster's supervisor cannot save snapshots.", "Is it an earlier release of Holdfast?");
+  throw new Failure("The cluster's supervisor cannot save snapshots.", "Is it running an older release of Holdfast?");
 }
 
 /**
@@ -151,7 +151,7 @@ export function skipTime(path: string, skipMs: number, areSilent: boolean): Prom
 async function requestTimeChange(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
   const reply = await send(path, request);
   if ("now" in reply) return reply.now;
-  throw new Failure("The cluster's supervisor does not support this command.", "Is it an earlier release of Holdfast?");
+  throw new Failure("The cluster's supervisor does not support this command.", "Is it running an older release of Holdfast?");
 }
 
 async function send(path: string, request: Request): Promise<SuccessReply> {
@@ -188,7 +188,7 @@ async function requestReply(socket: Socket, request: Request): Promise<SuccessRe
     line = await readLine(socket);
   } catch (error) {
     throw new Failure(
-      `The cluster's supervisor does not respond: ${messageOf(error)}.`,
+      `The cluster's supervisor is not responding: ${messageOf(error)}.`,
       "Is its `holdfast up` still running?",
     );
   }

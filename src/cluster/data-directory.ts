@@ -132,7 +132,7 @@ export async function openPersistentDirectory(
   if (saved === null && (await readdir(directory)).some((name) => name !== OWNER_FILE && !name.startsWith("."))) {
     throw new Failure(
       `The data directory ${directory} contains files that do not belong to Holdfast.`,
-      "Choose an empty or new directory with --data-dir; for a directory of one Apache Kafka broker use `holdfast serve`.",
+      "Choose an empty or new directory with --data-dir. For the directory of a single Apache Kafka broker, use `holdfast serve`.",
     );
   }
   // Without process start times, a reused process id cannot be distinguished from the owner's, so

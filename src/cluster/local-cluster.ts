@@ -206,7 +206,7 @@ export class LocalCluster implements RunningCluster {
   requireFaults(): void {
     if (this.engine.hasHttp) return;
     throw new Failure(
-      "Apache Kafka's brokers cannot be partitioned, slowed down or made to return errors. This requires the holdfast engine.",
+      "Apache Kafka brokers cannot be partitioned, slowed down or made to return errors. This requires the holdfast engine.",
       "They can be killed, stopped, restarted, paused and wiped.",
       ExitCode.usage,
     );
@@ -220,7 +220,7 @@ export class LocalCluster implements RunningCluster {
   /** Returns a snapshot of all brokers. They are paused while their files are read. */
   async snapshot(): Promise<ClusterSnapshot> {
     if (this.engine.name === "kafka") {
-      const text = "Snapshots of Apache Kafka's brokers are not supported. This requires the holdfast engine.";
+      const text = "Snapshots of Apache Kafka brokers are not supported. This requires the holdfast engine.";
       throw new Failure(text, "", ExitCode.usage);
     }
     if (process.platform === "win32") {
@@ -277,7 +277,7 @@ export class LocalCluster implements RunningCluster {
     const response = this.sendFaults(broker, { host: this.plan.host, port: broker.plan.httpPort });
     if (broker.state === "paused") return;
     const problem = await response;
-    if (problem !== null) throw new Failure(`Broker ${id} did not accept its faults: ${problem}.`);
+    if (problem !== null) throw new Failure(`Could not apply faults to broker ${id}: ${problem}.`);
   }
 
   /**
@@ -388,7 +388,7 @@ ${lastLogLines}`,
 function withSnapshot(options: LocalClusterOptions, from: ClusterSnapshot): LocalClusterOptions {
   const count = from.disks.length;
   if (options.engine === "kafka") {
-    const text = "Apache Kafka's brokers cannot start from a snapshot. This requires the holdfast engine.";
+    const text = "Apache Kafka brokers cannot start from a snapshot. This requires the holdfast engine.";
     throw new Failure(text, "", ExitCode.usage);
   }
   if (options.dataDir !== null) {

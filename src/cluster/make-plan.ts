@@ -62,7 +62,7 @@ export async function makePlan(
     chosen = ports;
     const taken = await findTakenOnSecondHost({ secondHost }, ports.brokers);
     if (taken !== null) {
-      const sentence = `Another program uses port ${taken} on ${secondHost}, which \`localhost\` may resolve to.`;
+      const sentence = `Another program is using port ${taken} on ${secondHost}, which \`localhost\` may resolve to.`;
       observer.onWarning?.(`${sentence} Clients should use ${HOST}.`);
     }
     const clusterId = saved?.clusterId ?? options.from?.clusterId ?? newUuid();
@@ -83,7 +83,7 @@ export async function makePlan(
     };
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
-      observer.onWarning?.(`Port ${consoleMovedFrom} is taken, so the console uses ${ports.console} instead.`);
+      observer.onWarning?.(`Port ${consoleMovedFrom} is taken, so the console is using ${ports.console} instead.`);
     }
     if (!ephemeral) {
       // Save the console's preferred port, so that a later start uses that port if it is free.

@@ -95,7 +95,7 @@ async function chooseBrokerPorts(
     if (preferences.strict)
       throw portTakenFailure(
         taken,
-        "Omit --strict-ports to use the next free ones, or choose others with --port and --console-port.",
+        "Omit --strict-ports to use the next free ports, or choose others with --port and --console-port.",
       );
   }
   throw portTakenFailure(
@@ -126,11 +126,11 @@ export async function chooseConsolePort(
   }
   throw portTakenFailure(
     preferred,
-    "Stop the program that uses it, or choose another console port with --console-port.",
+    "Stop the program that is using it, or choose another console port with --console-port.",
   );
 }
 
-const SAVED_PORT_ADVICE = "The cluster in this data directory requires this port. Stop the program that uses it.";
+const SAVED_PORT_ADVICE = "The cluster in this data directory requires this port. Stop the program that is using it.";
 
 /**
  * Reserves exactly these ports, because the clients of a persistent cluster already use them.
@@ -158,7 +158,7 @@ export function releasePorts(ports: ClusterPorts): void {
  */
 export async function portsForBrokers(brokers: readonly number[], host: string): Promise<ClusterPorts> {
   const rest = { controllers: [], http: [], advertised: [], console: null };
-  await requirePorts(host, { ...rest, brokers }, null, "Stop the program that uses it, or choose other ports.");
+  await requirePorts(host, { ...rest, brokers }, null, "Stop the program that is using it, or choose other ports.");
   const preferences = {
     brokers: brokers.length,
     host,

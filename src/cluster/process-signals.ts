@@ -37,7 +37,7 @@ const paused = new WeakSet<ChildProcess>();
  */
 export function signalBroker(child: ChildProcess, signal: BrokerSignal, acceptsMessages: boolean): void {
   if (HAS_SIGNALS || signal === "SIGKILL" || (signal === "SIGTERM" && !acceptsMessages)) child.kill(signal);
-  else if (!acceptsMessages) throw new Failure("Apache Kafka's brokers cannot be paused on Windows.");
+  else if (!acceptsMessages) throw new Failure("Apache Kafka brokers cannot be paused on Windows.");
   else if (signal === "SIGTERM") send(child, "stop");
   else if (signal === "SIGSTOP" && !paused.has(child)) {
     paused.add(child);

@@ -55,11 +55,11 @@ test("a lag explanation names the cause and the supporting numbers", () => {
     ],
     [
       explanationAfter(40, () => ({ end: 50, committed: 42 })),
-      "Partition 2 of orders is stuck: client-m1 has committed nothing beyond offset 42 for 40 seconds, and about 8 records wait.",
+      "Partition 2 of orders is stuck: client-m1 has committed nothing beyond offset 42 for 40 seconds, and about 8 records are waiting.",
     ],
     [
       explanationAfter(0, () => ({ end: 9, committed: 8 })),
-      "Partition 2 of orders: about 1 record waits. Measuring the rate …",
+      "Partition 2 of orders: about 1 record is waiting. Measuring the rate …",
     ],
     [
       explanationAfter(
@@ -67,11 +67,11 @@ test("a lag explanation names the cause and the supporting numbers", () => {
         () => ({ end: 9, committed: 9 }),
         () => ({ partition: 1, end: 40, committed: -1, owners: [] }),
       ),
-      "No member owns partition 1 of orders, and about 40 records wait.",
+      "No member owns partition 1 of orders, and about 40 records are waiting.",
     ],
     [
       explanationAfter(0, () => ({ end: 9, committed: 2, owners: [] })),
-      "No member owns a partition, and about 7 records wait.",
+      "No member owns a partition, and about 7 records are waiting.",
     ],
     [
       explanationAfter(0, () => ({ start: 10, end: 40, committed: 7 })),
@@ -83,13 +83,13 @@ test("a lag explanation names the cause and the supporting numbers", () => {
     ],
     [
       explanationAfter(0, () => ({ end: -1, committed: 4 })),
-      "No leader responds for partition 2 of orders, so the lag is unknown.",
+      "No leader is responding for partition 2 of orders, so the lag is unknown.",
     ],
     [
       explanationAfter(40, (s) => ({ end: s < 20 ? 3 : 9, start: 3, committed: -1 })),
-      "Partition 2 of orders is stuck: client-m1 has committed nothing for 22 seconds, and about 6 records wait.",
+      "Partition 2 of orders is stuck: client-m1 has committed nothing for 22 seconds, and about 6 records are waiting.",
     ],
-    [explanationAfter(0), "The group has no committed offsets and owns no partition."],
+    [explanationAfter(0), "The group has no committed offsets and no assigned partitions."],
   ];
   for (const [found, expected] of cases) assert.equal(found, expected);
 });
@@ -97,13 +97,13 @@ test("a lag explanation names the cause and the supporting numbers", () => {
 test("a consumer that commits every five seconds never seems to lag between its commits", () => {
   for (let seconds = 10; seconds <= 90; seconds += 2) {
     const text = explanationAfter(seconds, (s) => ({ end: 100 * s, committed: committedAt(s, 100, 5) }));
-    assert.equal(text, "The group keeps up.", `after ${seconds} s`);
+    assert.equal(text, "The group is keeping up.", `after ${seconds} s`);
   }
 });
 
 test("a record that has just arrived in a quiet partition does not count as lag", () => {
   const text = explanationAfter(60, (s) => ({ end: s === 60 ? 10 : 9, committed: 9 }));
-  assert.equal(text, "The group keeps up.");
+  assert.equal(text, "The group is keeping up.");
 });
 
 test("the explanation names the worst partition and the number of other lagging partitions", () => {
@@ -152,6 +152,6 @@ test("a group's lag is a lower bound while a partition has no leader", () => {
   const known = [reading({ committed: 5, end: 25 }), reading({ committed: -1, start: 10, end: 50 })];
   const silent = reading({ committed: 5, end: -1, start: -1 });
   assert.equal(lagText(known), "lag 60");
-  assert.equal(lagText([...known, silent]), "lag at least 60; no leader responds for 1 partition");
-  assert.equal(lagText([silent, reading({ committed: -1, start: -1, end: -1 })]), "lag unknown: no leader responds");
+  assert.equal(lagText([...known, silent]), "lag at least 60; no leader is responding for 1 partition");
+  assert.equal(lagText([silent, reading({ committed: -1, start: -1, end: -1 })]), "lag unknown: no leader is responding");
 });

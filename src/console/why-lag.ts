@@ -165,8 +165,8 @@ export function lagText(readings: readonly Reading[]): string {
   const silent = readings.length - known.length;
   const lag = formatNumber(known.reduce((sum, each) => sum + each, 0));
   if (silent === 0) return `lag ${lag}`;
-  if (known.length === 0) return "lag unknown: no leader responds";
-  return `lag at least ${lag}; no leader responds for ${formatNumber(silent)} ${silent === 1 ? "partition" : "partitions"}`;
+  if (known.length === 0) return "lag unknown: no leader is responding";
+  return `lag at least ${lag}; no leader is responding for ${formatNumber(silent)} ${silent === 1 ? "partition" : "partitions"}`;
 }
 
 export interface LagExplanation {
@@ -183,7 +183,7 @@ export function explainLag(
   history: History,
   nameOf: (owner: string) => string,
 ): LagExplanation {
-  if (readings.length === 0) return { kind: "fine", text: "The group has no committed offsets and owns no partition." };
+  if (readings.length === 0) return { kind: "fine", text: "The group has no committed offsets and no assigned partitions." };
   const found = readings.map((reading) => {
     const rates = measureRates(history.get(partitionName(reading))?.samples ?? []);
     return { reading, rates, kind: classifyLag(reading, rates) };
@@ -193,10 +193,10 @@ export function explainLag(
       LAG_STATES.indexOf(a.kind) - LAG_STATES.indexOf(b.kind) || countUnread(b.reading) - countUnread(a.reading),
   );
   const [{ reading, rates, kind }] = found;
-  if (kind === "fine") return { kind, text: "The group keeps up." };
+  if (kind === "fine") return { kind, text: "The group is keeping up." };
   const waiting = found.reduce((sum, each) => sum + Math.max(0, countUnread(each.reading)), 0);
   if (kind === "unowned" && readings.every(({ owners }) => owners.length === 0)) {
-    const text = `No member owns a partition, and ${recordsText(waiting)} ${waiting === 1 ? "waits" : "wait"}.`;
+    const text = `No member owns a partition, and ${recordsText(waiting)} ${waiting === 1 ? "is" : "are"} waiting.`;
     return { kind, text };
   }
   const others = found.filter((each) => each.kind !== "fine").length - 1;
@@ -214,8 +214,8 @@ function describeState(
   const place = `partition ${partition} of ${topic}`;
   const head = `Partition ${partition} of ${topic}`;
   const waiting = countUnread(reading);
-  const wait = `${recordsText(waiting)} ${waiting === 1 ? "waits" : "wait"}`;
-  if (kind === "silent") return `No leader responds for ${place}, so the lag is unknown.`;
+  const wait = `${recordsText(waiting)} ${waiting === 1 ? "is" : "are"} waiting`;
+  if (kind === "silent") return `No leader is responding for ${place}, so the lag is unknown.`;
   if (kind === "outside")
     return committed < start
       ? `${head}: ${recordsText(start - committed)}, starting at offset ${formatNumber(committed)}, ${start - committed === 1 ? "was deleted before it was" : "were deleted before they were"} read.`

@@ -281,7 +281,7 @@ test("Brokers: on a phone, a broker's configs come into view; one is changed for
   assert.ok(y >= 0 && y < 900, `the configs begin at ${y} px`);
   await page.getByPlaceholder("Find").fill("log.retention.ms");
   await page.getByRole("button", { name: "Change log.retention.ms" }).press("Enter");
-  await page.getByLabel("New value of log.retention.ms").waitFor();
+  await page.getByLabel("New value for log.retention.ms").waitFor();
   await page.keyboard.press("ControlOrMeta+A");
   await page.keyboard.type("3600000");
   await page.getByText("holdfast config alter broker/2 log.retention.ms=3600000").waitFor();

@@ -77,7 +77,7 @@ test("Overview: the page shows the health in one line, the quorum, and the effec
   });
   assert.equal(await page.locator(".busiest a").first().textContent(), "counted");
   await page.route("**/api/status", (route) => route.abort());
-  await page.getByRole("alert").getByText("The console's server does not respond.").waitFor();
+  await page.getByRole("alert").getByText("The console's server is not responding.").waitFor();
   await page.getByText(/The data below is from/).waitFor();
   assert.ok(await page.getByRole("heading", { name: "Quorum" }).isVisible());
   await page.unroute("**/api/status");
@@ -108,7 +108,7 @@ test("Topics: a topic is created, configured, and deleted by typing its name; an
   await page.waitForURL(/all=yes/);
   await page.reload();
   await page.getByRole("button", { name: "Change retention.ms" }).click();
-  await page.getByLabel("New value of retention.ms").fill("3600000");
+  await page.getByLabel("New value for retention.ms").fill("3600000");
   await page.getByRole("button", { name: "Set" }).click();
   await page.getByRole("button", { name: "Reset retention.ms" }).waitFor();
   await clicks.end("Changing a topic's config");
@@ -216,7 +216,7 @@ test("Messages: a JavaScript filter that throws or never ends is reported; match
   await page.getByText("1 of 3 loaded records match").waitFor();
   const bad = [
     ["json.id === 1", /The filter failed at offset 2 of partition 0: TypeError/],
-    ["json.id ===", /This is not a JavaScript expression/],
+    ["json.id ===", /Invalid JavaScript expression/],
     ["(() => { for (;;); })()", /did not finish within 2 s/],
   ] as const;
   for (const [text, message] of bad) {
@@ -459,7 +459,7 @@ test("Groups: the page shows the lag, and resets offsets after a dry run", async
   await page
     .locator(".field", { hasText: "At or after" })
     .getByRole("alert")
-    .getByText("Enter a date and a time")
+    .getByText("Enter a date and time")
     .waitFor();
   await page.getByRole("combobox", { name: "To", exact: true }).selectOption("offset");
   await page.getByRole("spinbutton").fill("1");
@@ -546,11 +546,11 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await why
     .getByText(
-      /^Partition 0 of paced is stuck: holdfast-test has committed nothing for .*, and about 7 records wait\. 1 more/,
+      /^Partition 0 of paced is stuck: holdfast-test has committed nothing for .*, and about 7 records are waiting\. 1 more/,
     )
     .waitFor();
   await deleteIt();
-  await page.getByRole("alert").getByText("Group slow has members, so it cannot be deleted.").waitFor();
+  await page.getByRole("alert").getByText("Group slow has active members, so it cannot be deleted.").waitFor();
   await page.keyboard.press("Escape");
   await consumer.disconnect();
   await withAdmin(stage.cluster, (admin) =>
@@ -559,7 +559,7 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
       { topic: "paced", partition: 1, before: null, after: 0 },
     ]),
   );
-  await why.getByText("No member owns a partition, and about 5 records wait.").waitFor();
+  await why.getByText("No member owns a partition, and about 5 records are waiting.").waitFor();
   const form = page.getByRole("region", { name: "Reset offsets" });
   await form.getByRole("combobox", { name: "Of", exact: true }).selectOption("paced-1");
   await form.getByRole("combobox", { name: "To", exact: true }).selectOption("latest");
@@ -567,7 +567,7 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
   await form.getByText("paced-1: 0 → 3").waitFor();
   assert.equal(await form.getByRole("listitem").count(), 1);
   await form.getByRole("button", { name: "Reset", exact: true }).click();
-  await why.getByText("and about 2 records wait.").waitFor();
+  await why.getByText("and about 2 records are waiting.").waitFor();
   await page.getByRole("region", { name: "Lag per partition" }).getByRole("link", { name: "5" }).click();
   await page.waitForURL(/messages\?topic=paced/);
   await page.waitForSelector("[data-offset='5']");

@@ -296,7 +296,7 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.locator("[data-task='0']", { hasText: "✓ running" }).waitFor();
   await clicks.end("Restarting a task");
 
-  await page.getByText("The same on the command line").click();
+  await page.getByText("Equivalent commands").click();
   await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
 
   // A connector's config concerns no topic or group, so this task begins on the connector's page.

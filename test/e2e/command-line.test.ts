@@ -243,7 +243,7 @@ for (const [what, args, code, message] of [
   ["`start`, which is called `up`", ["start"], 2, /unknown command 'start'\n\(Did you mean up\?\)/],
   ["an unknown option", ["up", "--warp"], 2, /unknown option '--warp'/],
   ["no running cluster", ["status"], 2, /no running cluster/],
-  ["no broker at the address", ["status", "--bootstrap-server", "127.0.0.1:1"], 1, /No broker responds/],
+  ["no broker at the address", ["status", "--bootstrap-server", "127.0.0.1:1"], 1, /No broker is responding/],
 ] as const) {
   test(`${what} results in exit code ${code} and a clear error`, async () => {
     const outcome = await holdfast(args);
@@ -268,7 +268,7 @@ test("if a port is taken, `up` shifts all ports, but exits with code 4 if --stri
   otherServer.close();
   assert.equal(code, 0);
   assert.ok(moved > port && (moved - port) % 10 === 0, `from ${port} to ${moved}`);
-  assert.match(stderr, new RegExp(`^Port ${port} is taken: using ${moved} instead`));
+  assert.match(stderr, new RegExp(`^Port ${port} is taken; using ${moved} instead`));
 });
 
 test("a data directory is rejected if it is a file or contains unrelated files", async () => {

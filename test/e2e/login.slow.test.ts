@@ -80,7 +80,7 @@ test("`user` creates, lists and deletes a user's credentials for all mechanisms"
   await assert.rejects(logIn(), /invalid credentials/);
   const again = await cli.run(["user", "delete", "alice"]);
   assert.equal(again.code, 1);
-  assert.match(again.stderr, /The user alice does not exist/);
+  assert.match(again.stderr, /User alice does not exist/);
 });
 
 test("within `exec --secure`, commands and test files get their login settings through the environment", async () => {

@@ -101,7 +101,7 @@ test("after the disk with the only replica is wiped, the cluster is unhealthy un
   const { health: text, healthy, lost } = await health();
   assert.match(
     text,
-    /^Acknowledged records of alone-0 are lost: the disk with their only complete replica was wiped\./,
+    /^Acknowledged records of alone-0 are lost: the disk holding the only complete replica was wiped\./,
   );
   assert.deepEqual([healthy, lost], [false, ["alone-0"]]);
   await cli.out("topic", "delete", "alone");

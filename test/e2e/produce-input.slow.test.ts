@@ -114,7 +114,7 @@ test("neither an input without records nor a dry run creates a topic", async () 
 
 test("`produce` reports that it created a topic, in case the name is misspelled", async () => {
   const first = await cli.run(["produce", "payment", "hello"]);
-  assert.match(first.stderr, /^Created the topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
+  assert.match(first.stderr, /^Created topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
   assert.match((await cli.run(["produce", "payment", "hello"])).stderr, /^1 record acknowledged/);
   assert.equal((await cli.run(["produce", "payments", "hello", "--json"])).stderr, "");
 });

@@ -164,7 +164,7 @@ test("`produce --transactional-id` commits either all records of a run or none",
   assert.equal(rejected.code, 1);
   assert.match(
     rejected.stderr,
-    /line 2: .*\n.*The transaction ledger was aborted, so consumers with read_committed skip all records of this run/,
+    /line 2: .*\n.*Transaction ledger was aborted, so consumers with read_committed skip all records of this run/,
   );
   assert.deepEqual(await read(), ["1", "2", "3", "4"]);
 
@@ -184,7 +184,7 @@ test("`produce --transactional-id` commits either all records of a run or none",
   await once(child.stdout, "data");
   child.kill("SIGTERM");
   assert.deepEqual(await ended, [1, null], printed);
-  assert.match(printed, /Stopped by SIGTERM\.\n.*The transaction ledger was aborted/);
+  assert.match(printed, /Stopped by SIGTERM\.\n.*Transaction ledger was aborted/);
   assert.deepEqual(await read(), ["1", "2", "3", "4"]);
   assert.equal((await out("consume", "ledger", "--from-beginning")).match(/half/g)?.length, 2, "both were written");
 });

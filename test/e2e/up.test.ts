@@ -196,7 +196,7 @@ test("if its port is taken, the console moves to another one without affecting t
   assert.equal(outcome.code, 4);
   assert.match(
     outcome.stderr,
-    new RegExp(`Port ${taken} is taken\\.\nStop the program that uses it, or choose another`),
+    new RegExp(`Port ${taken} is taken\\.\nStop the program that is using it, or choose another`),
   );
 
   // The console's port comes from the data directory and not from the command line, so `up` may
@@ -214,5 +214,5 @@ test("if its port is taken, the console moves to another one without affecting t
   assert.notEqual(moved, taken);
   const { code, stderr } = await shell.stop(running);
   assert.equal(code, 0);
-  assert.ok(stderr.startsWith(`Port ${taken} is taken, so the console uses ${moved} instead.\n`), stderr);
+  assert.ok(stderr.startsWith(`Port ${taken} is taken, so the console is using ${moved} instead.\n`), stderr);
 });

@@ -70,7 +70,7 @@ test("`up` rejects or warns about options that conflict with an existing data di
   );
   assert.match(
     topicWarning,
-    /^The topic orders exists, with 3 partitions and replication factor 1; --topic orders:6 changes/,
+    /^Topic orders already exists with 3 partitions and replication factor 1; --topic orders:6 has no effect/,
   );
   assert.deepEqual(rest, []);
   await stop(program);
@@ -150,7 +150,7 @@ test("a port that another program uses only on ::1 counts as taken", { skip: noI
   try {
     const { program, ready } = await up(`-n 1 --no-console --port ${port}`);
     assert.notEqual(ready.brokers[0].port, port);
-    assert.match(program.stderr, new RegExp(`^Port ${port} is taken: using \\d+ instead\\.\n$`));
+    assert.match(program.stderr, new RegExp(`^Port ${port} is taken; using \\d+ instead\\.\n$`));
     await stop(program);
   } finally {
     otherServer.close();

@@ -98,7 +98,7 @@ export async function findJava(): Promise<{ name: string; problem: Failure | nul
     code === 0
       ? `The \`java\` on the PATH has version ${version}, but Apache Kafka ${KAFKA_VERSION} requires ${MIN_JAVA_VERSION} or newer.`
       : "Apache Kafka requires Java, which was not found.",
-    `Install Java ${MIN_JAVA_VERSION} or newer, so that \`java\` is on the PATH.`,
+    `Install Java ${MIN_JAVA_VERSION} or newer and make sure that \`java\` is on the PATH.`,
   );
   return { name, problem };
 }
@@ -127,7 +127,7 @@ export async function kafkaJars(cancel: AbortSignal | null = null): Promise<stri
     if (await hasJars(libs)) return libs;
     throw new Failure(
       `KAFKA_HOME is ${home}, but its folder libs contains no kafka_*.jar.`,
-      `Set it to the directory of an unpacked Apache Kafka ${KAFKA_VERSION}.`,
+      `Set it to the directory of an unpacked Apache Kafka ${KAFKA_VERSION} distribution.`,
     );
   }
   const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", `kafka-${KAFKA_VERSION}`);
@@ -191,7 +191,7 @@ export async function copyWithMaven(
     if (code === null) {
       throw new Failure(
         `Apache Kafka ${KAFKA_VERSION} was not found: KAFKA_HOME is not set, and Maven, which could download it, is not on the PATH.`,
-        "Set KAFKA_HOME to an unpacked Apache Kafka, or install Maven.",
+        "Set KAFKA_HOME to an unpacked Apache Kafka distribution, or install Maven.",
       );
     }
     if (code !== 0)

@@ -193,7 +193,7 @@ export class InProcessCluster implements RunningCluster {
   async expireSessions(): Promise<void> {
     this.requireNotStopped();
     const expired = this.removeMembers(groupMembers(this.brokers), "the session expired in skipped time");
-    await withTimeout(this.readyTimeoutMs, "The sessions of group members did not expire", expired);
+    await withTimeout(this.readyTimeoutMs, "The group members' sessions did not expire", expired);
   }
 
   /**
@@ -209,7 +209,7 @@ export class InProcessCluster implements RunningCluster {
       const unfinished = this.brokers.map((broker) => broker.runDueChecks()).find((reason) => reason !== null);
       if (unfinished === undefined) return;
       if (performance.now() > deadline) {
-        const text = `The time was skipped, but ${unfinished} after ${DUE_WORK_TIMEOUT_MS / 1000} s.`;
+        const text = `The clock was advanced, but ${unfinished} after ${DUE_WORK_TIMEOUT_MS / 1000} s.`;
         throw new Failure(
           text,
           "Check that each partition has a leader and enough in-sync replicas.",
@@ -280,7 +280,7 @@ export class InProcessCluster implements RunningCluster {
     this.requireNotStopped();
     if (disks === null) {
       throw new Failure(
-        "Only clusters with data in memory can be restored.",
+        "Only in-memory clusters can be restored.",
         "Start the cluster without `dataDir`.",
         ExitCode.usage,
       );

@@ -64,7 +64,7 @@ export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
 /** Reads the state of a stopped cluster from its data directory. */
 export async function snapshotFromDirectory(path: string): Promise<ClusterSnapshot> {
   if (!existsSync(join(path, "cluster.json"))) {
-    const text = `The directory ${path} is not a data directory of \`holdfast up\`, because cluster.json is missing.`;
+    const text = `The directory ${path} is not a \`holdfast up\` data directory: cluster.json is missing.`;
     throw new Failure(text, "Use the directory that you passed to `up --data-dir`.", ExitCode.usage);
   }
   const { directory, saved } = await openPersistentDirectory(path);
@@ -72,7 +72,7 @@ export async function snapshotFromDirectory(path: string): Promise<ClusterSnapsh
     if (saved?.engine !== "holdfast") {
       throw new Failure(
         `The directory ${path} belongs to an Apache Kafka cluster.`,
-        "Snapshots require Holdfast's brokers.",
+        "Snapshots require the holdfast engine.",
       );
     }
     const ids = saved.ports.brokers.map((_, index) => index + 1);

@@ -55,7 +55,7 @@ export function addPages(app: Hono, tab = TAB): void {
   });
   app.get("*", async (context) => {
     const page = await webPage(context.req.path, context.req.header("cookie") ?? "");
-    if (page === null) return context.text("The console's pages are not built: run `npm run build`.\n", 503);
+    if (page === null) return context.text("The console's pages have not been built. Run `npm run build`.\n", 503);
     context.header("Content-Security-Policy", pagePolicy(page));
     return context.html(page);
   });

@@ -105,7 +105,7 @@ function parseResetTarget(body: { to?: unknown; value?: unknown; dryRun?: unknow
   if (typeof value !== "number" || !Number.isSafeInteger(value)) {
     throw new FieldFailure(
       "value",
-      to === "time" ? "Enter a date and a time." : `The value must be a whole number, not ${JSON.stringify(value)}.`,
+      to === "time" ? "Enter a date and time." : `The value must be a whole number, not ${JSON.stringify(value)}.`,
     );
   }
   if (value < 0 && to !== "shift") throw new FieldFailure("value", `The value must not be negative, but is ${value}.`);

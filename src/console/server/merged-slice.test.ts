@@ -177,7 +177,7 @@ test("an unreadable partition is reported with the reason and does not hide the 
     silent.records.map(({ partition }) => partition),
     [0, 2, 3],
   );
-  assert.deepEqual(silent.problems, ["Partition 1 was not read: its leader, broker 1, does not respond."]);
+  assert.deepEqual(silent.problems, ["Partition 1 was not read: its leader, broker 1, is not responding."]);
   const moved = await mergedSlice(
     cluster(times, { partition: 2 }).admin,
     { topic: "t", from: "newest", limit: 9 },

@@ -137,7 +137,7 @@ async function planMerge(admin: Admin, request: MergedRequest): Promise<MergePla
     const { partition, leader } = each;
     const known = offsets.get(nameOf(each));
     if (leader === null || known === undefined || known.start < 0) {
-      unread.add(leader === null ? "no leader" : `its leader, broker ${leader}, does not respond`, [partition]);
+      unread.add(leader === null ? "no leader" : `its leader, broker ${leader}, is not responding`, [partition]);
       continue;
     }
     const { start, end } = known;

@@ -40,7 +40,7 @@ export function addMessageRoutes(
       const { leader, topicId } = await findPartition(admin, topic, partition);
       const offsets = await fetchLogOffsets(admin, leader, topic, partition);
       if (offsets === null)
-        throw new Failure(`The leader of ${topic}-${partition}, broker ${leader}, does not respond.`);
+        throw new Failure(`The leader of ${topic}-${partition}, broker ${leader}, is not responding.`);
       const { start, end } = offsets;
       const records = recordLimit(limit, whole === "1");
       let offset = start;

@@ -38,7 +38,7 @@ export async function encodeProduceRequest(
       "partition",
       `The partition must be a non-negative whole number, not ${JSON.stringify(partition)}.`,
     );
-  if (timestamp !== null && !isWholeNumber(timestamp)) throw new FieldFailure("timestamp", "Enter a date and a time.");
+  if (timestamp !== null && !isWholeNumber(timestamp)) throw new FieldFailure("timestamp", "Enter a date and time.");
   if (!isWholeNumber(times) || times < 1 || times > MAX_SEND_RECORDS)
     throw new FieldFailure(
       "times",

@@ -46,7 +46,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
     const name = context.req.param("name");
     const { count } = await context.req.json<{ count: unknown }>();
     if (typeof count !== "number" || !Number.isSafeInteger(count) || count < 1)
-      throw new FieldFailure("count", "It must be a whole number of at least 1.");
+      throw new FieldFailure("count", "The partition count must be a whole number of at least 1.");
     await target.ask((admin) => addPartitions(admin, name, count));
     audit(feed, `raised the number of partitions of topic ${name} to ${count}`);
     return context.json({ name, partitions: count });
@@ -117,7 +117,7 @@ async function countOfflineOffsetsPartitions(admin: Admin): Promise<number> {
 function partitionsFrom(partition: unknown): number[] | null {
   if (partition === undefined || partition === null) return null;
   if (typeof partition !== "number" || !Number.isSafeInteger(partition) || partition < 0)
-    throw new FieldFailure("partition", "It must be a partition number.");
+    throw new FieldFailure("partition", "Invalid partition number.");
   return [partition];
 }
 
@@ -130,12 +130,12 @@ function deletionFrom(target: unknown): DeletionTarget {
   if (kind === "all") return { kind };
   if (kind === "offset") {
     if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
-      throw new FieldFailure("value", "An offset must be a whole number.");
+      throw new FieldFailure("value", "The offset must be a whole number.");
     return { kind, offset };
   }
-  if (kind !== "time") throw new FieldFailure("target", "The target must be all, offset or time.");
+  if (kind !== "time") throw new FieldFailure("target", 'The target must be "all", "offset" or "time".');
   if (typeof ms !== "number" || !Number.isSafeInteger(ms) || ms < 0)
-    throw new FieldFailure("value", "Enter a date and a time.");
+    throw new FieldFailure("value", "Enter a date and time.");
   return { kind, ms };
 }
 
@@ -151,5 +151,5 @@ function limitToPreview(plan: readonly RecordDeletion[], previewed: unknown): Re
 
 function electionKind(text: string | undefined): ElectionKind {
   if (text === "preferred" || text === "unclean") return text;
-  throw new Failure(`Unknown election kind: ${text ?? "(none)"}.`, "Use preferred or unclean.");
+  throw new Failure(`Unknown election kind: ${text ?? "(none)"}.`, 'Use "preferred" or "unclean".');
 }

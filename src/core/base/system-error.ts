@@ -10,7 +10,7 @@ export interface ExplainedError {
 type Explainer = (path: string) => ExplainedError;
 
 const notPermitted: Explainer = (path) => ({
-  problem: `This user may not use ${path}`,
+  problem: `This user does not have permission to access ${path}`,
   remedy: "Give this user permission to read and write it (chown or chmod).",
 });
 
@@ -35,15 +35,15 @@ const EXPLANATIONS: Readonly<Record<string, Explainer>> = {
     remedy: "Check it (`dmesg` lists such errors), and keep the data on another disk if it is failing.",
   }),
   EMFILE: (path) => ({
-    problem: `This process has too many open files to open ${path}`,
+    problem: `Cannot open ${path} because this process has too many open files`,
     remedy: "Raise the limit (ulimit -n, LimitNOFILE in systemd, --ulimit nofile in Docker).",
   }),
   ENFILE: (path) => ({
-    problem: `The system has too many open files to open ${path}`,
+    problem: `Cannot open ${path} because the system has too many open files`,
     remedy: "Stop other programs, or raise the system's limit (on Linux `sysctl fs.file-max`).",
   }),
   ENOMEM: (path) => ({
-    problem: `The system has no memory left to use ${path}`,
+    problem: `Cannot access ${path} because the system is out of memory`,
     remedy: "Stop other programs, run fewer brokers, or give the machine or container more memory.",
   }),
 };

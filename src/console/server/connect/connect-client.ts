@@ -139,7 +139,7 @@ export class ConnectClient {
       text = await response.text();
     } catch (error) {
       const { cause, message } = error as { cause?: { code?: string }; message: string };
-      throw new Failure(`${where} does not respond: ${cause?.code ?? message}.`);
+      throw new Failure(`${where} is not responding: ${cause?.code ?? message}.`);
     }
     const parsed = parseJson(text);
     if (response.ok && (parsed !== undefined || text === "")) return parsed as T;

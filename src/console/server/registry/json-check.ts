@@ -38,7 +38,7 @@ function parseSchema(text: string): Schema {
   try {
     return JSON.parse(text) as Schema;
   } catch (error) {
-    throw new EncodingError(`The schema is not JSON: ${(error as Error).message}.`);
+    throw new EncodingError(`The schema is not valid JSON: ${(error as Error).message}.`);
   }
 }
 

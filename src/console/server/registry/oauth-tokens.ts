@@ -44,7 +44,7 @@ export class OAuthTokens {
     });
     this.renewAt = 0;
     const where = `The OAuth server at ${serviceAddress(endpoint).shownUrl}`;
-    if ("reason" in outcome) throw new Failure(`${where} does not respond: ${outcome.reason}.`);
+    if ("reason" in outcome) throw new Failure(`${where} is not responding: ${outcome.reason}.`);
     const issued = (outcome.json ?? {}) as { access_token?: string; expires_in?: number; error?: string };
     if (issued.access_token === undefined) {
       const reason = issued.error === undefined ? "" : ` (${issued.error})`;

@@ -51,7 +51,7 @@ export async function protobufEncoder(
     references.map((each) => each.text),
   );
   const found = messagesIn(file.topLevelMessages).find(({ message }) => name === null || message.name === name);
-  if (found === undefined) throw new EncodingError(`The schema has no message${name === null ? "" : ` ${name}`}.`);
+  if (found === undefined) throw new EncodingError(`The schema has no message type${name === null ? "" : ` named ${name}`}.`);
   const library = await loadLibrary();
   const { fromJson, toBinary } = library;
   let descriptors: Descriptors;

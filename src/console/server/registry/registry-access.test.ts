@@ -53,7 +53,7 @@ test("a registry with a private CA that requires a client certificate is reachab
   const tls = { cert: server.certificate, key: server.key, ca: authority.certificate, requestCert: true };
   const url = await serve(t, ({ body }) => ok(body), tls);
   const trust = { "schema.registry.ssl.truststore.certificates": authority.certificate };
-  await assert.rejects(subjectsOf(client([url], trust)), /does not respond/);
+  await assert.rejects(subjectsOf(client([url], trust)), /is not responding/);
   const http = client([url], {
     ...trust,
     "schema.registry.ssl.keystore.key": own.key,

@@ -61,7 +61,7 @@ export class RegistryHttp {
   async request<T>(what: string, path: string, method = "GET", body?: object): Promise<T> {
     const [{ shownUrl }, outcome] = await this.sendToAny(path, method, body);
     const where = `The schema registry at ${shownUrl}`;
-    if ("reason" in outcome) throw new Failure(`${where} does not respond: ${outcome.reason}.`);
+    if ("reason" in outcome) throw new Failure(`${where} is not responding: ${outcome.reason}.`);
     const { status, json } = outcome;
     const { error_code: code = 0, message } = (json ?? {}) as { error_code?: number; message?: string };
     // The registry's own errors have codes with five digits, unlike those of its web server.

@@ -346,7 +346,7 @@ test("data that cannot be decoded is reported with the reason", async () => {
   );
   assert.match(await problem(registry, withSchemaId(3, [0x7b])), /does not match schema 3 \(JSON\)/);
   const unreachable = new SchemaRegistry(new URL("http://127.0.0.1:9"));
-  assert.match(await problem(unreachable, withSchemaId(1, ORDER_BYTES)), /at http:\/\/127\.0\.0\.1:9 does not respond/);
+  assert.match(await problem(unreachable, withSchemaId(1, ORDER_BYTES)), /at http:\/\/127\.0\.0\.1:9 is not responding/);
 });
 
 test("data with too many elements or levels is rejected quickly, and __proto__ is an ordinary field name", () => {
@@ -502,6 +502,6 @@ test("the error for a value that does not match its schema names the field, the 
   ] as const;
   for (const [choice, value, message] of cases)
     await assert.rejects(registry.encode(choice, JSON.stringify(value)), { message });
-  await assert.rejects(registry.encode(avro, "{"), /This is not valid JSON/);
+  await assert.rejects(registry.encode(avro, "{"), /Invalid JSON/);
   await assert.rejects(registry.encode({ subject: "gone", version: 1 }, "{}"), /gone/);
 });

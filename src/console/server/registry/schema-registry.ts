@@ -313,7 +313,7 @@ function parseJson(text: string): unknown {
     JSON.parse(text);
     return JSON.parse(quoteLongNumbers(text));
   } catch (error) {
-    throw new EncodingError(`This is not valid JSON: ${(error as Error).message}.`);
+    throw new EncodingError(`Invalid JSON: ${(error as Error).message}.`);
   }
 }
 

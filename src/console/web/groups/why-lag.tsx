@@ -41,7 +41,7 @@ const COLUMNS: readonly Column<Line>[] = [
     title: "Lag",
     isNumber: true,
     cell: ({ lag, end }) => (
-      <span data-lag>{end < 0 ? "no leader responds" : lag < 0 ? "no committed offset" : count(lag)}</span>
+      <span data-lag>{end < 0 ? "no leader is responding" : lag < 0 ? "no committed offset" : count(lag)}</span>
     ),
   },
   {

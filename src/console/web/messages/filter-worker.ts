@@ -29,7 +29,7 @@ function applyFilter(id: number, expression: string, records: readonly Message[]
       `"use strict"; const { key, value, json, headers, offset, partition, timestamp } = record; return (${expression}\n);`,
     ) as Predicate;
   } catch (error) {
-    return { id, error: `This is not a JavaScript expression: ${(error as Error).message}` };
+    return { id, error: `Invalid JavaScript expression: ${(error as Error).message}` };
   }
   const matches: boolean[] = [];
   for (const record of records) {

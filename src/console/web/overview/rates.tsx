@@ -122,7 +122,7 @@ export function RateChart({ rates }: { rates: readonly Sample[] }) {
     <>
       <div ref={place} className="chart" role="img" aria-label="Records per second in all topics" />
       <p className="small muted" data-rate={last === undefined ? "" : Math.round(last.total)}>
-        {last === undefined ? "Measuring …" : `Now ${count(Math.round(last.total))} records per second.`}
+        {last === undefined ? "Measuring …" : `Currently ${count(Math.round(last.total))} records per second.`}
       </p>
     </>
   );

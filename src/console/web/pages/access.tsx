@@ -154,8 +154,8 @@ function DeleteAcl({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClo
     <DialogForm title="Delete this entry" action="Delete it" isDanger work={work} onClose={onClose}>
       <p>
         {permission === "deny"
-          ? `This entry denies ${principal} the operation “${operation}” on the ${resourceType} ${resourceName}.`
-          : `This entry allows ${principal} the operation “${operation}” on the ${resourceType} ${resourceName}.`}{" "}
+          ? `This entry denies the “${operation}” operation to ${principal} on the ${resourceType} ${resourceName}.`
+          : `This entry allows ${principal} to perform the “${operation}” operation on the ${resourceType} ${resourceName}.`}{" "}
         Other entries stay in effect.
       </p>
       {isAmbiguous || !RESOURCE_TYPES.includes(resourceType) ? null : (

@@ -220,7 +220,7 @@ function Commands({ connector: { name, tasks } }: { connector: Connector }) {
   ];
   return (
     <details>
-      <summary>The same on the command line</summary>
+      <summary>Equivalent commands</summary>
       {requests.map(([title, method, path]) => (
         <EquivalentRequest
           key={path}
@@ -285,7 +285,7 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
     },
   });
   return (
-    <DialogForm title={`Config of ${connector.name}`} action="Save" work={work} onClose={onClose}>
+    <DialogForm title={`Edit the config of ${connector.name}`} action="Save" work={work} onClose={onClose}>
       <p className="small muted">Hidden values stay unchanged. The worker validates the config before it is saved.</p>
       <ConfigField value={text} onChange={setText} />
       <Problems problems={work.data?.problems ?? []} />

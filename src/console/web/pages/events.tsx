@@ -32,8 +32,8 @@ export function Page() {
           <h1>What changed, and why</h1>
           <p className="lede">
             {hello.source === "protocol"
-              ? "These brokers publish no events, so the console polls them every second. It also lists actions in this console."
-              : "Changes of leaders, in-sync replicas, brokers, topics and configs, and actions in this console."}
+              ? "These brokers publish no events, so the console polls them every second. Actions taken in this console are also listed."
+              : "Changes to leaders, in-sync replicas, brokers, topics and configs, plus actions taken in this console."}
           </p>
         </div>
         <div className="page-do">

@@ -66,10 +66,10 @@ function LagCell({ found }: { found: GroupLag | undefined }) {
   const { lag, partitions, unknown, problem } = found;
   if (problem !== null) return <span className="warn">! {problem}</span>;
   if (partitions === 0) return <span className="muted">no offsets</span>;
-  if (unknown === partitions) return <span className="warn">! no leader responds</span>;
+  if (unknown === partitions) return <span className="warn">! no leader is responding</span>;
   return (
     <span data-lag={lag}>
-      {unknown === 0 ? count(lag) : `at least ${count(lag)}; no leader responds for ${counted(unknown, "partition")}`}
+      {unknown === 0 ? count(lag) : `at least ${count(lag)}; no leader is responding for ${counted(unknown, "partition")}`}
     </span>
   );
 }

@@ -38,7 +38,7 @@ export function Page() {
           {report.data === undefined ? null : (
             <p className="lede">
               {held.length === 0
-                ? "No read_committed consumer has to wait."
+                ? "No read_committed consumer is blocked."
                 : `read_committed consumers wait in ${count(held.length)} partition${held.length === 1 ? "" : "s"}, at the start of the oldest transaction.`}
             </p>
           )}

@@ -91,7 +91,7 @@ export function DeleteRecordsDialog({ topic, onClose }: DeleteRecordsDialogProps
         <>
           <p role="status">
             {total === 0
-              ? "There are no such records."
+              ? "There are no matching records to delete."
               : `This deletes the records at ${counted(total, "offset")} on all replicas:`}
           </p>
           <ul className="plans">

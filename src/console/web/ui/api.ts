@@ -42,7 +42,7 @@ async function parseResponse<T>(pending: Promise<Response>): Promise<T> {
     response = await pending;
   } catch {
     throw new ApiError({
-      error: "The console's server does not respond.",
+      error: "The console's server is not responding.",
       advice: "Check that `holdfast up` is still running.",
     });
   }

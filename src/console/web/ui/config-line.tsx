@@ -65,7 +65,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
           </span>
         ) : (
           <input
-            aria-label={`New value of ${entry.name}`}
+            aria-label={`New value for ${entry.name}`}
             ref={field}
             value={value}
             onChange={(event) => setValue(event.target.value)}

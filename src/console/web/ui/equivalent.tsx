@@ -23,7 +23,7 @@ export function useHoldfastCommand(): HoldfastCommand {
 /** Shows the command line that is equivalent to a form, so that the user can copy it. */
 export function EquivalentLine({
   line,
-  title = "The same on the command line",
+  title = "Equivalent command",
 }: {
   line: string;
   title?: string | undefined;

@@ -55,8 +55,8 @@ export const brokerGroups: readonly ConfigDefinition[] = [
     "medium",
     "How long an empty classic group waits for more members before its first rebalance.",
   ),
-  int("group.min.session.timeout.ms", 6000, "medium", "Minimum session timeout of a classic group's member."),
-  int("group.max.session.timeout.ms", 1800000, "medium", "Maximum session timeout of a classic group's member."),
+  int("group.min.session.timeout.ms", 6000, "medium", "Minimum session timeout for members of a classic group."),
+  int("group.max.session.timeout.ms", 1800000, "medium", "Maximum session timeout for members of a classic group."),
   int("group.max.size", INT_MAX, "medium", "Maximum number of members of a classic group.", { min: 1 }),
   int("offset.metadata.max.bytes", 4096, "high", "Maximum size of the metadata of a committed offset."),
   int("offsets.commit.timeout.ms", 5000, "high", "How long a commit may wait for the replicas of the offsets topic.", {
@@ -88,7 +88,7 @@ export const brokerGroups: readonly ConfigDefinition[] = [
     "offsets.topic.compression.codec",
     0,
     "high",
-    "Codec of the offsets topic: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.",
+    "Compression codec for the offsets topic: 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd).",
   ),
   int(
     "group.consumer.session.timeout.ms",
@@ -116,7 +116,7 @@ export const brokerGroups: readonly ConfigDefinition[] = [
     "group.consumer.assignment.interval.ms",
     1000,
     "medium",
-    "Minimum time between two assignments of a consumer group.",
+    "Minimum time between assignment updates for a consumer group.",
     { min: 0, updateMode: "cluster-wide" },
   ),
   int("group.consumer.min.assignment.interval.ms", 0, "medium", "Minimum assignment interval of a consumer group.", {
@@ -134,7 +134,7 @@ export const brokerGroups: readonly ConfigDefinition[] = [
     "group.consumer.assignors",
     "uniform,range",
     "medium",
-    "Assignors for consumer groups; the first is the default. Holdfast has uniform and range, and ignores others.",
+    "Assignors for consumer groups; the first is the default. Holdfast supports `uniform` and `range` and ignores all others.",
     { nonEmpty: true },
   ),
   text(
@@ -148,7 +148,7 @@ export const brokerGroups: readonly ConfigDefinition[] = [
     "group.consumer.regex.refresh.interval.ms",
     600000,
     "medium",
-    "How often subscriptions by pattern are matched against the topics.",
+    "How often regex subscriptions are re-evaluated against the topics.",
     { min: 10000, isInternal: true },
   ),
   ignored(
@@ -190,7 +190,7 @@ export const brokerGroups: readonly ConfigDefinition[] = [
       "group.streams.assignment.interval.ms",
       1000,
       "medium",
-      "Minimum time between two assignments of a streams group.",
+      "Minimum time between assignment updates for a streams group.",
       { min: 0, updateMode: "cluster-wide" },
     ),
   ),

@@ -64,7 +64,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.retention.bytes",
     -1,
     "high",
-    "Size of a partition above which its oldest segments are deleted; -1 means no limit.",
+    "Maximum size of a partition before its oldest segments are deleted; -1 means no limit.",
     { updateMode: "cluster-wide" },
   ),
   long("log.retention.check.interval.ms", 300000, "medium", "How often segments are checked for deletion.", { min: 1 }),
@@ -143,7 +143,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.message.timestamp.type",
     "CreateTime",
     "medium",
-    "Timestamp of a record: the producer's (CreateTime) or the broker's (LogAppendTime).",
+    "Which timestamp records carry: the producer's (CreateTime) or the broker's (LogAppendTime).",
     { oneOf: ["CreateTime", "LogAppendTime"], updateMode: "cluster-wide" },
   ),
   long(
@@ -171,7 +171,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "How batches are stored: with one codec, uncompressed, or as the producer sent them.",
     { oneOf: ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"], updateMode: "cluster-wide" },
   ),
-  int("compression.gzip.level", -1, "medium", "Compression level of gzip; -1 means the codec's default.", {
+  int("compression.gzip.level", -1, "medium", "Compression level for gzip; -1 means the codec's default.", {
     min: 1,
     max: 9,
     alsoAllowed: -1,
@@ -181,14 +181,14 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "compression.lz4.level",
     9,
     "medium",
-    "Compression level of lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
+    "Compression level for lz4. Level 9 selects the fast mode. All other levels compress better, and higher levels are slower.",
     {
       min: 1,
       max: 17,
       updateMode: "cluster-wide",
     },
   ),
-  int("compression.zstd.level", 3, "medium", "Compression level of zstd.", {
+  int("compression.zstd.level", 3, "medium", "Compression level for zstd.", {
     min: -131072,
     max: 22,
     updateMode: "cluster-wide",
@@ -213,7 +213,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
       "Number of threads that move replicas between log directories. Holdfast uses one thread.",
     ),
   ),
-  boolean("log.cleaner.enable", true, "medium", "Whether topics with the cleanup policy compact are compacted."),
+  boolean("log.cleaner.enable", true, "medium", "Whether topics with cleanup.policy=compact are compacted."),
   ignored(
     int("log.cleaner.threads", 1, "medium", "Number of compaction threads. Holdfast uses one.", {
       min: 0,
@@ -227,10 +227,10 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "Maximum bytes per second that compaction reads and writes.",
     { updateMode: "cluster-wide" },
   ),
-  long("log.cleaner.dedupe.buffer.size", 134217728, "medium", "Maximum memory for the keys of a compaction.", {
+  long("log.cleaner.dedupe.buffer.size", 134217728, "medium", "Maximum memory for deduplicating keys during compaction.", {
     updateMode: "cluster-wide",
   }),
-  int("log.cleaner.io.buffer.size", 524288, "medium", "Maximum memory for the reads and writes of a compaction.", {
+  int("log.cleaner.io.buffer.size", 524288, "medium", "Maximum memory for I/O buffers during compaction.", {
     min: 0,
     updateMode: "cluster-wide",
   }),
@@ -238,7 +238,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.cleaner.io.buffer.load.factor",
     0.9,
     "medium",
-    "Maximum load factor of the table that holds the keys of a compaction.",
+    "Maximum load factor of the hash table that deduplicates keys during compaction.",
     {
       updateMode: "cluster-wide",
     },
@@ -251,7 +251,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "log.cleaner.min.cleanable.ratio",
     0.5,
     "medium",
-    "Minimum share of uncompacted bytes in a log for the log to be compacted.",
+    "Minimum fraction of uncompacted bytes that makes a log eligible for compaction.",
     { min: 0, max: 1, updateMode: "cluster-wide" },
   ),
   long("log.cleaner.delete.retention.ms", 86400000, "medium", "How long a compacted topic keeps its tombstones.", {

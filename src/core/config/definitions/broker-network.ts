@@ -6,14 +6,14 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
     "listeners",
     "PLAINTEXT://:9092",
     "high",
-    "Listeners of this node: NAME://HOST:PORT, comma-separated. An empty host means the default interface, and 0.0.0.0 all interfaces.",
+    "Listeners of this node: NAME://HOST:PORT, comma-separated. An empty host means the default interface, and 0.0.0.0 means all interfaces.",
     { nonEmpty: true, updateMode: "per-broker" },
   ),
   list(
     "advertised.listeners",
     null,
     "high",
-    "Addresses that clients and brokers connect to, if different from listeners.",
+    "Addresses that clients and brokers connect to, if different from `listeners`.",
     { nonEmpty: true },
   ),
   ignored(
@@ -43,7 +43,7 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
     "controller.listener.names",
     required,
     "high",
-    "Listeners of the controllers. Brokers and controllers connect to the first one.",
+    "Names of the controller listeners. Brokers and controllers connect to the first one.",
     { nonEmpty: true },
   ),
   ignored(
@@ -82,7 +82,7 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
       "Maximum timeout for establishing a connection after repeated failures.",
     ),
   ),
-  int("max.connections", INT_MAX, "medium", "Maximum number of connections to a broker on all listeners.", {
+  int("max.connections", INT_MAX, "medium", "Maximum number of connections to a broker across all listeners.", {
     min: 0,
     updateMode: "cluster-wide",
   }),
@@ -94,7 +94,7 @@ export const brokerNetwork: readonly ConfigDefinition[] = [
     "max.connections.per.ip.overrides",
     "",
     "medium",
-    "Limits for specific addresses: HOST:COUNT, comma-separated.",
+    "Connection limits for specific addresses: HOST:COUNT, comma-separated.",
     { updateMode: "cluster-wide" },
   ),
   ignored(

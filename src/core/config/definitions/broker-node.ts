@@ -19,7 +19,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
   }),
   int("node.id", required, "high", "Id of this node, unique among all brokers and controllers.", { min: 0 }),
   int("broker.id", -1, "high", "Former name of node.id. If both are set, they must be equal."),
-  text("broker.rack", null, "medium", "Rack or availability zone of this broker. Replicas are spread over racks."),
+  text("broker.rack", null, "medium", "Rack or availability zone of this broker. Replicas are spread across racks."),
   int("broker.heartbeat.interval.ms", 2000, "medium", "How often a broker sends heartbeats to the controller."),
   int(
     "broker.session.timeout.ms",
@@ -94,7 +94,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "unclean.leader.election.enable",
     false,
     "high",
-    "Whether an out-of-sync replica may become leader as a last resort. The records that it lacks are lost.",
+    "Whether an out-of-sync replica may become leader as a last resort. Any records that it does not have are lost.",
     { updateMode: "cluster-wide" },
   ),
   long(
@@ -128,13 +128,13 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "authorizer.class.name",
     "",
     "low",
-    "Enables access control if set to `org.apache.kafka.metadata.authorizer.StandardAuthorizer`. Set it on all brokers and controllers. Without it, every client may do everything.",
+    "Enables access control if set to `org.apache.kafka.metadata.authorizer.StandardAuthorizer`. Set it on all brokers and controllers. Without it, all clients have unrestricted access.",
   ),
   text(
     "super.users",
     "",
     "medium",
-    "Users that may do everything, separated by semicolons, such as `User:admin;User:broker`. Brokers and controllers must be among them.",
+    "Users with unrestricted access, separated by semicolons, such as `User:admin;User:broker`. Brokers and controllers must be among them.",
   ),
   boolean(
     "allow.everyone.if.no.acl.found",
@@ -191,7 +191,7 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "holdfast.buffered.responses.max.bytes",
     268435456,
     "medium",
-    "Maximum memory for responses that clients have not read yet. Above half of this limit, clients that do not read get smaller Fetch responses, and above the limit they get only one batch at a time. Followers are not limited.",
+    "Maximum memory for responses that clients have not read yet. Above half of this limit, clients that are not reading get smaller Fetch responses, and above the limit they get only one batch at a time. Followers are not limited.",
     { min: 1048576 },
   ),
   int(

@@ -33,7 +33,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "retention.bytes",
     -1,
     "medium",
-    "Size of a partition above which its oldest segments are deleted; -1 means no limit.",
+    "Maximum size of a partition before its oldest segments are deleted; -1 means no limit.",
     { synonyms: ["log.retention.bytes"] },
   ),
   list(
@@ -100,7 +100,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
       synonyms: ["compression.lz4.level"],
     },
   ),
-  int("compression.zstd.level", 3, "medium", "Compression level of zstd.", {
+  int("compression.zstd.level", 3, "medium", "Compression level for zstd.", {
     min: -131072,
     max: 22,
     synonyms: ["compression.zstd.level"],
@@ -109,7 +109,7 @@ export const topicConfigs: readonly ConfigDefinition[] = [
     "message.timestamp.type",
     "CreateTime",
     "medium",
-    "Timestamp of a record: the producer's (CreateTime) or the broker's (LogAppendTime).",
+    "Which timestamp records carry: the producer's (CreateTime) or the broker's (LogAppendTime).",
     { oneOf: ["CreateTime", "LogAppendTime"], synonyms: ["log.message.timestamp.type"] },
   ),
   long(
