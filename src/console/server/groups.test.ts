@@ -15,7 +15,7 @@ test("a reset request is validated field by field and defaults to a dry run", ()
     [{ to: "offset", value: "7" }, "value", /whole number/],
     [{ to: "offset", value: -1 }, "value", /not be negative/],
     // An invalid date becomes null in JSON.
-    [{ to: "time", value: null }, "value", /date and a time/],
+    [{ to: "time", value: null }, "value", /date and time/],
   ] as const;
   for (const [body, field, message] of wrong) {
     assert.throws(
