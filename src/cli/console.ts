@@ -65,7 +65,7 @@ Examples:
     );
   for (const option of clusterOptions()) command.addOption(option);
   return command.action(async (options: ConsoleCommandOptions) => {
-    const [{ serveConsoleOfAll }, output] = await Promise.all([
+    const [{ serveConsoleForClusters }, output] = await Promise.all([
       import("../console/server/serve.js"),
       import("./output.js"),
     ]);
@@ -73,7 +73,7 @@ Examples:
       options.clusters === undefined ? [await singleCluster(options)] : await loadClusters(options.clusters);
     const { host, port, readOnly = false } = options;
     const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
-    const server = await serveConsoleOfAll(served, host, port);
+    const server = await serveConsoleForClusters(served, host, port);
     output.print(`Console ${server.url}`);
     await new Promise<void>((stop) => {
       for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());

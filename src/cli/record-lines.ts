@@ -1,5 +1,5 @@
 import { Failure, messageOf } from "../admin/failure.js";
-import { membersOf } from "../console/json-text.js";
+import { parseMembers } from "../console/json-text.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import { type KeyFormat, keyBytes } from "./number-keys.js";
 
@@ -54,7 +54,7 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
   const hasTime = Number.isSafeInteger(timestamp) && (timestamp as number) >= 0;
   if (timestamp !== undefined && !hasTime) ignored.timestamps++;
   for (const name of Object.keys(found)) if (!FIELDS.has(name)) ignored.fields.add(name);
-  const originalText = (name: string) => () => membersOf(text).get(name) as string;
+  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
   return {
     key: fieldBytes("key", key, originalText("key")),
     value: fieldBytes("value", value, originalText("value")),
@@ -91,12 +91,12 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
   if (!Array.isArray(headers))
     return Object.entries(headers).map(([name, value]) => ({
       key: Buffer.from(name),
-      value: fieldBytes(`header ${JSON.stringify(name)}`, value, () => membersOf(originalText()).get(name) as string),
+      value: fieldBytes(`header ${JSON.stringify(name)}`, value, () => parseMembers(originalText()).get(name) as string),
     }));
   return headers.map((header: unknown, at) => {
     const { key = null, value = null } = Object(header) as Record<string, unknown>;
     const member = (name: string) => () =>
-      membersOf(membersOf(originalText()).get(String(at)) as string).get(name) as string;
+      parseMembers(parseMembers(originalText()).get(String(at)) as string).get(name) as string;
     const name = fieldBytes("a header's key", key, member("key"));
     if (name === null) throw new Failure("a header has no key.");
     return { key: name, value: fieldBytes("a header's value", value, member("value")) };

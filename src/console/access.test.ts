@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { accessSentences } from "./access.js";
+import { describeAccess } from "./access.js";
 
 const entry = (principal: string, operation: string, permission = "allow", host = "*") => {
   return { principal, operation, permission, host };
 };
 
 test("each principal's permissions are described in one sentence", () => {
-  const sentences = accessSentences([
+  const sentences = describeAccess([
     entry("User:billing", "read"),
     entry("User:billing", "describe"),
     entry("User:billing", "write", "deny"),

@@ -9,7 +9,7 @@ export interface Entry {
 }
 
 /** Returns one sentence per principal, such as "User:billing may read and describe." */
-export function accessSentences(entries: readonly Entry[]): string[] {
+export function describeAccess(entries: readonly Entry[]): string[] {
   const byPrincipal = new Map<string, { allowed: string[]; denied: string[] }>();
   for (const { principal, host, operation, permission } of entries) {
     const name = principal === "User:*" ? "Everybody" : (principal ?? "");

@@ -12,7 +12,7 @@ export type HoldfastCommand = (words: readonly string[]) => string;
 export const COMMAND_CONFIG_PLACEHOLDER = "CLIENT_PROPERTIES_FILE";
 
 /** Joins arguments into a command line, quoting them where necessary. */
-export function shellWords(words: readonly string[]): string {
+export function formatShellCommand(words: readonly string[]): string {
   return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(" ");
 }
 
@@ -41,8 +41,8 @@ export function produceCommand(request: ProduceRequest, file: string | null, hol
   const end = '"}}';
   const record =
     file === null
-      ? shellWords([json])
-      : `${shellWords([json.slice(0, -end.length)])}"$(base64 < ${shellWords([file])} | tr -d '\\n')"'${end}'`;
+      ? formatShellCommand([json])
+      : `${formatShellCommand([json.slice(0, -end.length)])}"$(base64 < ${formatShellCommand([file])} | tr -d '\\n')"'${end}'`;
   const print = `printf '%s\\n' ${record}`;
   const source = times === 1 ? print : `for _ in $(seq ${times}); do ${print}; done`;
   return `${source} | ${holdfast(["produce", topic, "--input", "json", ...options])}`;

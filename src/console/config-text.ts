@@ -5,14 +5,14 @@ export type Config = Readonly<Record<string, string>>;
 
 const FENCE = /^"{3,}$/;
 
-export function configText(config: Config): string {
+export function formatConfig(config: Config): string {
   return Object.entries(config)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, value]) => `${name}=${fenced(splitLines(value))}`)
+    .map(([name, value]) => `${name}=${wrapInFence(splitLines(value))}`)
     .join("\n");
 }
 
-function fenced(lines: readonly string[]): string {
+function wrapInFence(lines: readonly string[]): string {
   if (lines.length === 1 && !FENCE.test(lines[0])) return lines[0];
   let fence = '"""';
   while (lines.includes(fence)) fence += '"';
@@ -45,7 +45,7 @@ export function parseConfig(text: string): Config {
  * Returns the configs that differ, with null for those that were removed. Line endings are ignored,
  * because a text field normalizes them.
  */
-export function configChanges(before: Config, after: Config): Record<string, string | null> {
+export function diffConfigs(before: Config, after: Config): Record<string, string | null> {
   const isSame = (name: string) => name in before && splitLines(before[name]).join("\n") === after[name];
   const names = new Set([...Object.keys(before), ...Object.keys(after)]);
   return Object.fromEntries([...names].filter((name) => !isSame(name)).map((name) => [name, after[name] ?? null]));

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../core/base/random.js";
-import { indentedJson, membersOf, quoteLongNumbers } from "./json-text.js";
+import { indentJson, parseMembers, quoteLongNumbers } from "./json-text.js";
 
 test("indenting a value preserves its digits, key order and escapes", () => {
   const stored =
     '{"userId":1712238412889623552,"10":"b", "2":"a\\u00e9\\"",\n"price":1e400,"total":1.10,"none":{},"all":[ ],"in":[1,[2]]}';
   assert.equal(
-    indentedJson(stored),
+    indentJson(stored),
     `{
   "userId": 1712238412889623552,
   "10": "b",
@@ -27,24 +27,24 @@ test("indenting a value preserves its digits, key order and escapes", () => {
 });
 
 test("text that is not JSON is not indented", () => {
-  for (const text of ["", "{", "{a:1}", "[1,]", "01", '"a\nb"']) assert.equal(indentedJson(text), null, text);
+  for (const text of ["", "{", "{a:1}", "[1,]", "01", '"a\nb"']) assert.equal(indentJson(text), null, text);
 });
 
 test("object members and array items are returned unchanged, except for whitespace", () => {
   const object = '{ "2": 1.10, "a\\"b" :\n{ "x y":[ "}, " , 1E3 ], "z":{} }, "1":"", "2" : null }';
   assert.deepEqual(
-    [...membersOf(object)],
+    [...parseMembers(object)],
     [
       ["2", "null"],
       ['a"b', '{"x y":["}, ",1E3],"z":{}}'],
       ["1", '""'],
     ],
   );
-  assert.deepEqual([...membersOf(' [ 7, [ ], {"a" : 1},"b" ]').values()], ["7", "[]", '{"a":1}', '"b"']);
-  assert.deepEqual([membersOf("{ }").size, membersOf("[]").size], [0, 0]);
+  assert.deepEqual([...parseMembers(' [ 7, [ ], {"a" : 1},"b" ]').values()], ["7", "[]", '{"a":1}', '"b"']);
+  assert.deepEqual([parseMembers("{ }").size, parseMembers("[]").size], [0, 0]);
   // A parser that matches strings with a regular expression would exhaust the stack here.
   const long = `"${"\\n".repeat(20_000_000)}"`;
-  assert.ok(membersOf(`[${long}]`).get("0") === long);
+  assert.ok(parseMembers(`[${long}]`).get("0") === long);
 });
 
 test("only numbers that JavaScript cannot represent become strings", () => {
@@ -69,7 +69,7 @@ test("indenting random JSON preserves its meaning and is idempotent", () => {
   };
   for (let round = 0; round < 500; round++) {
     const made = value(0);
-    const indented = indentedJson(JSON.stringify(made));
+    const indented = indentJson(JSON.stringify(made));
     assert.equal(indented, JSON.stringify(made, null, 2));
     assert.deepEqual(JSON.parse(quoteLongNumbers(indented ?? "")), made);
   }

@@ -6,13 +6,13 @@ const WORD = /[^\s"{}[\]:,]+/y;
 /**
  * Indents JSON by two spaces and leaves its tokens unchanged. Returns null if the text is not JSON.
  */
-export function indentedJson(text: string): string | null {
+export function indentJson(text: string): string | null {
   if (!isJson(text)) return null;
   const parts: string[] = [];
   let depth = 0;
   let isJustOpened = false;
   const newLine = (): number => parts.push(`\n${"  ".repeat(depth)}`);
-  for (const token of tokensOf(text)) {
+  for (const token of tokenize(text)) {
     if (token === "{" || token === "[") {
       parts.push(token);
       depth++;
@@ -38,7 +38,7 @@ export function indentedJson(text: string): string | null {
 /** Converts JSON numbers that JavaScript cannot represent to strings. */
 export function quoteLongNumbers(text: string): string {
   const parts: string[] = [];
-  for (const token of tokensOf(text)) {
+  for (const token of tokenize(text)) {
     const isLong = /^[-\d]/.test(token) && !isRepresentable(token);
     parts.push(isLong ? `"${token}"` : token);
   }
@@ -49,7 +49,7 @@ export function quoteLongNumbers(text: string): string {
  * Returns the members of an object by name, or the items of an array by index, as JSON without
  * whitespace. `text` must be an object or array.
  */
-export function membersOf(text: string): Map<string, string> {
+export function parseMembers(text: string): Map<string, string> {
   const members = new Map<string, string>();
   const isObject = text.trimStart().startsWith("{");
   let depth = 0;
@@ -102,7 +102,7 @@ function isRepresentable(token: string): boolean {
 }
 
 /** Yields the tokens of valid JSON. */
-function* tokensOf(text: string): Generator<string> {
+function* tokenize(text: string): Generator<string> {
   for (let at = 0; at < text.length; ) {
     const char = text[at];
     if (isSpace(char)) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addReadings, explainLag, type History, lagText, measureRates, type Reading, spanText } from "./why-lag.js";
+import { addReadings, explainLag, type History, lagText, measureRates, type Reading, formatDuration } from "./why-lag.js";
 
 const ORDERS: Reading = {
   topic: "orders",
@@ -136,7 +136,7 @@ test("the next unread record is remembered until the committed offset changes", 
 });
 
 test("time spans are shown in a suitable unit", () => {
-  const texts = [400, 1000, 90_000, 119_999, 120_000, 7_200_000, 200_000_000].map(spanText);
+  const texts = [400, 1000, 90_000, 119_999, 120_000, 7_200_000, 200_000_000].map(formatDuration);
   assert.deepEqual(texts, [
     "less than a second",
     "1 second",

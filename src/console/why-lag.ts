@@ -75,7 +75,7 @@ export interface Rates {
   /** Time without a commit while records were waiting, in ms. */
   readonly stuckMs: number;
   /** Whether all records that arrived more than a few seconds ago have been read. */
-  readonly keepsUp: boolean;
+  readonly isKeepingUp: boolean;
 }
 
 /** Measures the rates of a partition. Returns null if there is not enough data yet. */
@@ -95,7 +95,7 @@ export function measureRates(samples: readonly Sample[]): Rates | null {
         : "shrinks";
   const moved = samples.findLast((each) => each.committed >= each.end || steps.includes(each)) ?? first;
   const earlier = samples.findLast(({ at }) => last.at - at >= MIN_MEASURING_MS) ?? first;
-  return { arrivalRate, consumptionRate, trend, stuckMs: last.at - moved.at, keepsUp: last.committed >= earlier.end };
+  return { arrivalRate, consumptionRate, trend, stuckMs: last.at - moved.at, isKeepingUp: last.committed >= earlier.end };
 }
 
 /**
@@ -141,7 +141,7 @@ export function classifyLag(reading: Reading, rates: Rates | null): LagState {
   if (waiting === 0) return "fine";
   if (owners.length === 0) return "unowned";
   if (rates === null) return "measured";
-  if (rates.keepsUp) return "fine";
+  if (rates.isKeepingUp) return "fine";
   if (rates.stuckMs >= STUCK_MS) return "stuck";
   if (rates.consumptionRate === 0) return "measured";
   return rates.trend === "grows" ? "behind" : rates.trend === "shrinks" ? "catches up" : "steady";
@@ -196,7 +196,7 @@ export function explainLag(
   if (kind === "fine") return { kind, text: "The group is keeping up." };
   const waiting = found.reduce((sum, each) => sum + Math.max(0, countUnread(each.reading)), 0);
   if (kind === "unowned" && readings.every(({ owners }) => owners.length === 0)) {
-    const text = `No member owns a partition, and ${recordsText(waiting)} ${waiting === 1 ? "is" : "are"} waiting.`;
+    const text = `No member owns a partition, and ${formatRecordCount(waiting)} ${waiting === 1 ? "is" : "are"} waiting.`;
     return { kind, text };
   }
   const others = found.filter((each) => each.kind !== "fine").length - 1;
@@ -214,32 +214,32 @@ function describeState(
   const place = `partition ${partition} of ${topic}`;
   const head = `Partition ${partition} of ${topic}`;
   const waiting = countUnread(reading);
-  const wait = `${recordsText(waiting)} ${waiting === 1 ? "is" : "are"} waiting`;
+  const wait = `${formatRecordCount(waiting)} ${waiting === 1 ? "is" : "are"} waiting`;
   if (kind === "silent") return `No leader is responding for ${place}, so the lag is unknown.`;
   if (kind === "outside")
     return committed < start
-      ? `${head}: ${recordsText(start - committed)}, starting at offset ${formatNumber(committed)}, ${start - committed === 1 ? "was deleted before it was" : "were deleted before they were"} read.`
+      ? `${head}: ${formatRecordCount(start - committed)}, starting at offset ${formatNumber(committed)}, ${start - committed === 1 ? "was deleted before it was" : "were deleted before they were"} read.`
       : `${head}: the committed offset ${formatNumber(committed)} is beyond the log's end, ${formatNumber(end)}.`;
   if (kind === "unowned") return `No member owns ${place}, and ${wait}.`;
   if (rates === null || kind === "measured") return `${head}: ${wait}. Measuring the rate …`;
-  const arrivalText = `${recordsText(rates.arrivalRate)} a second ${rateText(rates.arrivalRate) === "1" ? "arrives" : "arrive"}`;
+  const arrivalText = `${formatRecordCount(rates.arrivalRate)} a second ${formatRate(rates.arrivalRate) === "1" ? "arrives" : "arrive"}`;
   const owner = reading.owners.map(nameOf).join(", ");
   if (kind === "stuck") {
     const where = committed < 0 ? "nothing" : `nothing beyond offset ${formatNumber(committed)}`;
-    return `${head} is stuck: ${owner} has committed ${where} for ${spanText(rates.stuckMs)}, and ${wait}.`;
+    return `${head} is stuck: ${owner} has committed ${where} for ${formatDuration(rates.stuckMs)}, and ${wait}.`;
   }
-  const ratesText = `${head}: ${arrivalText}, ${rateText(rates.consumptionRate)} ${rateText(rates.consumptionRate) === "1" ? "is" : "are"} read`;
+  const ratesText = `${head}: ${arrivalText}, ${formatRate(rates.consumptionRate)} ${formatRate(rates.consumptionRate) === "1" ? "is" : "are"} read`;
   if (kind === "behind") return `${ratesText}; the group is falling behind.`;
-  if (kind === "steady") return `${ratesText}; the group stays ${recordsText(waiting)} behind.`;
-  return `${ratesText}; the group will catch up in about ${spanText((waiting / (rates.consumptionRate - rates.arrivalRate)) * 1000)}.`;
+  if (kind === "steady") return `${ratesText}; the group stays ${formatRecordCount(waiting)} behind.`;
+  return `${ratesText}; the group will catch up in about ${formatDuration((waiting / (rates.consumptionRate - rates.arrivalRate)) * 1000)}.`;
 }
 
 /**
  * Formats a difference between offsets as "about … records". The count is approximate because some
  * offsets belong to transaction markers or to aborted or compacted records.
  */
-function recordsText(many: number): string {
-  const text = rateText(many);
+function formatRecordCount(many: number): string {
+  const text = formatRate(many);
   return `about ${text} ${text === "1" ? "record" : "records"}`;
 }
 
@@ -248,7 +248,7 @@ function formatNumber(value: number): string {
 }
 
 /** Formats a rate, with one decimal place if it is below ten. */
-export function rateText(perSecondNow: number): string {
+export function formatRate(perSecondNow: number): string {
   return perSecondNow.toLocaleString("en", { maximumFractionDigits: perSecondNow < 10 ? 1 : 0 });
 }
 
@@ -263,7 +263,7 @@ const UNITS = [
  * Formats a time span in the largest unit that gives a value of at least two, to keep the rounding
  * error small.
  */
-export function spanText(ms: number): string {
+export function formatDuration(ms: number): string {
   if (ms < 1000) return "less than a second";
   const [name, size] = UNITS.find(([, each]) => ms >= 2 * each) ?? UNITS[3];
   const many = Math.round(ms / size);

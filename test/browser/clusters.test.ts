@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { clustersFromFile } from "../../src/cli/console-clusters.js";
-import { type ConsoleServer, serveConsoleOfAll } from "../../src/console/server/serve.js";
+import { type ConsoleServer, serveConsoleForClusters } from "../../src/console/server/serve.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import { Holdfast } from "../../src/index.js";
 import { Stage } from "./browser.js";
@@ -34,7 +34,7 @@ before(async () => {
   try {
     const file = join(folder, "clusters.properties");
     await writeFile(file, formatProperties(properties));
-    server = await serveConsoleOfAll(await clustersFromFile(file), "127.0.0.1", 0);
+    server = await serveConsoleForClusters(await clustersFromFile(file), "127.0.0.1", 0);
   } finally {
     await rm(folder, { recursive: true, force: true });
   }

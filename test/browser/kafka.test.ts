@@ -5,7 +5,7 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { messageOf } from "../../src/admin/failure.js";
 import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
-import { type ConsoleServer, serveConsoleOf } from "../../src/console/server/serve.js";
+import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { untilInSync } from "../support/cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { lanes, row, Stage, station } from "./browser.js";
@@ -23,7 +23,7 @@ before(async () => {
   // With the default of fifty partitions, __consumer_offsets would take a long time to recover
   // after each failure.
   stage = await Stage.open({ engine: "kafka", properties: { "offsets.topic.num.partitions": "3" } });
-  separateConsole = await serveConsoleOf(stage.cluster.bootstrapServers, { host: "127.0.0.1", port: 0 });
+  separateConsole = await serveConsoleForCluster(stage.cluster.bootstrapServers, { host: "127.0.0.1", port: 0 });
 });
 after(async () => {
   await separateConsole?.close();

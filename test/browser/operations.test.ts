@@ -11,7 +11,7 @@ import { RecordSender } from "../../src/admin/record-sender.js";
 import { describeTopics } from "../../src/admin/topics.js";
 import { executeCommand } from "../../src/cluster/faults.js";
 import { describeGroup } from "../../src/console/server/groups.js";
-import { serveConsole, serveConsoleOf } from "../../src/console/server/serve.js";
+import { serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { RELEASE } from "../../src/runtime/release.js";
 import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
@@ -613,7 +613,7 @@ test("Brokers: the page shows the directories and configs of each broker", async
   await page.getByRole("row", { name: "metadata.version 4.3-IV0 (30) 7 4.3-IV0 (30)" }).waitFor();
   await page.getByRole("row", { name: "ApiVersions 18 0 – 4" }).waitFor();
   const http = [{ broker: 2, host: "127.0.0.1", port: stage.cluster.broker(2).plan.httpPort as number }];
-  const outside = await serveConsoleOf(stage.cluster.bootstrapServers, { host: "127.0.0.1", port: 0, http });
+  const outside = await serveConsoleForCluster(stage.cluster.bootstrapServers, { host: "127.0.0.1", port: 0, http });
   const other = await stage.page("brokers", { server: outside });
   await other.locator("[data-broker='2'] [data-software]", { hasText: `Holdfast ${RELEASE} – reported by` }).waitFor();
   const software = other.locator("[data-broker='1'] [data-software]");

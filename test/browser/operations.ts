@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Locator, Page } from "playwright-core";
-import { shellWords } from "../../src/console/command-line.js";
+import { formatShellCommand } from "../../src/console/command-line.js";
 import { repositoryRoot } from "../support/repository.js";
 import { axe, type Stage, shoot } from "./browser.js";
 
@@ -48,7 +48,7 @@ export async function sweep(stage: Stage, paths: readonly string[], server = sta
 export async function runShownCommand(stage: Stage, form: Locator, cwd = repositoryRoot()): Promise<void> {
   const shown = (await form.locator(".copy code").textContent()) ?? "";
   const line = shown.replaceAll("npx holdfast", "holdfast");
-  const program = shellWords([process.execPath, join(repositoryRoot(), "bin", "holdfast.js")]);
+  const program = formatShellCommand([process.execPath, join(repositoryRoot(), "bin", "holdfast.js")]);
   const env = { ...process.env, KAFKA_BROKERS: stage.cluster.bootstrapServers };
   await promisify(execFile)("sh", ["-c", `holdfast() { ${program} "$@"; }; ${line}`], { cwd, env });
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { request } from "node:http";
 import { after, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { type ConsoleServer, serveConsole, serveConsoleOf } from "../../src/console/server/serve.js";
+import { type ConsoleServer, serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { startCluster } from "../support/cluster.js";
 import { buildTabPages } from "../support/tab-pages.js";
 
@@ -109,7 +109,7 @@ test("/tab/ serves pages with simulated brokers, whose worker has no network acc
 });
 
 test("the server of a read-only console rejects every command", async () => {
-  const readOnly = await serveConsoleOf(cluster.bootstrapServers, { host: "127.0.0.1", port: 0, readOnly: true });
+  const readOnly = await serveConsoleForCluster(cluster.bootstrapServers, { host: "127.0.0.1", port: 0, readOnly: true });
   try {
     const topics = [
       "/api/topics",
@@ -135,7 +135,7 @@ test("the server of a read-only console rejects every command", async () => {
 });
 
 test("a console cannot inject faults into a cluster that it did not start", async () => {
-  const attached = await serveConsoleOf(cluster.bootstrapServers, { host: "127.0.0.1", port: 0 });
+  const attached = await serveConsoleForCluster(cluster.bootstrapServers, { host: "127.0.0.1", port: 0 });
   try {
     const response = await send(attached.url, "/api/fault", JSON_TYPE, '{"verb":"kill","broker":1}');
     assert.equal(response.status, 409);
@@ -147,7 +147,7 @@ test("a console cannot inject faults into a cluster that it did not start", asyn
 });
 
 test("access from other hosts requires the token in the printed URL", async () => {
-  const open = await serveConsoleOf(cluster.bootstrapServers, { host: "0.0.0.0", port: 0 });
+  const open = await serveConsoleForCluster(cluster.bootstrapServers, { host: "0.0.0.0", port: 0 });
   try {
     const url = new URL(open.url);
     assert.equal((await send(open.url, "/api/status")).status, 401);

@@ -11,7 +11,7 @@ import {
   type Reply,
 } from "../../src/console/server/mock-service.test.support.js";
 import { MockRegistry, avroRecord as record } from "../../src/console/server/registry/mock-registry.test.support.js";
-import { type ConsoleServer, serveConsoleOf } from "../../src/console/server/serve.js";
+import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
@@ -99,7 +99,7 @@ before(async () => {
   await makeTopic(stage.cluster, "orders:2:3");
   const registry = new MockRegistry();
   for (const schema of [record("id"), record("id", "note")]) registry.add("orders-value", { schema });
-  server = await serveConsoleOf(stage.cluster.bootstrapServers, {
+  server = await serveConsoleForCluster(stage.cluster.bootstrapServers, {
     host: "127.0.0.1",
     port: 0,
     schemaRegistry: await mock(registry.respond),

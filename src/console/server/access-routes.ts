@@ -4,7 +4,7 @@ import { Failure } from "../../admin/failure.js";
 import { alterQuotas, describeQuotas } from "../../admin/quotas.js";
 import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
 import { deleteUser, describeUsers, setPassword } from "../../admin/users.js";
-import { accessSentences } from "../access.js";
+import { describeAccess } from "../access.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
@@ -28,7 +28,7 @@ export function addAccessRoutes(app: Hono, { target, feed }: ServedCluster): voi
       const resourceName = context.req.param("name");
       // The pattern type "match" also finds entries for prefixes and the wildcard.
       const filter = { ...EVERY_ENTRY, resourceType, resourceName, patternType: "match" };
-      return context.json(accessSentences(await target.ask((admin) => describeAcls(admin, filter))));
+      return context.json(describeAccess(await target.ask((admin) => describeAcls(admin, filter))));
     });
   }
   app.post("/api/acls", async (context) => {

@@ -5,8 +5,8 @@ import { alterConfigs, configEntries } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
 import { clusterStatus } from "../../admin/status.js";
 import type { Status } from "../shapes.js";
-import { brokerReports } from "./brokers.js";
-import { audit, brokerProcesses, commonFacts, type ServedCluster } from "./served-cluster.js";
+import { fetchBrokerReports } from "./brokers.js";
+import { audit, brokerProcesses, commonStatus, type ServedCluster } from "./served-cluster.js";
 import type { Target } from "./target.js";
 
 /** Adds the routes that show the cluster's state and its brokers. */
@@ -21,11 +21,11 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
       if (!(error instanceof Failure)) throw error;
       problem = error.message;
     }
-    const response: Status = { status, problem, processes: brokerProcesses(target), ...commonFacts(cluster) };
+    const response: Status = { status, problem, processes: brokerProcesses(target), ...commonStatus(cluster) };
     return context.json(response);
   });
   app.get("/api/brokers", async (context) => {
-    const brokers = await target.ask((admin) => brokerReports(admin, target));
+    const brokers = await target.ask((admin) => fetchBrokerReports(admin, target));
     const processes = brokerProcesses(target).map((each) => ({ ...each, history: history.of(each.broker) }));
     return context.json({ brokers, processes });
   });

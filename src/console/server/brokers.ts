@@ -11,7 +11,7 @@ import type { Target } from "./target.js";
  * Returns all brokers in the metadata, each with its leaders, replicas, software and log
  * directories.
  */
-export async function brokerReports(admin: Admin, target: Pick<Target, "local" | "http">): Promise<BrokerReport[]> {
+export async function fetchBrokerReports(admin: Admin, target: Pick<Target, "local" | "http">): Promise<BrokerReport[]> {
   const metadata = await admin.metadata(null);
   return Promise.all(
     metadata.brokers
@@ -44,7 +44,7 @@ async function describeBroker(
   try {
     const link = await connectToBroker(admin, id);
     const [dirs, software, { features }] = await Promise.all([
-      directories(link),
+      fetchLogDirs(link),
       detectSoftware(admin, id, target),
       fetchVersions(link),
     ]);
@@ -55,7 +55,7 @@ async function describeBroker(
   }
 }
 
-async function directories(link: BrokerLink): Promise<BrokerReport["dirs"]> {
+async function fetchLogDirs(link: BrokerLink): Promise<BrokerReport["dirs"]> {
   return (await describeLogDirectories(link)).map(({ logs, ...directory }) => ({
     ...directory,
     bytes: logs.reduce((sum, { bytes }) => sum + bytes, 0),

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { gunzipSync } from "node:zlib";
 import type { Context, Hono } from "hono";
 import { DISTRIBUTION } from "../../runtime/distribution.js";
-import { pagePolicy } from "./guard.js";
+import { contentSecurityPolicy } from "./guard.js";
 
 const WEB = fileURLToPath(new URL("web/", DISTRIBUTION));
 const TAB = fileURLToPath(new URL("tab/", DISTRIBUTION));
@@ -45,7 +45,7 @@ export function addPages(app: Hono, tab = TAB): void {
     if (path !== "") return sendFile(context, tab, path);
     const page = existsSync(join(tab, "releases")) ? await read(join(WEB, "tab.html")) : null;
     if (page === null) return context.html(NO_SIMULATED_BROKERS, 503);
-    context.header("Content-Security-Policy", pagePolicy(page.toString("utf8")));
+    context.header("Content-Security-Policy", contentSecurityPolicy(page.toString("utf8")));
     return context.html(page.toString("utf8"));
   });
   app.get("/assets/*", async (context) => {
@@ -54,9 +54,9 @@ export function addPages(app: Hono, tab = TAB): void {
     return response;
   });
   app.get("*", async (context) => {
-    const page = await webPage(context.req.path, context.req.header("cookie") ?? "");
+    const page = await loadPage(context.req.path, context.req.header("cookie") ?? "");
     if (page === null) return context.text("The console's pages have not been built. Run `npm run build`.\n", 503);
-    context.header("Content-Security-Policy", pagePolicy(page));
+    context.header("Content-Security-Policy", contentSecurityPolicy(page));
     return context.html(page);
   });
 }
@@ -86,7 +86,7 @@ async function sendFile(context: Context, folder: string, path: string): Promise
  * their own get the first page, whose router shows the right content. Returns null if nothing is
  * built.
  */
-async function webPage(path: string, cookie: string): Promise<string | null> {
+async function loadPage(path: string, cookie: string): Promise<string | null> {
   const [, name = ""] = /^\/([a-z]+)$/.exec(path) ?? [];
   const file = (await read(join(WEB, `${name}.html`))) ?? (await read(join(WEB, "index.html")));
   const theme = /(?:^|;\s*)holdfast_theme=(dark|light)(?:;|$)/.exec(cookie)?.[1];

@@ -40,7 +40,7 @@ export class ConsoleFeed {
   readonly run: string;
   private readonly target: Target;
   private readonly runtime: ClientRuntime;
-  private readonly followsAll: boolean;
+  private readonly watchesAll: boolean;
   private readonly streams: BrokerStream[] = [];
   private readonly watchers = new Set<Watcher>();
   private readonly topics = new Map<string, number>();
@@ -58,26 +58,26 @@ export class ConsoleFeed {
   };
   private openSince = 0;
   private readonly order: EventOrder<TimedEvent>;
-  private kept: ConsoleEvent[] = [];
+  private recentEvents: ConsoleEvent[] = [];
   private lastSeq = 0;
-  private idle: ScheduledCall | null = null;
+  private idleTimer: ScheduledCall | null = null;
   private protocol: ProtocolWatch | null = null;
   private isOpen = false;
   private unsubscribe: (() => void) | null = null;
 
   /**
-   * Creates the feed. With `followsAll`, the feed receives the events of all topics from the start.
+   * Creates the feed. With `watchesAll`, the feed receives the events of all topics from the start.
    * This option is for simulated brokers, whose events are never late and whose run must not depend
    * on watchers.
    */
-  constructor(target: Target, followsAll = false) {
+  constructor(target: Target, watchesAll = false) {
     this.target = target;
-    this.followsAll = followsAll;
+    this.watchesAll = watchesAll;
     this.runtime = target.runtime;
     this.run = this.runtime.below(2 ** 48).toString(16);
     this.order = new EventOrder(this.runtime, (event) => this.publish(event));
     for (const broker of target.local?.brokers ?? []) broker.stateListeners.add(this.onProcessState);
-    if (followsAll) this.connect();
+    if (watchesAll) this.connect();
   }
 
   /** "events" if the brokers publish events, "protocol" if the console polls them. */
@@ -105,11 +105,11 @@ export class ConsoleFeed {
    * function that ends the subscription.
    */
   watch(since: number, watcher: Watcher): () => void {
-    this.idle?.cancel();
-    this.idle = null;
+    this.idleTimer?.cancel();
+    this.idleTimer = null;
     if (watcher.topic !== null) this.topics.set(watcher.topic, (this.topics.get(watcher.topic) ?? 0) + 1);
     this.connect();
-    const oldest = this.kept[0]?.seq ?? this.lastSeq + 1;
+    const oldest = this.recentEvents[0]?.seq ?? this.lastSeq + 1;
     if (since > this.lastSeq || since + 1 < oldest) {
       const cause = "Some events are missing before this point.";
       watcher.onEvent({
@@ -120,7 +120,7 @@ export class ConsoleFeed {
         cause,
       });
     }
-    for (const event of this.kept) if (event.seq > since && concerns(watcher, event)) watcher.onEvent(event);
+    for (const event of this.recentEvents) if (event.seq > since && isRelevantTo(watcher, event)) watcher.onEvent(event);
     this.watchers.add(watcher);
     this.protocol?.watch(this.watchedPartitions());
     return () => this.removeWatcher(watcher);
@@ -143,11 +143,11 @@ export class ConsoleFeed {
   add(event: ReportedEvent): void {
     // Drop record events of topics that no page is watching. Most events are record events, because
     // brokers report every batch.
-    if (!this.followsAll && RECORD_KINDS.has(event.kind) && !this.topics.has(event.topic ?? "")) return;
+    if (!this.watchesAll && RECORD_KINDS.has(event.kind) && !this.topics.has(event.topic ?? "")) return;
     // A producer may commit a hundred transactions per second, so keep only aborts.
     if (event.kind === "transaction" && event.detail?.state !== "PrepareAbort") return;
     const timed = { ...event, tNs: event.tNs ?? this.runtime.monotonicNs() };
-    if (this.followsAll) this.publish(timed);
+    if (this.watchesAll) this.publish(timed);
     else this.order.add(timed);
   }
 
@@ -156,9 +156,9 @@ export class ConsoleFeed {
     if (event.kind === "group") this.recordRebalance(event);
     const known = event.kind === "config" ? this.withRequester(event) : event;
     const numbered: ConsoleEvent = { ...known, seq: ++this.lastSeq };
-    this.kept.push(numbered);
-    if (this.kept.length > MAX_STORED_EVENTS * 2) this.kept = this.kept.slice(-MAX_STORED_EVENTS);
-    for (const watcher of [...this.watchers]) if (concerns(watcher, numbered)) watcher.onEvent(numbered);
+    this.recentEvents.push(numbered);
+    if (this.recentEvents.length > MAX_STORED_EVENTS * 2) this.recentEvents = this.recentEvents.slice(-MAX_STORED_EVENTS);
+    for (const watcher of [...this.watchers]) if (isRelevantTo(watcher, numbered)) watcher.onEvent(numbered);
   }
 
   private recordRebalance({ cause = "", detail = {}, tNs }: TimedEvent): void {
@@ -292,9 +292,9 @@ export class ConsoleFeed {
 
   /** Stops receiving the brokers' events after `IDLE_CLOSE_MS`. */
   private scheduleClose(): void {
-    if (this.followsAll) return;
-    this.idle?.cancel();
-    this.idle = this.runtime.later(IDLE_CLOSE_MS, () => this.disconnect(), false);
+    if (this.watchesAll) return;
+    this.idleTimer?.cancel();
+    this.idleTimer = this.runtime.later(IDLE_CLOSE_MS, () => this.disconnect(), false);
   }
 
   private readonly onProcessState = (broker: RunningBroker, pid: number | null): void => {
@@ -305,6 +305,6 @@ export class ConsoleFeed {
   };
 }
 
-function concerns(watcher: Watcher, event: ConsoleEvent): boolean {
+function isRelevantTo(watcher: Watcher, event: ConsoleEvent): boolean {
   return !RECORD_KINDS.has(event.kind) || watcher.topic === event.topic;
 }

@@ -23,7 +23,7 @@ const POLICY = [
  * Returns the content security policy of a page with an inline style. The policy allows only that
  * style.
  */
-export function pagePolicy(html: string): string {
+export function contentSecurityPolicy(html: string): string {
   const [, style] = /<style>(.*?)<\/style>/s.exec(html) ?? [];
   if (style === undefined) return POLICY;
   const digest = createHash("sha256").update(style).digest("base64");
@@ -73,7 +73,7 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
       return context.text("Requests from other sites are rejected.\n", 403);
     if (
       token !== null &&
-      !matchesToken(tokenFrom(context.req.header("authorization"), context.req.header("cookie")), token)
+      !matchesToken(extractToken(context.req.header("authorization"), context.req.header("cookie")), token)
     ) {
       if (context.req.path === "/login" && matchesToken(context.req.query("token"), token)) {
         context.header("Set-Cookie", `holdfast_token=${token}; HttpOnly; SameSite=Strict; Path=/`);
@@ -93,7 +93,7 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
   };
 }
 
-function tokenFrom(authorization: string | undefined, cookie: string | undefined): string | undefined {
+function extractToken(authorization: string | undefined, cookie: string | undefined): string | undefined {
   if (authorization?.startsWith("Bearer ")) return authorization.slice(7);
   return /(?:^|;\s*)holdfast_token=([^;]+)/.exec(cookie ?? "")?.[1];
 }

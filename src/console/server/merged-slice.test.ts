@@ -9,12 +9,12 @@ import { type Api, Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";
 import { MAX_MERGED_PARTITIONS } from "../shapes.js";
-import { mergedSlice, searchRange } from "./merged-slice.js";
+import { fetchMergedSlice, fetchSearchRange } from "./merged-slice.js";
 
 const LEADERS = 3;
 const MAX_TIMESTAMP = -3;
 const ports = await recordPorts();
-const showing = { ports, registry: null, shownBytes: 100 };
+const displayOptions = { ports, registry: null, shownBytes: 100 };
 
 interface ListOffsetsRequest {
   readonly topics: readonly {
@@ -107,7 +107,7 @@ function batchOf(times: readonly number[], offset: number): Uint8Array | null {
 
 test("finding the newest records of 10,000 partitions takes only a few requests per leader", async () => {
   const { admin, fetched, listed } = cluster(Array.from({ length: 10_000 }, (_, partition) => [1, 1000 + partition]));
-  const slice = await mergedSlice(admin, { topic: "t", from: "newest", limit: 100 }, showing);
+  const slice = await fetchMergedSlice(admin, { topic: "t", from: "newest", limit: 100 }, displayOptions);
   assert.deepEqual(
     slice.records.map(({ partition, offset }) => [partition, offset]),
     Array.from({ length: 100 }, (_, at) => [9_900 + at, 1]),
@@ -120,7 +120,7 @@ test("finding the newest records of 10,000 partitions takes only a few requests 
   assert.equal(listed(), 3 * LEADERS);
   assert.ok(fetched.length <= 2 * LEADERS, `${fetched.length} fetches`);
   assert.ok(Math.max(...fetched) <= MAX_MERGED_PARTITIONS);
-  const oldest = await mergedSlice(admin, { topic: "t", from: "time", time: 1_500, limit: 2 }, showing);
+  const oldest = await fetchMergedSlice(admin, { topic: "t", from: "time", time: 1_500, limit: 2 }, displayOptions);
   assert.deepEqual(
     oldest.records.map(({ partition }) => partition),
     [500, 501],
@@ -130,7 +130,7 @@ test("finding the newest records of 10,000 partitions takes only a few requests 
 test("a live tail receives the new records of all partitions", async () => {
   const times = Array.from({ length: 500 }, (_, partition) => [partition + 1]);
   const first = cluster(times);
-  const start = await mergedSlice(first.admin, { topic: "t", from: "newest", limit: 10, follow: true }, showing);
+  const start = await fetchMergedSlice(first.admin, { topic: "t", from: "newest", limit: 10, follow: true }, displayOptions);
   assert.deepEqual(new Map(start.high), new Map(times.map((_, partition) => [partition, 1])));
   assert.equal(start.ahead, 0);
   const later = cluster([
@@ -138,10 +138,10 @@ test("a live tail receives the new records of all partitions", async () => {
     [5],
   ]);
   const positions = start.high;
-  const next = await mergedSlice(
+  const next = await fetchMergedSlice(
     later.admin,
     { topic: "t", from: "after", positions, limit: 10, follow: true },
-    showing,
+    displayOptions,
   );
   assert.deepEqual(
     next.records.map(({ partition, offset }) => [partition, offset]),
@@ -168,20 +168,20 @@ test("a live tail receives the new records of all partitions", async () => {
 
 test("an unreadable partition is reported with the reason and does not hide the other partitions", async () => {
   const times = [[10], [20], [30], [40]];
-  const silent = await mergedSlice(
+  const silent = await fetchMergedSlice(
     cluster(times, { leader: 1 }).admin,
     { topic: "t", from: "oldest", limit: 9 },
-    showing,
+    displayOptions,
   );
   assert.deepEqual(
     silent.records.map(({ partition }) => partition),
     [0, 2, 3],
   );
   assert.deepEqual(silent.problems, ["Partition 1 was not read: its leader, broker 1, is not responding."]);
-  const moved = await mergedSlice(
+  const moved = await fetchMergedSlice(
     cluster(times, { partition: 2 }).admin,
     { topic: "t", from: "newest", limit: 9 },
-    showing,
+    displayOptions,
   );
   assert.deepEqual(
     moved.records.map(({ partition }) => partition),
@@ -193,10 +193,10 @@ test("an unreadable partition is reported with the reason and does not hide the 
 
 test("a search from a given time covers only the partitions with records since that time", async () => {
   const { admin } = cluster([[10, 20], [30, 40, 50], [5]]);
-  const found = await searchRange(admin, { topic: "t", from: "time", time: 20, limit: 1 });
+  const found = await fetchSearchRange(admin, { topic: "t", from: "time", time: 20, limit: 1 });
   assert.deepEqual(found.ranges, [
     [0, 1, 2],
     [1, 0, 3],
   ]);
-  await assert.rejects(searchRange(admin, { topic: "t", from: "time", time: 51, limit: 1 }), { field: "time" });
+  await assert.rejects(fetchSearchRange(admin, { topic: "t", from: "time", time: 51, limit: 1 }), { field: "time" });
 });

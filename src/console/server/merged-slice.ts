@@ -64,7 +64,7 @@ interface MergePlan {
  * Returns the merged records of all partitions of a topic, or of the partitions in `positions`.
  * Throws a `Failure` if the topic does not exist or has no records at or after the requested time.
  */
-export async function mergedSlice(admin: Admin, request: MergedRequest, showing: DisplayOptions): Promise<MergedSlice> {
+export async function fetchMergedSlice(admin: Admin, request: MergedRequest, displayOptions: DisplayOptions): Promise<MergedSlice> {
   const { topic, from, limit, follow = false } = request;
   const plan = await planMerge(admin, request);
   const isBackward = from === "newest" || from === "before";
@@ -73,7 +73,7 @@ export async function mergedSlice(admin: Admin, request: MergedRequest, showing:
   // offset for each partition.
   const merged =
     plan.all.length <= MAX_MERGED_PARTITIONS ? plan.all : await choosePartitions(admin, topic, nonEmpty, request);
-  const reader = new RoundReader(admin, topic, merged, showing, plan.unread);
+  const reader = new RoundReader(admin, topic, merged, displayOptions, plan.unread);
   const limits = { records: limit, bytes: SLICE_BYTES, bytesOf: shownSize };
   const { records, windows, unread } = await (isBackward ? mergeBackward : mergeForward)(merged, limits, reader.read);
   plan.unread.add(
@@ -110,7 +110,7 @@ export async function mergedSlice(admin: Admin, request: MergedRequest, showing:
 }
 
 /** Returns the offsets that a search has to read in each partition. */
-export async function searchRange(admin: Admin, request: MergedRequest): Promise<SearchRange> {
+export async function fetchSearchRange(admin: Admin, request: MergedRequest): Promise<SearchRange> {
   const hasStart = request.from === "time" || request.from === "after";
   const { all, unread } = await planMerge(admin, request);
   const ranges = all.map((each) => [each.partition, hasStart ? each.from : each.start, each.end] as const);
@@ -190,20 +190,20 @@ class RoundReader {
   private readonly admin: Admin;
   private readonly topic: string;
   private readonly leaders: ReadonlyMap<number, number>;
-  private readonly showing: DisplayOptions;
+  private readonly displayOptions: DisplayOptions;
   private readonly unread: UnreadPartitions;
 
   constructor(
     admin: Admin,
     topic: string,
     merged: readonly ReadablePartition[],
-    showing: DisplayOptions,
+    displayOptions: DisplayOptions,
     unread: UnreadPartitions,
   ) {
     this.admin = admin;
     this.topic = topic;
     this.leaders = new Map(merged.map(({ partition, leader }) => [partition, leader]));
-    this.showing = showing;
+    this.displayOptions = displayOptions;
     this.unread = unread;
   }
 
@@ -240,10 +240,10 @@ class RoundReader {
           this.unread.add(`${errorMessage(errorCode)} (${errorName(errorCode)})`, [partition]);
           continue;
         }
-        const { records, next, batchError } = recordsIn(bytes, each.offset, each.records, this.showing.ports);
+        const { records, next, batchError } = recordsIn(bytes, each.offset, each.records, this.displayOptions.ports);
         if (batchError !== null) this.reportBatchError(partition, batchError);
         parts.set(partition, {
-          records: await toMessages(records, { topic: this.topic, partition }, this.showing),
+          records: await toMessages(records, { topic: this.topic, partition }, this.displayOptions),
           next,
         });
       }

@@ -10,12 +10,12 @@ import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { keepMatches } from "../record-search.js";
 import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../shapes.js";
-import { mergedSlice, searchRange } from "./merged-slice.js";
-import { newestSlice } from "./newest-slice.js";
+import { fetchMergedSlice, fetchSearchRange } from "./merged-slice.js";
+import { fetchNewestSlice } from "./newest-slice.js";
 import { encodeProduceRequest } from "./produced-records.js";
 import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "./records.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
-import { FieldFailure, wholeNumber } from "./request-fields.js";
+import { FieldFailure, wholeNumberParam } from "./request-fields.js";
 import type { Target } from "./target.js";
 
 const SLICE_BYTES = 32 * 1024 * 1024;
@@ -35,7 +35,7 @@ export function addMessageRoutes(
 ): void {
   app.get("/api/messages", async (context) => {
     const { topic = "", from = "newest", limit = "50", whole = "", contains = "" } = context.req.query();
-    const partition = wholeNumber(context, "partition", 0);
+    const partition = wholeNumberParam(context, "partition", 0);
     const slice = await target.ask(async (admin) => {
       const { leader, topicId } = await findPartition(admin, topic, partition);
       const offsets = await fetchLogOffsets(admin, leader, topic, partition);
@@ -56,7 +56,7 @@ export function addMessageRoutes(
       const ports = await target.recordPorts();
       const read = (at: number): Promise<Slice> =>
         fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry);
-      return { ...(await (from === "newest" ? newestSlice(offsets, records, read) : read(offset))), topicId };
+      return { ...(await (from === "newest" ? fetchNewestSlice(offsets, records, read) : read(offset))), topicId };
     });
     return context.json(keepMatches(slice, contains));
   });
@@ -64,16 +64,16 @@ export function addMessageRoutes(
     const request = parseMergedRequest(await context.req.json());
     const ports = await target.recordPorts();
     const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
-    const slice = await target.ask((admin) => mergedSlice(admin, request, { ports, registry, shownBytes }));
+    const slice = await target.ask((admin) => fetchMergedSlice(admin, request, { ports, registry, shownBytes }));
     return context.json(keepMatches(slice, request.contains ?? ""));
   });
   app.post("/api/messages/range", async (context) => {
     const request = parseMergedRequest(await context.req.json());
-    return context.json(await target.ask((admin) => searchRange(admin, request)));
+    return context.json(await target.ask((admin) => fetchSearchRange(admin, request)));
   });
   app.get("/api/messages/value", async (context) => {
     const { topic = "" } = context.req.query();
-    const place = { topic, partition: wholeNumber(context, "partition", 0), offset: wholeNumber(context, "offset", 0) };
+    const place = { topic, partition: wholeNumberParam(context, "partition", 0), offset: wholeNumberParam(context, "offset", 0) };
     const { value } = await target.ask((admin) => recordAt(target, admin, place));
     const name = `${topic}-${place.partition}@${place.offset}`.replace(/[^\w.@-]/g, "_");
     return new Response(value === null ? "" : new Uint8Array(value), {
@@ -85,7 +85,7 @@ export function addMessageRoutes(
   });
   app.get("/api/messages/decoded", async (context) => {
     const { topic = "" } = context.req.query();
-    const place = { topic, partition: wholeNumber(context, "partition", 0), offset: wholeNumber(context, "offset", 0) };
+    const place = { topic, partition: wholeNumberParam(context, "partition", 0), offset: wholeNumberParam(context, "offset", 0) };
     const record = await target.ask((admin) => recordAt(target, admin, place));
     return context.text(await decodeToText(record, topic, registry));
   });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Message, Slice } from "../shapes.js";
-import { newestSlice } from "./newest-slice.js";
+import { fetchNewestSlice } from "./newest-slice.js";
 
 /**
  * Returns a log in which a fetch stops at the next offset in `ends`, as if a segment ended there.
@@ -26,7 +26,7 @@ const offsets = (slice: Slice): number[] => slice.records.map(({ offset }) => of
 
 test("the newest records are read up to the end of the log, in as many fetches as needed", async () => {
   const { read } = logOf(3, [1, 2]);
-  const slice = await newestSlice({ start: 0, end: 3 }, 50, read);
+  const slice = await fetchNewestSlice({ start: 0, end: 3 }, 50, read);
   assert.deepEqual(offsets(slice), [0, 1, 2]);
   assert.equal(slice.next, 3);
 });
@@ -34,14 +34,14 @@ test("the newest records are read up to the end of the log, in as many fetches a
 test("if the records exceed the size limit, the oldest are dropped without leaving a gap", async () => {
   const ends = Array.from({ length: 100 }, (_, index) => index + 1);
   const { read, readOffsets } = logOf(100, ends, 20);
-  const slice = await newestSlice({ start: 0, end: 100 }, 50, read, 100);
+  const slice = await fetchNewestSlice({ start: 0, end: 100 }, 50, read, 100);
   assert.deepEqual(offsets(slice), [95, 96, 97, 98, 99]);
   assert.equal(readOffsets.length, 6);
 });
 
 test("reading ends if a partition returns no more records", async () => {
   const emptySlice: Slice = { records: [], highWatermark: 9, start: 0, next: 4, batchError: null };
-  assert.deepEqual(await newestSlice({ start: 0, end: 9 }, 5, async () => emptySlice), emptySlice);
+  assert.deepEqual(await fetchNewestSlice({ start: 0, end: 9 }, 5, async () => emptySlice), emptySlice);
 });
 
 test("reading extends further back without duplicates if most offsets have no record", async () => {
@@ -53,7 +53,7 @@ test("reading extends further back without duplicates if most offsets have no re
     const records = held.filter((each) => each >= offset && each < next).map((each) => recordAt(each, 10));
     return { records, highWatermark: 110, start: 0, next, batchError: null };
   };
-  const slice = await newestSlice({ start: 0, end: 110 }, 4, read);
+  const slice = await fetchNewestSlice({ start: 0, end: 110 }, 4, read);
   assert.deepEqual([offsets(slice), slice.next], [[102, 104, 106, 108], 110]);
-  assert.deepEqual(offsets(await newestSlice({ start: 0, end: 110 }, 50, read)), held);
+  assert.deepEqual(offsets(await fetchNewestSlice({ start: 0, end: 110 }, 50, read)), held);
 });

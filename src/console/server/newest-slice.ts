@@ -13,23 +13,23 @@ type ReadSlice = (offset: number) => Promise<Slice>;
  * offsets have no record, for example because of transaction markers or compaction. Omits the
  * oldest records if the total size is too large.
  */
-export async function newestSlice(
+export async function fetchNewestSlice(
   { start, end }: { readonly start: number; readonly end: number },
   limit: number,
   read: ReadSlice,
-  bytesMax = MAX_BYTES,
+  maxBytes = MAX_BYTES,
 ): Promise<Slice> {
   let newest: Slice | null = null;
   let records: Message[] = [];
   let bytes = 0;
   let edge = end;
   for (let window = limit; ; window *= 4) {
-    const part = await readSection(edge, Math.max(start, edge - window), read, bytesMax - bytes);
+    const part = await readSection(edge, Math.max(start, edge - window), read, maxBytes - bytes);
     newest ??= part.last;
     records = [...part.records, ...records].slice(-limit);
     bytes += part.bytes;
     edge = part.from;
-    if (records.length >= limit || edge <= start || part.isCut || bytes >= bytesMax) return { ...newest, records };
+    if (records.length >= limit || edge <= start || part.isTruncated || bytes >= maxBytes) return { ...newest, records };
   }
 }
 
@@ -46,14 +46,14 @@ interface Section {
    * Whether the section is incomplete: it starts later than requested because its records are too
    * large, or ends early because the broker returned no more records.
    */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /**
  * Reads the records from `first` to `end` in as many fetches as necessary. A fetch may end early,
  * at its byte limit or, on Apache Kafka, at the end of a segment.
  */
-async function readSection(end: number, first: number, read: ReadSlice, bytesMax: number): Promise<Section> {
+async function readSection(end: number, first: number, read: ReadSlice, maxBytes: number): Promise<Section> {
   let records: Message[] = [];
   let bytes = 0;
   let from = first;
@@ -63,9 +63,9 @@ async function readSection(end: number, first: number, read: ReadSlice, bytesMax
     records.push(...found);
     bytes += found.reduce((sum, record) => sum + recordSize(record), 0);
     const isStuck = last.next <= at;
-    if (last.next >= end || isStuck) return { from, records, bytes, last, isCut: from > first || isStuck };
+    if (last.next >= end || isStuck) return { from, records, bytes, last, isTruncated: from > first || isStuck };
     const recordBytes = records.length === 0 ? 1 : Math.max(1, bytes / records.length);
-    const affordable = Math.max(1, Math.floor(bytesMax / recordBytes));
+    const affordable = Math.max(1, Math.floor(maxBytes / recordBytes));
     at = Math.max(last.next, end - affordable);
     if (at === last.next) continue;
     from = at;

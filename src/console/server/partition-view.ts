@@ -11,7 +11,7 @@ import type { PartitionView } from "../event.js";
  * Returns the state of a partition as the Kafka protocol reports it. Throws a `Failure` if the
  * partition does not exist or no broker responds.
  */
-export async function partitionView(admin: Admin, topic: string, partition: number): Promise<PartitionView> {
+export async function fetchPartitionView(admin: Admin, topic: string, partition: number): Promise<PartitionView> {
   const [found] = await describeTopics(admin, [topic]);
   const each = found.partitions.find((candidate) => candidate.partition === partition);
   if (each === undefined) throw new Failure(`${topic} has no partition ${partition}.`);

@@ -4,7 +4,7 @@ import { Failure } from "../../admin/failure.js";
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { PartitionView } from "../event.js";
 import type { ReportedEvent } from "./feed.js";
-import { partitionView } from "./partition-view.js";
+import { fetchPartitionView } from "./partition-view.js";
 import {
   type ClusterView,
   clusterChanges,
@@ -29,7 +29,7 @@ const ROUNDS_PER_FULL_READ = 4;
 export class ProtocolWatch {
   private readonly target: Target;
   private readonly publish: (event: ReportedEvent) => void;
-  private readonly everyMs: number;
+  private readonly intervalMs: number;
   private watched: readonly TopicPartition[] = [];
   private readonly last = new Map<string, PartitionView>();
   private cluster: ClusterView | null = null;
@@ -38,11 +38,11 @@ export class ProtocolWatch {
   private timer: ScheduledCall | null = null;
   private isClosed = false;
 
-  constructor(target: Target, publish: (event: ReportedEvent) => void, everyMs = POLL_MS) {
+  constructor(target: Target, publish: (event: ReportedEvent) => void, intervalMs = POLL_MS) {
     this.target = target;
     this.publish = publish;
-    this.everyMs = everyMs;
-    void this.round();
+    this.intervalMs = intervalMs;
+    void this.poll();
   }
 
   watch(partitions: readonly TopicPartition[]): void {
@@ -62,11 +62,11 @@ export class ProtocolWatch {
     this.timer?.cancel();
   }
 
-  private async round(): Promise<void> {
+  private async poll(): Promise<void> {
     await this.ignoreFailure(() => this.readCluster(this.rounds++ % ROUNDS_PER_FULL_READ === 0));
     await Promise.all(this.watched.map((each) => this.ignoreFailure(() => this.readPartition(each))));
     if (this.isClosed) return;
-    this.timer = this.target.runtime.later(this.everyMs, () => void this.round(), false);
+    this.timer = this.target.runtime.later(this.intervalMs, () => void this.poll(), false);
   }
 
   /**
@@ -83,7 +83,7 @@ export class ProtocolWatch {
 
   private async readCluster(withTopics: boolean): Promise<void> {
     const before = this.cluster;
-    const view = await this.target.ask((admin) => clusterView(admin, withTopics ? null : before));
+    const view = await this.target.ask((admin) => fetchClusterView(admin, withTopics ? null : before));
     if (this.isClosed) return;
     this.cluster = view;
     if (before === null) return;
@@ -93,7 +93,7 @@ export class ProtocolWatch {
 
   private async readPartition(place: TopicPartition): Promise<void> {
     const name = nameOf(place);
-    const current = await this.target.ask((admin) => partitionView(admin, place.topic, place.partition));
+    const current = await this.target.ask((admin) => fetchPartitionView(admin, place.topic, place.partition));
     if (this.isClosed) return;
     const before = this.last.get(name);
     const view = withKnownEnds(before, current);
@@ -107,7 +107,7 @@ export class ProtocolWatch {
  * Returns the current state of the cluster. If `known` is given, refreshes only the brokers and
  * reuses the known partition states.
  */
-async function clusterView(admin: Admin, known: ClusterView | null): Promise<ClusterView> {
+async function fetchClusterView(admin: Admin, known: ClusterView | null): Promise<ClusterView> {
   const { brokers, topics } = await admin.metadata(known === null ? null : []);
   const ids = brokers.map(({ nodeId }) => nodeId);
   if (known !== null) return { brokers: ids, partitions: known.partitions };

@@ -73,10 +73,10 @@ export async function fetchSlice(
 export async function toMessages(
   records: readonly FetchedRecord[],
   place: TopicPartition,
-  showing: DisplayOptions,
+  displayOptions: DisplayOptions,
 ): Promise<Message[]> {
-  await showing.registry?.load(schemaKeys(records, place.topic));
-  return records.map((each) => toMessage(each, place, showing));
+  await displayOptions.registry?.load(schemaKeys(records, place.topic));
+  return records.map((each) => toMessage(each, place, displayOptions));
 }
 
 function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<SchemaKey> {
@@ -125,33 +125,33 @@ export interface DisplayOptions {
   readonly shownBytes: number;
 }
 
-function toMessage(record: FetchedRecord, { topic, partition }: TopicPartition, showing: DisplayOptions): Message {
+function toMessage(record: FetchedRecord, { topic, partition }: TopicPartition, displayOptions: DisplayOptions): Message {
   const { offset, timestamp, exactTimestamp, key, value, headers } = record;
   return {
     partition,
     offset,
     timestamp,
     ...(exactTimestamp === null ? {} : { exactTimestamp }),
-    key: toShown(key, showing, schemaReference(record, "key"), subjectName(topic, "key")),
-    value: toShown(value, showing, schemaReference(record, "value"), subjectName(topic, "value")),
+    key: toShown(key, displayOptions, schemaReference(record, "key"), subjectName(topic, "key")),
+    value: toShown(value, displayOptions, schemaReference(record, "value"), subjectName(topic, "value")),
     headers: (headers ?? []).map((each) => ({
-      key: toShown(each.key, showing, null)?.text ?? "",
-      value: toShown(each.value, showing, null),
+      key: toShown(each.key, displayOptions, null)?.text ?? "",
+      value: toShown(each.value, displayOptions, null),
     })),
-    crc: value === null ? 0 : showing.ports.digest.crc32c(value, 0, value.length),
+    crc: value === null ? 0 : displayOptions.ports.digest.crc32c(value, 0, value.length),
   };
 }
 
 function toShown(
   bytes: Uint8Array | null,
-  showing: DisplayOptions,
+  displayOptions: DisplayOptions,
   named: DataWithSchemaId | null,
   subject = "",
 ): Shown | null {
   if (bytes === null) return null;
-  const cut = bytes.length > showing.shownBytes;
-  const part = cut ? bytes.subarray(0, showing.shownBytes) : bytes;
-  const found = named === null ? null : decode(named, subject, showing);
+  const cut = bytes.length > displayOptions.shownBytes;
+  const part = cut ? bytes.subarray(0, displayOptions.shownBytes) : bytes;
+  const found = named === null ? null : decode(named, subject, displayOptions);
   const decoded = named !== null && isGuess(named) && found?.type === "" ? null : found;
   const text = decodeUtf8(part, cut);
   return { bytes: bytes.length, text, hex: text === null ? Buffer.from(part).toString("hex") : null, cut, decoded };

@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { NewSchema } from "../shapes.js";
-import { type Subjects, schemaFrom, UncheckedSchema } from "./registry/subjects.js";
+import { type Subjects, parseNewSchema, UncheckedSchemaFailure } from "./registry/subjects.js";
 import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 
@@ -17,17 +17,17 @@ export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster):
   );
   app.get(path, async (context) => context.json(await subjects().versions(context.req.param("name"))));
   app.post(`${path}/check`, async (context) => {
-    const schema = schemaFrom(await context.req.json<Partial<NewSchema>>());
+    const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
     return context.json(await subjects().check(context.req.param("name"), schema));
   });
   app.post(`${path}/versions`, async (context) => {
     const name = context.req.param("name");
-    const schema = schemaFrom(await context.req.json<Partial<NewSchema>>());
+    const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
     const { isCompatible, messages } = await subjects()
       .check(name, schema)
       .catch((error: unknown) => {
         // The registry itself rejects an incompatible schema when it is registered.
-        if (error instanceof UncheckedSchema) return { isCompatible: true, messages: [] };
+        if (error instanceof UncheckedSchemaFailure) return { isCompatible: true, messages: [] };
         throw error;
       });
     if (!isCompatible) throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));

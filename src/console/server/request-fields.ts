@@ -15,7 +15,7 @@ export class FieldFailure extends Failure {
  * Returns a whole number from the query string, or `fallback` if it is missing. Throws a `Failure`
  * that names the field if the number is invalid.
  */
-export function wholeNumber(context: Context, name: string, fallback: number): number {
+export function wholeNumberParam(context: Context, name: string, fallback: number): number {
   const value = Number(context.req.query(name) ?? fallback);
   if (!Number.isSafeInteger(value) || value < 0) throw new FieldFailure(name, `${name} must be a whole number.`);
   return value;

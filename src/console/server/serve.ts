@@ -44,12 +44,12 @@ export function serveConsole(
 }
 
 /** Serves the console of a cluster that runs elsewhere, on Holdfast or Apache Kafka. */
-export function serveConsoleOf(bootstrapServers: string, options: ConsoleOptions): Promise<ConsoleServer> {
-  return serveConsoleOfAll([{ ...options, name: "", bootstrapServers }], options.host, options.port);
+export function serveConsoleForCluster(bootstrapServers: string, options: ConsoleOptions): Promise<ConsoleServer> {
+  return serveConsoleForClusters([{ ...options, name: "", bootstrapServers }], options.host, options.port);
 }
 
 /** Serves one console for several clusters. The first cluster is shown by default. */
-export function serveConsoleOfAll(
+export function serveConsoleForClusters(
   clusters: readonly NamedCluster[],
   host: string,
   port: number,

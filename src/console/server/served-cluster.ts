@@ -38,7 +38,7 @@ export function noFaultsReason(target: Target): string | null {
 }
 
 /** Returns the facts about the cluster and this console that every page needs. */
-export function commonFacts({ target, feed, registry, connect, clusters = [] }: ServedCluster) {
+export function commonStatus({ target, feed, registry, connect, clusters = [] }: ServedCluster) {
   return {
     source: feed.source,
     noFaults: noFaultsReason(target),

@@ -9,7 +9,7 @@ import { nameOf } from "../../core/base/topic-partition.js";
 import type { TopicDetail } from "../shapes.js";
 
 /** Returns a topic with the offsets and size of each partition. Unknown values are −1. */
-export async function topicDetail(admin: Admin, name: string): Promise<TopicDetail> {
+export async function fetchTopicDetail(admin: Admin, name: string): Promise<TopicDetail> {
   const [[topic], configs] = await Promise.all([
     describeTopics(admin, [name]),
     configEntries(admin, { type: "topic", name }, null, true),
@@ -19,7 +19,7 @@ export async function topicDetail(admin: Admin, name: string): Promise<TopicDeta
   const [offsets, elrs, ...sizes] = await Promise.all([
     logOffsets(admin, places),
     fetchAllEligibleReplicas(admin, name),
-    ...brokers.map((id) => sizesOn(admin, id, name)),
+    ...brokers.map((id) => fetchPartitionSizes(admin, id, name)),
   ]);
   const byBroker = new Map(brokers.map((id, index) => [id, sizes[index]]));
   const partitions = topic.partitions.map((each) => {
@@ -31,7 +31,7 @@ export async function topicDetail(admin: Admin, name: string): Promise<TopicDeta
 }
 
 /** Returns the size of the topic's logs on one broker, in bytes by partition. */
-async function sizesOn(admin: Admin, broker: number, topic: string): Promise<Map<number, number>> {
+async function fetchPartitionSizes(admin: Admin, broker: number, topic: string): Promise<Map<number, number>> {
   const found = new Map<number, number>();
   try {
     for (const { logs } of await describeLogDirectories(await admin.broker(broker)))

@@ -11,7 +11,7 @@ import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
-import { topicDetail } from "./topic-detail.js";
+import { fetchTopicDetail } from "./topic-detail.js";
 
 /** Adds the routes that list, show and change topics, and elect their leaders. */
 export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void {
@@ -22,7 +22,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   app.get("/api/topic-figures", async (context) => context.json(await target.ask(topicFigures)));
   app.get("/api/topics/:name", async (context) => {
     const name = context.req.param("name");
-    return context.json(await target.ask((admin) => topicDetail(admin, name)));
+    return context.json(await target.ask((admin) => fetchTopicDetail(admin, name)));
   });
   app.post("/api/topics", async (context) => {
     const body = await context.req.json<{
@@ -60,7 +60,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
       typed: string;
       dryRun: unknown;
     }>();
-    const [partitions, wanted] = [partitionsFrom(body.partition), deletionFrom(body.target)];
+    const [partitions, wanted] = [parsePartitions(body.partition), parseDeletionTarget(body.target)];
     const current = await target.ask((admin) => planDeletion(admin, name, partitions, wanted));
     const plan = body.previewed === undefined ? current : limitToPreview(current, body.previewed);
     if (body.dryRun !== false) return context.json({ plan, done: false });
@@ -87,13 +87,13 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.get("/api/topics/:name/elections", async (context) => {
     const name = context.req.param("name");
-    const kind = electionKind(context.req.query("kind"));
+    const kind = parseElectionKind(context.req.query("kind"));
     return context.json(await target.ask((admin) => planElections(admin, name, null, kind)));
   });
   app.post("/api/topics/:name/elections", async (context) => {
     const topic = context.req.param("name");
     const body = await context.req.json<{ kind: string; typed: string; partitions: number[] }>();
-    const kind = electionKind(body.kind);
+    const kind = parseElectionKind(body.kind);
     if (kind === "unclean") requireTypedName(body.typed, topic, "topic");
     if (!Array.isArray(body.partitions)) throw new Failure("`partitions` must be a list of partition numbers.");
     const places = body.partitions.map((partition) => ({ topic, partition: Number(partition) }));
@@ -114,7 +114,7 @@ async function countOfflineOffsetsPartitions(admin: Admin): Promise<number> {
 }
 
 /** Returns the partition from a page's request, or null for all partitions. */
-function partitionsFrom(partition: unknown): number[] | null {
+function parsePartitions(partition: unknown): number[] | null {
   if (partition === undefined || partition === null) return null;
   if (typeof partition !== "number" || !Number.isSafeInteger(partition) || partition < 0)
     throw new FieldFailure("partition", "Invalid partition number.");
@@ -125,7 +125,7 @@ function partitionsFrom(partition: unknown): number[] | null {
  * Validates the offset or time up to which a page wants to delete records. Throws a `Failure` that
  * names the invalid field.
  */
-function deletionFrom(target: unknown): DeletionTarget {
+function parseDeletionTarget(target: unknown): DeletionTarget {
   const { kind, offset, ms } = (target ?? {}) as { kind?: unknown; offset?: unknown; ms?: unknown };
   if (kind === "all") return { kind };
   if (kind === "offset") {
@@ -149,7 +149,7 @@ function limitToPreview(plan: readonly RecordDeletion[], previewed: unknown): Re
     .filter(({ start, before }) => before > start);
 }
 
-function electionKind(text: string | undefined): ElectionKind {
+function parseElectionKind(text: string | undefined): ElectionKind {
   if (text === "preferred" || text === "unclean") return text;
   throw new Failure(`Unknown election kind: ${text ?? "(none)"}.`, 'Use "preferred" or "unclean".');
 }

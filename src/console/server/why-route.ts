@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
 import { why } from "../../admin/why.js";
-import { FieldFailure, wholeNumber } from "./request-fields.js";
+import { FieldFailure, wholeNumberParam } from "./request-fields.js";
 import type { ServedCluster } from "./served-cluster.js";
 
 /** Adds the route that explains why a consumer group has not received a record. */
@@ -8,7 +8,7 @@ export function addWhyRoute(app: Hono, { target }: ServedCluster): void {
   app.get("/api/why", async (context) => {
     const [group, topic] = [required(context, "group"), required(context, "topic")];
     required(context, "offset");
-    const [partition, offset] = [wholeNumber(context, "partition", 0), wholeNumber(context, "offset", 0)];
+    const [partition, offset] = [wholeNumberParam(context, "partition", 0), wholeNumberParam(context, "offset", 0)];
     const ports = await target.recordPorts();
     return context.json(await target.ask((admin) => why(admin, ports, { group, topic, partition, offset })));
   });

@@ -128,7 +128,7 @@ export function Pages({ history, basepath = "/", tools = () => null }: PagesProp
 let reactRoot: Root | null = null;
 
 /** Renders `pages` in place of the document's previous content. */
-export function draw(pages: ReactNode): void {
+export function renderApp(pages: ReactNode): void {
   reactRoot ??= createRoot(document.getElementById("root") as HTMLElement);
   reactRoot.render(pages);
 }

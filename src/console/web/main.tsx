@@ -1,5 +1,5 @@
 import { createBrowserHistory } from "@tanstack/react-router";
-import { draw, Pages } from "./app";
+import { renderApp, Pages } from "./app";
 import { CLUSTER_PATH } from "./ui/chosen-cluster";
 
-draw(<Pages history={createBrowserHistory()} basepath={`${CLUSTER_PATH}/`} />);
+renderApp(<Pages history={createBrowserHistory()} basepath={`${CLUSTER_PATH}/`} />);

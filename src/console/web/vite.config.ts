@@ -19,7 +19,7 @@ function pageFiles(): Plugin {
     generateBundle: {
       order: "post",
       handler(_options, bundle) {
-        const found = pageIn(bundle, "index.html");
+        const found = findPage(bundle, "index.html");
         const shell = withStyle(String(found.source), shellStyle());
         found.source = pageHtml(shell, "/", "Breakdown", "")
           .replace('class="top"', 'class="top is-first"')
@@ -117,7 +117,7 @@ function sitePage(): Plugin {
           "base-uri 'none'",
           "form-action 'none'",
         ].join("; ");
-        const page = pageIn(bundle, "index.html");
+        const page = findPage(bundle, "index.html");
         page.source = withBreakdownTitle(withStyle(String(page.source), css)).replace(
           /(<meta charset="[^>]*>)/,
           `$1\n    <meta http-equiv="Content-Security-Policy" content="${policy}" />`,
@@ -150,14 +150,14 @@ function tabPage(): Plugin {
     generateBundle: {
       order: "post",
       handler(_options, bundle) {
-        const page = pageIn(bundle, TAB_PAGE);
+        const page = findPage(bundle, TAB_PAGE);
         page.source = withBreakdownTitle(withStyle(String(page.source), shellStyle()));
       },
     },
   };
 }
 
-function pageIn(bundle: Parameters<Extract<Plugin["generateBundle"], (...args: never) => unknown>>[1], name: string) {
+function findPage(bundle: Parameters<Extract<Plugin["generateBundle"], (...args: never) => unknown>>[1], name: string) {
   const page = bundle[name];
   if (page?.type !== "asset") throw new Error(`The build did not produce ${name}.`);
   return page;

@@ -4,13 +4,13 @@ import { describeTopics } from "../../admin/topics.js";
 import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { StoryBase } from "../../console/event.js";
-import { partitionView } from "../../console/server/partition-view.js";
-import { wholeNumber } from "../../console/server/request-fields.js";
+import { fetchPartitionView } from "../../console/server/partition-view.js";
+import { wholeNumberParam } from "../../console/server/request-fields.js";
 import type { MoreRoutes } from "../../console/server/routes.js";
 import {
   audit,
   brokerProcesses,
-  commonFacts,
+  commonStatus,
   noFaultsReason,
   type ServedCluster,
 } from "../../console/server/served-cluster.js";
@@ -62,7 +62,7 @@ function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): 
   const { target, feed, scratch } = subject;
   app.get("/api/story", async (context) => {
     const { topic = "breakdown" } = context.req.query();
-    const partition = wholeNumber(context, "partition", 0);
+    const partition = wholeNumberParam(context, "partition", 0);
     const seq = feed.newest;
     let view: StoryBase["view"] = null;
     let brokers: readonly number[] = target.localIds;
@@ -70,7 +70,7 @@ function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): 
       const found = await target.ask(async (admin) => {
         const known = (await admin.metadata([])).brokers.map((broker) => broker.nodeId);
         const names = (await describeTopics(admin, null)).map((each) => each.name);
-        return { known, view: names.includes(topic) ? await partitionView(admin, topic, partition) : null };
+        return { known, view: names.includes(topic) ? await fetchPartitionView(admin, topic, partition) : null };
       });
       view = found.view;
       brokers = [...new Set([...brokers, ...found.known, ...(view?.replicas ?? [])])].sort((a, b) => a - b);
@@ -88,7 +88,7 @@ function addStoryRoutes(app: Hono, subject: CourseCluster, team: GroupMembers): 
       clusterId,
       processes: brokerProcesses(target),
       seq,
-      ...commonFacts(subject),
+      ...commonStatus(subject),
     };
     return context.json(base);
   });

@@ -1,8 +1,8 @@
 import type { Type, types } from "avsc";
 import { isJson, quoteLongNumbers } from "../../json-text.js";
 import {
-  bytesFrom,
-  decimalFrom,
+  parseBytes,
+  parseDecimal,
   type Encoder,
   EncodingError,
   fieldPath,
@@ -117,9 +117,9 @@ function convertSimple(value: unknown, type: Type, place: string): unknown {
     case "enum":
       return (type as types.EnumType).symbols.includes(value as string) ? value : undefined;
     case "bytes":
-      return bytesFrom(value) ?? undefined;
+      return parseBytes(value) ?? undefined;
     case "fixed": {
-      const found = bytesFrom(value);
+      const found = parseBytes(value);
       return found?.length === (type as types.FixedType).size ? found : undefined;
     }
     case "logical:decimal":
@@ -187,7 +187,7 @@ function convertUnion(value: unknown, { types: members }: types.WrappedUnionType
 }
 
 function toInteger(value: unknown, limit: bigint): bigint | undefined {
-  const found = decimalFrom(value);
+  const found = parseDecimal(value);
   if (found === null || found.scale > 0 || found.unscaled >= limit || found.unscaled < -limit) return undefined;
   return found.unscaled;
 }
@@ -200,7 +200,7 @@ function toNumber(value: unknown): number | undefined {
 }
 
 function toDecimalBytes(value: unknown, { precision, scale, underlyingType }: DecimalType): Buffer | undefined {
-  const found = decimalFrom(value);
+  const found = parseDecimal(value);
   if (found === null || found.scale > scale) return undefined;
   const unscaled = found.unscaled * 10n ** BigInt(scale - found.scale);
   if (precision > 0 && String(unscaled).replace("-", "").length > precision) return undefined;

@@ -41,7 +41,7 @@ export function avroSchema(text: string, names: AvroNames): AvroSchema {
     // A type name without quotes is also a valid schema.
     schema = text.trim();
   }
-  const read = readerOf(schema, "", names);
+  const read = createReader(schema, "", names);
   const kind =
     typeof schema === "object" && schema !== null && !Array.isArray(schema) ? (schema as SchemaObject) : null;
   const type = kind === null ? schema : kind.type;
@@ -84,9 +84,9 @@ const PRIMITIVES: Readonly<Record<string, Reader>> = {
   string: ({ source }) => source.text(source.checkedLength(source.zigzag())),
 };
 
-function readerOf(schema: unknown, namespace: string, names: AvroNames): Reader {
+function createReader(schema: unknown, namespace: string, names: AvroNames): Reader {
   if (typeof schema === "string") return referenceReader(schema, namespace, names);
-  if (Array.isArray(schema)) return unionReader(schema.map((each) => readerOf(each, namespace, names)));
+  if (Array.isArray(schema)) return unionReader(schema.map((each) => createReader(each, namespace, names)));
   if (typeof schema !== "object" || schema === null) throw new DecodingError("the schema has an invalid type");
   const parts = schema as SchemaObject;
   switch (parts.type) {
@@ -105,7 +105,7 @@ function readerOf(schema: unknown, namespace: string, names: AvroNames): Reader 
       return defineType(parts, namespace, names, ({ source }) => shown(source.take(size)));
     }
     case "array": {
-      const item = readerOf(parts.items, namespace, names);
+      const item = createReader(parts.items, namespace, names);
       return (from, depth) => {
         const list: ShownValue[] = [];
         readBlocks(from, () => list.push(item(from, nextDepth(depth))));
@@ -113,7 +113,7 @@ function readerOf(schema: unknown, namespace: string, names: AvroNames): Reader 
       };
     }
     case "map": {
-      const item = readerOf(parts.values, namespace, names);
+      const item = createReader(parts.values, namespace, names);
       return (from, depth) => {
         const map = newObject();
         const { source } = from;
@@ -129,7 +129,7 @@ function readerOf(schema: unknown, namespace: string, names: AvroNames): Reader 
       return ({ source }) => shown(source.take(source.checkedLength(source.zigzag())));
     }
     default:
-      return readerOf(parts.type, namespace, names);
+      return createReader(parts.type, namespace, names);
   }
 }
 
@@ -153,7 +153,7 @@ function recordReader(parts: SchemaObject, namespace: string, names: AvroNames):
   const full = fullName(parts, namespace);
   const inner = full.includes(".") ? full.slice(0, full.lastIndexOf(".")) : "";
   for (const field of parts.fields as readonly SchemaObject[])
-    fields.push({ name: String(field.name), read: readerOf(field.type, inner, names) });
+    fields.push({ name: String(field.name), read: createReader(field.type, inner, names) });
   return reader;
 }
 

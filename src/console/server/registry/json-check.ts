@@ -30,7 +30,7 @@ export async function jsonValidator(text: string, references: readonly Reference
       // For example, the schema contains a reference that cannot be resolved.
       throw new EncodingError(`The schema cannot be used: ${(error as Error).message.split("\n", 1)[0]}`);
     }
-    if (errors.length > 0) throw errorOf(errors, value);
+    if (errors.length > 0) throw toEncodingError(errors, value);
   };
 }
 
@@ -46,7 +46,7 @@ function parseSchema(text: string): Schema {
  * Returns the error for the innermost invalid value. The validator also reports all enclosing
  * values.
  */
-function errorOf(errors: readonly OutputUnit[], value: unknown): EncodingError {
+function toEncodingError(errors: readonly OutputUnit[], value: unknown): EncodingError {
   const depth = ({ instanceLocation }: OutputUnit): number => instanceLocation.split("/").length;
   const deepest = Math.max(...errors.map(depth));
   const { error, instanceLocation } = errors.findLast((each) => depth(each) === deepest) as OutputUnit;

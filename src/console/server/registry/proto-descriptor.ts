@@ -54,13 +54,13 @@ function readMessage(scope: string, from: MessageDescriptor, isProto3: boolean, 
   const name = qualifiedName(scope, from.name);
   for (const each of from.enum_type) addEnum(name, each, types);
   const messages = from.nested_type.map((each) => readMessage(name, each, isProto3, types));
-  const fields = new Map(from.field.map((each) => [each.number ?? 0, fieldFrom(each, from.oneof_decl, isProto3)]));
+  const fields = new Map(from.field.map((each) => [each.number ?? 0, toProtoField(each, from.oneof_decl, isProto3)]));
   const found: ProtoMessage = { name, fields, messages };
   types.messages.set(name, found);
   return found;
 }
 
-function fieldFrom(from: FieldDescriptor, oneofs: MessageDescriptor["oneof_decl"], isProto3: boolean): ProtoField {
+function toProtoField(from: FieldDescriptor, oneofs: MessageDescriptor["oneof_decl"], isProto3: boolean): ProtoField {
   const { name = "", number = 0, label, type = "", type_name: typeName = "", oneof_index: oneof } = from;
   return {
     name,

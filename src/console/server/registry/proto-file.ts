@@ -72,7 +72,7 @@ class ProtoReader {
   private isProto3 = false;
 
   constructor(text: string, types: ProtoTypes) {
-    this.tokens = tokensOf(text);
+    this.tokens = tokenize(text);
     this.types = types;
   }
 
@@ -227,7 +227,7 @@ class ProtoReader {
   }
 }
 
-function tokensOf(text: string): string[] {
+function tokenize(text: string): string[] {
   const tokens: string[] = [];
   TOKEN.lastIndex = 0;
   while (TOKEN.lastIndex < text.length) {

@@ -10,8 +10,8 @@ import type { ProtoField, ProtoMessage } from "./proto-file.js";
 import { type ProtobufFile, protobufFile, resolveType } from "./protobuf.js";
 import { DecodingError } from "./shown-value.js";
 import {
-  bytesFrom,
-  decimalFrom,
+  parseBytes,
+  parseDecimal,
   type Encoder,
   EncodingError,
   fieldPath,
@@ -50,7 +50,7 @@ export async function protobufEncoder(
     text,
     references.map((each) => each.text),
   );
-  const found = messagesIn(file.topLevelMessages).find(({ message }) => name === null || message.name === name);
+  const found = flattenMessages(file.topLevelMessages).find(({ message }) => name === null || message.name === name);
   if (found === undefined) throw new EncodingError(`The schema has no message type${name === null ? "" : ` named ${name}`}.`);
   const library = await loadLibrary();
   const { fromJson, toBinary } = library;
@@ -78,7 +78,7 @@ export async function protobufEncoder(
 /** Returns the names of all messages of a schema, or none if the schema is invalid. */
 export function protobufMessages(text: string): string[] {
   try {
-    return messagesIn(protobufFile(text, []).topLevelMessages).map(({ message }) => message.name);
+    return flattenMessages(protobufFile(text, []).topLevelMessages).map(({ message }) => message.name);
   } catch (error) {
     if (error instanceof DecodingError) return [];
     throw error;
@@ -91,10 +91,10 @@ interface LocatedMessage {
   readonly path: readonly number[];
 }
 
-function messagesIn(messages: readonly ProtoMessage[], outer: readonly number[] = []): LocatedMessage[] {
+function flattenMessages(messages: readonly ProtoMessage[], outer: readonly number[] = []): LocatedMessage[] {
   return messages.flatMap((message, index) => {
     const path = [...outer, index];
-    return [{ message, path }, ...messagesIn(message.messages, path)];
+    return [{ message, path }, ...flattenMessages(message.messages, path)];
   });
 }
 
@@ -124,7 +124,7 @@ class Descriptors {
   constructor(library: Library, file: ProtobufFile, message: ProtoMessage) {
     this.library = library;
     this.file = file;
-    this.typeOf(message.name, message.name);
+    this.lookUpType(message.name, message.name);
     const { create, createFileRegistry, known } = library;
     const wellKnownFiles = [
       ...[known.file_google_protobuf_any, known.file_google_protobuf_api, known.file_google_protobuf_descriptor],
@@ -155,7 +155,7 @@ class Descriptors {
   }
 
   /** Returns the library's name for a type. Adds a descriptor for the type if there is none yet. */
-  private typeOf(scope: string, name: string): { readonly isEnum: boolean; readonly typeName: string } {
+  private lookUpType(scope: string, name: string): { readonly isEnum: boolean; readonly typeName: string } {
     const { messages, enums } = this.file.types;
     const message = resolveType(messages, scope, name);
     const found = message ?? resolveType(enums, scope, name);
@@ -201,7 +201,7 @@ class Descriptors {
     const { FieldDescriptorProto_Type: types } = this.library.known;
     const scalar = types[type.toUpperCase() as keyof typeof types] as FieldDescriptorProto_Type | undefined;
     if (scalar !== undefined) return { type: scalar };
-    const { isEnum, typeName } = this.typeOf(message.name, type);
+    const { isEnum, typeName } = this.lookUpType(message.name, type);
     return { type: isEnum ? types.ENUM : isGroup ? types.GROUP : types.MESSAGE, typeName };
   }
 
@@ -237,7 +237,7 @@ function convert(value: unknown, message: DescMessage, using: ConversionContext,
   const { library, descriptors } = using;
   if (message.typeName.startsWith(LIBRARY_TYPES)) {
     const isBytes = message.typeName === `${LIBRARY_TYPES}BytesValue`;
-    const given = (isBytes ? (bytesFrom(value)?.toString("base64") ?? value) : value) as JsonValue;
+    const given = (isBytes ? (parseBytes(value)?.toString("base64") ?? value) : value) as JsonValue;
     try {
       library.fromJson(message, given, { registry: descriptors.registry });
     } catch {
@@ -296,12 +296,12 @@ function convertSingle(value: unknown, field: DescField, using: ConversionContex
   if (scalar === ScalarType.STRING) [isValid, allowed] = [typeof value === "string", "a string"];
   else if (scalar === ScalarType.BOOL) [isValid, allowed] = [typeof value === "boolean", "true or false"];
   else if (scalar === ScalarType.BYTES) {
-    const bytes = bytesFrom(value);
+    const bytes = parseBytes(value);
     if (bytes === null) throw notAllowed(place, value, "bytes like 0x00ff");
     return bytes.toString("base64");
   } else if (scalar !== ScalarType.DOUBLE && scalar !== ScalarType.FLOAT) {
     const range = RANGES[ScalarType[scalar as number]] ?? RANGES.INT32;
-    const found = decimalFrom(value);
+    const found = parseDecimal(value);
     isValid = found !== null && found.scale === 0 && found.unscaled >= range[0] && found.unscaled <= range[1];
     allowed = `a whole number from ${range[0]} to ${range[1]}`;
   } else isValid &&= value !== "" && (/^(NaN|-?Infinity)$/.test(String(value)) || Number.isFinite(Number(value)));
@@ -320,7 +320,7 @@ const RANGES: Readonly<Record<string, readonly [bigint, bigint]>> = {
 
 /** Converts a number to the fields of Confluent's decimal. */
 function convertDecimal(value: unknown, place: string): JsonValue {
-  const found = decimalFrom(value);
+  const found = parseDecimal(value);
   if (found === null) throw notAllowed(place, value, "a decimal number");
   const { unscaled, scale } = found;
   const precision = String(unscaled).replace("-", "").length;

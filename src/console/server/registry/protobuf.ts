@@ -74,7 +74,7 @@ export function protobufSchema(text: string, imports: readonly string[]): Protob
   return {
     decode(bytes) {
       const source = new ByteSource(bytes);
-      const message = messageAt(topLevelMessages, indexesOf(source));
+      const message = messageAt(topLevelMessages, readMessageIndexes(source));
       return { name: message.name, value: decodeMessage({ types, source, message, group: null, depth: 0 }) };
     },
   };
@@ -131,7 +131,7 @@ function recognizeMaps(message: ProtoMessage, types: ProtoTypes): void {
  * Reads the index of the message type: the position of its outermost message in the file, followed
  * by the position of each nested message in its parent. A single 0 means the first message.
  */
-function indexesOf(source: ByteSource): number[] {
+function readMessageIndexes(source: ByteSource): number[] {
   const count = source.checkedLength(source.zigzag());
   if (count === 0) return [0];
   const indexes: number[] = [];
@@ -179,7 +179,7 @@ function decodeMessage(context: MessageReadContext): ShownValue {
   for (const field of message.fields.values()) {
     if (field.kind === "repeated") found[field.name] = [];
     else if (field.kind === "map") found[field.name] = newObject();
-    else if (!field.hasPresence) found[field.name] = defaultOf(field, message, types);
+    else if (!field.hasPresence) found[field.name] = fieldDefault(field, message, types);
   }
   for (let isOver = false; source.left > 0 && !isOver; ) {
     const tag = source.varint();
@@ -218,13 +218,13 @@ function readField(
         [2, { ...field, name: "value", number: 2, kind: "single", hasPresence: true }],
       ]),
     };
-    expectWire(field, wire, LENGTH);
+    expectWireType(field, wire, LENGTH);
     const part = new ByteSource(source.take(source.checkedLength(source.varint())));
     const { key, value } = decodeMessage({ ...context, source: part, message: entry, group: null }) as {
       key: ShownValue;
       value?: ShownValue;
     };
-    const shownValue = value === undefined ? defaultOf(entry.fields.get(2) as ProtoField, message, types) : value;
+    const shownValue = value === undefined ? fieldDefault(entry.fields.get(2) as ProtoField, message, types) : value;
     (found[name] as Record<string, ShownValue>)[String(key)] = shownValue;
     return;
   }
@@ -236,7 +236,7 @@ function readField(
       while (packed.left > 0) list.push(read(packed));
       return;
     }
-    expectWire(field, wire, expected);
+    expectWireType(field, wire, expected);
     const value = read(source);
     if (list === null) found[name] = value;
     else list.push(value);
@@ -248,7 +248,7 @@ function readField(
   let value: ShownValue;
   if (wire === GROUP) value = decodeMessage({ ...deeper, source, group: number });
   else {
-    expectWire(field, wire, LENGTH);
+    expectWireType(field, wire, LENGTH);
     const part = new ByteSource(source.take(source.checkedLength(source.varint())));
     value = decodeMessage({ ...deeper, source: part, group: null });
   }
@@ -256,7 +256,7 @@ function readField(
   else list.push(value);
 }
 
-function expectWire(field: ProtoField, wire: number, expected: number): void {
+function expectWireType(field: ProtoField, wire: number, expected: number): void {
   if (wire !== expected)
     throw new DecodingError(`field ${field.name} (${field.type}) is encoded as wire type ${wire}, not ${expected}`);
 }
@@ -266,7 +266,7 @@ function readSymbol({ symbols }: ProtoEnum, source: ByteSource): ShownValue {
   return symbols.get(number) ?? number;
 }
 
-function defaultOf({ type }: ProtoField, message: ProtoMessage, types: ProtoTypes): ShownValue {
+function fieldDefault({ type }: ProtoField, message: ProtoMessage, types: ProtoTypes): ShownValue {
   if (Object.hasOwn(SCALARS, type)) return SCALARS[type].defaultValue;
   const enumeration = resolveType(types.enums, message.name, type);
   return enumeration === null ? null : (enumeration.symbols.get(0) ?? 0);

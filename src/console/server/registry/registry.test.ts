@@ -286,9 +286,9 @@ test("a GUID in front of a value is used if the registry has it; other values th
   const records = [[...guidBytes(1), ...ORDER_BYTES], ...others].map((bytes, offset) => {
     return { offset, timestamp: 0, exactTimestamp: null, key: null, value: Uint8Array.from(bytes), headers: [] };
   });
-  const showing = { ports: await recordPorts(), registry: new SchemaRegistry(url), shownBytes: 1000 };
+  const displayOptions = { ports: await recordPorts(), registry: new SchemaRegistry(url), shownBytes: 1000 };
   const before = requests.length;
-  const [first, ...rest] = await toMessages(records, { topic: "orders", partition: 0 }, showing);
+  const [first, ...rest] = await toMessages(records, { topic: "orders", partition: 0 }, displayOptions);
   assert.equal(first.value?.decoded?.json, JSON.stringify(ORDER_VALUE));
   assert.ok(rest.every(({ value }) => value?.decoded === null));
   assert.ok(requests.length - before < 20, `${requests.length - before} requests`);

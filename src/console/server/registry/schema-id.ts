@@ -42,12 +42,12 @@ export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Head
   if (header === null) {
     const id = readIdOrGuid(bytes);
     if (id === null) return null;
-    const body = bytes.subarray(endOf(id));
+    const body = bytes.subarray(prefixLength(id));
     return { id, inHeader: false, body, rest: NO_BYTES, problem: null };
   }
   const about = { inHeader: true, body: bytes };
   const id = readIdOrGuid(header);
-  if (id !== null) return { ...about, id, rest: header.subarray(endOf(id)), problem: null };
+  if (id !== null) return { ...about, id, rest: header.subarray(prefixLength(id)), problem: null };
   const expected = "the byte 1 and the 16 bytes of a GUID, or the byte 0 and the 4 bytes of an id";
   const problem = `The header ${name} has no valid schema id: expected ${expected}.`;
   return { ...about, id: null, rest: NO_BYTES, problem };
@@ -79,15 +79,15 @@ export function protobufBody({ inHeader, body, rest }: DataWithSchemaId): Uint8A
 }
 
 function readIdOrGuid(bytes: Uint8Array): number | string | null {
-  if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END) return guidText(bytes.subarray(1, GUID_END));
+  if (bytes[0] === GUID_FOLLOWS && bytes.length >= GUID_END) return formatGuid(bytes.subarray(1, GUID_END));
   return bytes[0] === ID_FOLLOWS ? readId(bytes) : null;
 }
 
-function endOf(id: number | string): number {
+function prefixLength(id: number | string): number {
   return typeof id === "string" ? GUID_END : ID_END;
 }
 
-function guidText(bytes: Uint8Array): string {
+function formatGuid(bytes: Uint8Array): string {
   return Buffer.from(bytes)
     .toString("hex")
     .replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");

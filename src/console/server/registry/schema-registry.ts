@@ -87,7 +87,7 @@ interface Rule {
 type CacheEntry = { readonly schema: Schema } | { readonly problem: string; readonly until: number };
 
 /** Thrown if the registry does not have the schema. */
-class UnknownSchema extends DecodingError {}
+class UnknownSchemaError extends DecodingError {}
 
 /**
  * Loads schemas from a registry with Confluent's REST interface, which Karapace, Apicurio and
@@ -118,8 +118,8 @@ export class SchemaRegistry {
   async load(keys: Iterable<SchemaKey>): Promise<void> {
     const missing = new Map<string, SchemaKey>();
     for (const key of keys) {
-      const known = this.known.get(nameOf(key));
-      if (known === undefined || ("problem" in known && wallMs() > known.until)) missing.set(nameOf(key), key);
+      const known = this.known.get(cacheKey(key));
+      if (known === undefined || ("problem" in known && wallMs() > known.until)) missing.set(cacheKey(key), key);
     }
     const waiting = missing.entries();
     const work = async (): Promise<void> => {
@@ -137,7 +137,7 @@ export class SchemaRegistry {
       return { schema: await this.loadSchema(key) };
     } catch (error) {
       if (!(error instanceof DecodingError)) throw error;
-      const pause = error instanceof UnknownSchema ? UNKNOWN_RETRY_MS : RETRY_MS;
+      const pause = error instanceof UnknownSchemaError ? UNKNOWN_RETRY_MS : RETRY_MS;
       return { problem: error.message, until: wallMs() + pause };
     }
   }
@@ -145,7 +145,7 @@ export class SchemaRegistry {
   /** Decodes a key or value. `load` must have been called for its schema. */
   decode(named: DataWithSchemaId, subject: string): Decoded {
     const { id, inHeader } = named;
-    const known = id === null ? { problem: named.problem } : this.known.get(nameOf({ id, subject }));
+    const known = id === null ? { problem: named.problem } : this.known.get(cacheKey({ id, subject }));
     if (known === undefined || "problem" in known) {
       const problem = known?.problem ?? "The schema was not loaded.";
       return { id, inHeader, type: "", name: "", value: null, problem };
@@ -175,7 +175,7 @@ export class SchemaRegistry {
       if (id === undefined || schema === undefined)
         throw new EncodingError(`${this.shownUrl} returned no schema for ${subject}.`);
       const rule =
-        encodingRuleOf(stored) ??
+        findEncodingRule(stored) ??
         stored.ruleSet?.domainRules?.find((each) => !each.disabled && each.type === "ENCRYPT");
       if (rule !== undefined) throw new EncodingError(`The schema cannot be used: ${unsupportedRule(rule)}.`);
       const references = await this.loadReferences(stored);
@@ -200,7 +200,7 @@ export class SchemaRegistry {
     const text = stored.schema;
     if (typeof text !== "string") throw new DecodingError(`${this.shownUrl} returned no schema for ${id}.`);
     try {
-      const rule = encodingRuleOf(stored);
+      const rule = findEncodingRule(stored);
       if (rule !== undefined) throw new DecodingError(unsupportedRule(rule));
       if (type === "JSON") return { type, decode: ({ body }) => decodeJson(body) };
       if (type !== "AVRO" && type !== "PROTOBUF") throw new DecodingError("this type is not supported");
@@ -244,7 +244,7 @@ export class SchemaRegistry {
   private async loadReferences(stored: StoredSchema): Promise<Reference[]> {
     const found = new Map<string, string>();
     const visit = async ({ references = [], subject: parent = "" }: StoredSchema): Promise<void> => {
-      const context = contextOf(parent);
+      const context = subjectContext(parent);
       for (const { name, subject, version } of references) {
         if (found.has(name)) continue;
         if (found.size >= MAX_REFERENCES) throw new DecodingError(`it references more than ${MAX_REFERENCES} schemas`);
@@ -252,7 +252,7 @@ export class SchemaRegistry {
         found.set(name, "");
         // A reference without a context is in the context of the referencing schema. It may also
         // refer to a deleted version.
-        const whole = contextOf(subject) === "" ? context + subject : subject;
+        const whole = subjectContext(subject) === "" ? context + subject : subject;
         const part = await this.request(
           `/subjects/${encodeURIComponent(whole)}/versions/${version}?deleted=true`,
           name,
@@ -272,7 +272,7 @@ export class SchemaRegistry {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const text = `${error.message} ${error.advice}`.trim();
-      throw error instanceof RegistryFailure && error.isUnknown ? new UnknownSchema(text) : new DecodingError(text);
+      throw error instanceof RegistryFailure && error.isUnknown ? new UnknownSchemaError(text) : new DecodingError(text);
     }
   }
 
@@ -281,13 +281,13 @@ export class SchemaRegistry {
     try {
       return await this.request<T>(path, what);
     } catch (error) {
-      if (error instanceof UnknownSchema) return null;
+      if (error instanceof UnknownSchemaError) return null;
       throw error;
     }
   }
 }
 
-function encodingRuleOf({ ruleSet }: StoredSchema): Rule | undefined {
+function findEncodingRule({ ruleSet }: StoredSchema): Rule | undefined {
   return ruleSet?.encodingRules?.find(({ disabled }) => !disabled);
 }
 
@@ -295,7 +295,7 @@ function unsupportedRule({ name, type }: Rule): string {
   return `its rule ${name} (${type}) transforms the data, and the console cannot apply rules`;
 }
 
-function nameOf({ id, subject }: SchemaKey): string {
+function cacheKey({ id, subject }: SchemaKey): string {
   // A GUID identifies the same schema in every context, but an id does not.
   return typeof id === "string" ? id : `${id} ${subject}`;
 }
@@ -304,7 +304,7 @@ function nameOf({ id, subject }: SchemaKey): string {
  * Returns the context at the start of a subject's name, such as ":.context:", or "" if there is
  * none.
  */
-function contextOf(subject: string): string {
+function subjectContext(subject: string): string {
   return /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
 }
 

@@ -4,7 +4,7 @@ import { type MockRequest, mockService, ok } from "../mock-service.test.support.
 import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
 import { splitSchemaId } from "./schema-id.js";
 import { SchemaRegistry } from "./schema-registry.js";
-import { schemaFrom, UncheckedSchema } from "./subjects.js";
+import { parseNewSchema, UncheckedSchemaFailure } from "./subjects.js";
 
 async function open(t: TestContext, mock = new MockRegistry(), respond = mock.respond) {
   const service = await mockService(respond);
@@ -66,8 +66,8 @@ test("a failed check leaves a schema unchecked only if the schema has references
   const answer = { error_code: 42201, message: "Could not execute compatibility rule on invalid Avro schema" };
   const { subjects } = await open(t, undefined, () => ({ status: 422, answer }));
   const references = [{ name: "Line", subject: "line", version: 1 }];
-  await assert.rejects(subjects.check("orders", { ...NUMERIC_ID, references }), UncheckedSchema);
-  await assert.rejects(subjects.check("orders", NUMERIC_ID), (error) => !(error instanceof UncheckedSchema));
+  await assert.rejects(subjects.check("orders", { ...NUMERIC_ID, references }), UncheckedSchemaFailure);
+  await assert.rejects(subjects.check("orders", NUMERIC_ID), (error) => !(error instanceof UncheckedSchemaFailure));
 });
 
 test("a subject whose level is NONE is reported with the registry's global level", async (t) => {
@@ -124,5 +124,5 @@ test("the registry's reasons are reported for invalid schemas, references and it
   await assert.rejects(subjects.delete("line", null), /references exist to the schema/);
   mock.isReadOnly = true;
   await assert.rejects(subjects.delete("orders", null), /Subject orders is in read-only mode/);
-  assert.throws(() => schemaFrom({ ...NUMERIC_ID, references: [{ name: "Line" } as never] }), /Invalid reference/);
+  assert.throws(() => parseNewSchema({ ...NUMERIC_ID, references: [{ name: "Line" } as never] }), /Invalid reference/);
 });

@@ -1,5 +1,5 @@
 import { Failure } from "../../../admin/failure.js";
-import { indentedJson } from "../../json-text.js";
+import { indentJson } from "../../json-text.js";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "../../shapes.js";
 import { isDescriptor } from "./proto-descriptor.js";
 import { decodeDescriptor } from "./protobuf.js";
@@ -33,7 +33,7 @@ interface CheckResponse {
 /**
  * Thrown if the compatibility check fails for a schema with references, as it does in Apicurio 2.
  */
-export class UncheckedSchema extends Failure {
+export class UncheckedSchemaFailure extends Failure {
   constructor(message: string) {
     super(message, "Some registries check a schema with references only when it is registered.");
   }
@@ -89,7 +89,7 @@ export class Subjects {
         id,
         type: schemaType ?? "AVRO",
         // Registries store JSON with different white space, which would show up as differences.
-        schema: indentedJson(schema) ?? schema,
+        schema: indentJson(schema) ?? schema,
         references: references ?? [],
         ...(schemaType === "PROTOBUF" ? describeProtobuf(schema) : {}),
       });
@@ -108,7 +108,7 @@ export class Subjects {
 
   /**
    * Returns whether a schema is compatible with the subject's existing versions, and the reasons if
-   * it is not. Throws an `UncheckedSchema` if the registry fails to check a schema with references.
+   * it is not. Throws an `UncheckedSchemaFailure` if the registry fails to check a schema with references.
    */
   async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck> {
     const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
@@ -119,16 +119,16 @@ export class Subjects {
       if (!(error instanceof RegistryFailure)) throw error;
       // Karapace has only the route with a version.
       if ([404, 405].includes(error.status)) return request(`${path}/latest`);
-      if ([422, 500].includes(error.status) && schema.references.length > 0) throw new UncheckedSchema(error.message);
+      if ([422, 500].includes(error.status) && schema.references.length > 0) throw new UncheckedSchemaFailure(error.message);
       throw error;
     });
     const found = await this.nullIfUnknown(checked);
     // If the subject has no versions, any schema is compatible.
     if (found === null) return { isCompatible: true, messages: [] };
-    const messages = reasonsIn(found);
+    const messages = incompatibilityReasons(found);
     if (found.is_compatible || messages.length > 0) return { isCompatible: found.is_compatible, messages };
     // Apicurio gives a reason only if the request names a version.
-    return { isCompatible: false, messages: reasonsIn(await request(`${path}/latest`)) };
+    return { isCompatible: false, messages: incompatibilityReasons(await request(`${path}/latest`)) };
   }
 
   /** Registers a schema as the subject's newest version. Returns its id. */
@@ -164,7 +164,7 @@ export class Subjects {
   }
 }
 
-function reasonsIn({ messages, reason }: CheckResponse): readonly string[] {
+function incompatibilityReasons({ messages, reason }: CheckResponse): readonly string[] {
   return messages ?? (reason ? [reason] : []);
 }
 
@@ -184,7 +184,7 @@ function requestBody({ type, schema, references }: NewSchema): object {
 }
 
 /** Validates a schema that a page wants to check or register. */
-export function schemaFrom(given: Partial<NewSchema>): NewSchema {
+export function parseNewSchema(given: Partial<NewSchema>): NewSchema {
   const { type, schema, references = [] } = given;
   if (type !== "AVRO" && type !== "PROTOBUF" && type !== "JSON")
     throw new Failure(`Unknown schema type: ${String(type)}.`, "Use AVRO, PROTOBUF or JSON.");

@@ -45,7 +45,7 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 /** Returns the bytes of a string like "0x00ff", or null if `value` is anything else. */
-export function bytesFrom(value: unknown): Buffer | null {
+export function parseBytes(value: unknown): Buffer | null {
   const [, digits] = /^0x((?:[\da-f]{2})*)$/i.exec(typeof value === "string" ? value : "") ?? [];
   return digits === undefined ? null : Buffer.from(digits, "hex");
 }
@@ -57,7 +57,7 @@ export interface Decimal {
 }
 
 /** Converts a number, or a string with a number, to a decimal. Returns null for other values. */
-export function decimalFrom(value: unknown): Decimal | null {
+export function parseDecimal(value: unknown): Decimal | null {
   if (typeof value !== "number" && typeof value !== "string") return null;
   const [, whole, part = ""] = /^(-?\d+)(?:\.(\d+))?$/.exec(String(value)) ?? [];
   return whole === undefined ? null : { unscaled: BigInt(whole + part), scale: part.length };

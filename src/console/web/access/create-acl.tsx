@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { Acl } from "../../shapes";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { DialogForm, errorOf, FieldError } from "../ui/parts";
+import { DialogForm, findFieldError, FieldError } from "../ui/parts";
 import { aclOptions, RESOURCE_TYPES } from "./acl-options";
 
 const OPERATIONS = [
@@ -18,14 +18,14 @@ const OPERATIONS = [
   "alter-configs",
 ];
 
-interface CreateAclProps {
+interface CreateAclDialogProps {
   /** Resource and operation that the form initially shows. */
   readonly initial?: Partial<Pick<Acl, "resourceType" | "resourceName" | "operation">>;
   onClose(): void;
 }
 
 /** Renders a dialog for creating an ACL. */
-export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
+export function CreateAclDialog({ initial = {}, onClose }: CreateAclDialogProps) {
   const client = useQueryClient();
   const [principal, setPrincipal] = useState("User:");
   const [permission, setPermission] = useState("allow");
@@ -70,7 +70,7 @@ export function CreateAcl({ initial = {}, onClose }: CreateAclProps) {
             aria-describedby="principal-error"
             onChange={(event) => setPrincipal(event.target.value)}
           />
-          <FieldError id="principal-error" error={errorOf(work.error, "principal")} />
+          <FieldError id="principal-error" error={findFieldError(work.error, "principal")} />
         </label>
         {select("Permission", permission, ["allow", "deny"], setPermission)}
         {select("Operation", operation, OPERATIONS, setOperation)}

@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { QuotaChange, QuotaClient, QuotaReport, QuotasReport } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { bytesText, count, DialogForm, ErrorNote, errorOf, FieldError } from "../ui/parts";
+import { formatBytes, count, DialogForm, ErrorNote, findFieldError, FieldError } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { refetchInterval } from "./refetch-interval";
 
@@ -59,8 +59,8 @@ export function Quotas({ readOnly }: { readOnly: boolean }) {
           ) : null}
         </>
       )}
-      {open === "set" ? <SetQuota onClose={() => setOpen(null)} /> : null}
-      {open !== null && open !== "set" ? <RemoveQuota limit={open} onClose={() => setOpen(null)} /> : null}
+      {open === "set" ? <SetQuotaDialog onClose={() => setOpen(null)} /> : null}
+      {open !== null && open !== "set" ? <RemoveQuotaDialog limit={open} onClose={() => setOpen(null)} /> : null}
     </section>
   );
 }
@@ -87,7 +87,7 @@ function describeClients(clients: readonly QuotaClient[]): string {
 }
 
 function valueText({ name, value }: Limit): string {
-  if (name.endsWith("_byte_rate")) return `${bytesText(value)}/s`;
+  if (name.endsWith("_byte_rate")) return `${formatBytes(value)}/s`;
   return name === "request_percentage" ? `${value}%` : `${count(value)}/s`;
 }
 
@@ -101,7 +101,7 @@ function clientOptions(clients: readonly QuotaClient[]): string[] {
   return clients.flatMap(({ type, name }) => [`--${type}`, name ?? EVERY]);
 }
 
-function SetQuota({ onClose }: { onClose(): void }) {
+function SetQuotaDialog({ onClose }: { onClose(): void }) {
   const [names, setNames] = useState<Partial<Record<QuotaClient["type"], string>>>({});
   const [values, setValues] = useState<Readonly<Record<string, string>>>({});
   const clients = TYPES.flatMap((type): QuotaClient[] => {
@@ -150,7 +150,7 @@ function SetQuota({ onClose }: { onClose(): void }) {
               aria-describedby={`quota-${name}`}
               onChange={({ target }) => setValues({ ...values, [name]: target.value })}
             />
-            <FieldError id={`quota-${name}`} error={errorOf(work.error, name)} />
+            <FieldError id={`quota-${name}`} error={findFieldError(work.error, name)} />
           </label>
         ))}
       </div>
@@ -166,7 +166,7 @@ function SetQuota({ onClose }: { onClose(): void }) {
   );
 }
 
-function RemoveQuota({ limit, onClose }: { limit: Limit; onClose(): void }) {
+function RemoveQuotaDialog({ limit, onClose }: { limit: Limit; onClose(): void }) {
   const work = useQuotaChange(limit.clients, [{ name: limit.name, value: null }], onClose);
   return (
     <DialogForm title="Remove this quota" action="Remove it" isDanger work={work} onClose={onClose}>

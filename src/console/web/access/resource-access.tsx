@@ -3,7 +3,7 @@ import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { ask } from "../ui/api";
 import { useStatus } from "../ui/status";
-import { CreateAcl } from "./create-acl";
+import { CreateAclDialog } from "./create-acl";
 import { refetchInterval } from "./refetch-interval";
 
 /**
@@ -57,7 +57,7 @@ export function ResourceAccess({ type, name }: ResourceAccessProps) {
         ))}
       </ul>
       {granting === null ? null : (
-        <CreateAcl
+        <CreateAclDialog
           initial={{ resourceType: type, resourceName: name, operation: granting }}
           onClose={() => setGranting(null)}
         />

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { partitionName, type Reading } from "../../why-lag";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { ErrorNote, errorOf, FieldError } from "../ui/parts";
+import { ErrorNote, findFieldError, FieldError } from "../ui/parts";
 import type { Group } from "./group";
 
 /** Value of the option for all partitions. No partition can have this name. */
@@ -31,7 +31,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
     },
   });
   const takesValue = to === "offset" || to === "shift" || to === "time";
-  const valueError = errorOf(reset.error, "value");
+  const valueError = findFieldError(reset.error, "value");
   return (
     <section className="card" aria-label="Reset offsets">
       <header>

@@ -8,14 +8,14 @@ import {
   partitionName,
   type Rates,
   type Reading,
-  rateText,
-  spanText,
+  formatRate,
+  formatDuration,
 } from "../../why-lag";
 import { count } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import type { WatchedGroup } from "./group";
 
-interface Line extends Reading {
+interface LagRow extends Reading {
   readonly owner: string;
   readonly rates: Rates | null;
   readonly history: PartitionHistory | undefined;
@@ -28,15 +28,15 @@ interface Line extends Reading {
 const BROKEN: ReadonlySet<LagState> = new Set(["silent", "outside", "unowned", "stuck", "behind"]);
 const TRENDS = { grows: "↗ grows", shrinks: "↘ shrinks", steady: "→ steady" };
 
-const COLUMNS: readonly Column<Line>[] = [
+const COLUMNS: readonly Column<LagRow>[] = [
   { title: "Partition", className: "place", cell: partitionName },
   {
     title: "Owner",
     className: "place",
     cell: ({ owner }) => (owner === "" ? <span className="muted">nobody</span> : owner),
   },
-  { title: "Arrive / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : rateText(rates.arrivalRate)) },
-  { title: "Read / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : rateText(rates.consumptionRate)) },
+  { title: "Arrive / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.arrivalRate)) },
+  { title: "Read / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.consumptionRate)) },
   {
     title: "Lag",
     isNumber: true,
@@ -47,13 +47,13 @@ const COLUMNS: readonly Column<Line>[] = [
   {
     title: "Behind",
     isNumber: true,
-    cell: ({ behindMs, lag }) => (lag === 0 ? "not" : behindMs === null ? "–" : spanText(behindMs)),
+    cell: ({ behindMs, lag }) => (lag === 0 ? "not" : behindMs === null ? "–" : formatDuration(behindMs)),
   },
   {
     title: "Trend",
     cell: ({ rates, history }) => (
       <span className="trend" data-trend={rates?.trend}>
-        <LagLine history={history} />
+        <LagSparkline history={history} />
         {rates === null ? "…" : TRENDS[rates.trend]}
       </span>
     ),
@@ -80,7 +80,7 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
   const { answer, lines } = useMemo(() => {
     const clients = new Map(members.map(({ id, client }) => [id, client]));
     const nameOf = (id: string): string => clients.get(id) || id;
-    const found = partitions.map((each): Line => {
+    const found = partitions.map((each): LagRow => {
       const own = history.get(partitionName(each));
       const next = own?.next ?? null;
       const behindMs = next === null || next.timestamp < 0 ? null : Math.max(0, at - next.timestamp);
@@ -110,7 +110,7 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
 }
 
 /** Returns a link to the first record that the group has not read, if there is one. */
-function nextUnread(lines: readonly Line[]) {
+function nextUnread(lines: readonly LagRow[]) {
   const line = lines.find(({ lag }) => lag > 0);
   if (line === undefined) return {};
   return { topic: line.topic, partition: String(line.partition), offset: String(line.next?.offset ?? line.committed) };
@@ -123,7 +123,7 @@ const HEIGHT = 16;
  * Draws the lag of a partition over the last minute, on a scale from zero to the maximum lag. The
  * text next to the chart gives the same information.
  */
-function LagLine({ history }: { history: PartitionHistory | undefined }) {
+function LagSparkline({ history }: { history: PartitionHistory | undefined }) {
   const samples = history?.samples ?? [];
   const first = samples[0]?.at ?? 0;
   const spanMs = Math.max(1, (samples.at(-1)?.at ?? 0) - first);

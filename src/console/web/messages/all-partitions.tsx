@@ -74,7 +74,7 @@ export function Problems({ problems }: { problems: readonly string[] }) {
 }
 
 /** Describes how much of the topic was read, when several partitions are merged. */
-export function mergedSentence(slice: MergedSlice, shown: number): string {
+export function describeMergedSlice(slice: MergedSlice, shown: number): string {
   const { partitions, held, records } = slice;
   if (held === 0 && slice.problems.length === 0)
     return partitions === 1 ? "The partition is empty." : `All ${count(partitions)} partitions are empty.`;
@@ -82,7 +82,7 @@ export function mergedSentence(slice: MergedSlice, shown: number): string {
   return `${count(shown)} of ${count(records.length)} loaded records match; ${where} ${counted(held, "offset")}.`;
 }
 
-export function CopyRows({ records }: { records: readonly Message[] }) {
+export function CopyRowsButton({ records }: { records: readonly Message[] }) {
   const [copied, setCopied] = useState<readonly Message[] | null>(null);
   const isCopied = copied !== null && copied === records;
   return (

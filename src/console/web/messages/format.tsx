@@ -4,7 +4,7 @@ import { useSubjectNames } from "../topics/topic-schemas";
 import { ask } from "../ui/api";
 import { ErrorNote } from "../ui/parts";
 
-interface FormatProps {
+interface FormatFieldProps {
   readonly part: "key" | "value";
   readonly topic: string;
   readonly format: InputFormat;
@@ -21,7 +21,7 @@ const SCHEMA = "schema:";
  */
 export function useDefaultFormats(topic: string, hasRegistry: boolean) {
   const subjects = useSubjectNames(hasRegistry);
-  const formatOf = (part: FormatProps["part"]): InputFormat => {
+  const formatOf = (part: FormatFieldProps["part"]): InputFormat => {
     const subject = `${topic}-${part}`;
     return subjects.data?.some(({ name }) => name === subject) ? { subject, version: "latest" } : "text";
   };
@@ -32,7 +32,7 @@ export function useDefaultFormats(topic: string, hasRegistry: boolean) {
  * Renders the fields for choosing how a key or value is encoded: as text, as JSON, or with a schema
  * from the registry.
  */
-export function Format({ part, topic, format, hasRegistry, onChange }: FormatProps) {
+export function FormatField({ part, topic, format, hasRegistry, onChange }: FormatFieldProps) {
   const subjects = useSubjectNames(hasRegistry);
   const names = (subjects.data ?? []).map(({ name }) => name);
   // This subject belongs to the topic under Confluent's default naming strategy.

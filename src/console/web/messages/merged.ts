@@ -37,7 +37,7 @@ export function parseMergedFrom(text: string): From {
   const [name, rest = ""] = text.split(":", 2);
   if (name === "oldest") return { from: "oldest" };
   if (name === "time" && Number.isFinite(Number(rest))) return { from: "time", time: Number(rest) };
-  if (name === "before" || name === "after") return { from: name, positions: positionsIn(rest) };
+  if (name === "before" || name === "after") return { from: name, positions: parsePositions(rest) };
   return { from: "newest" };
 }
 
@@ -46,7 +46,7 @@ export function formatMergedFrom(name: "before" | "after", positions: readonly P
   return `${name}:${positions.map(([partition, offset]) => `${partition}.${offset}`).join("_")}`;
 }
 
-function positionsIn(text: string): PartitionOffset[] {
+function parsePositions(text: string): PartitionOffset[] {
   return [...text.matchAll(/(\d+)\.(\d+)/g)].map(([, partition, offset]) => [Number(partition), Number(offset)]);
 }
 
@@ -90,7 +90,7 @@ export function useMergedTail(on: boolean, topic: string): Tail {
       const error = slice.problems.length === 0 ? null : new Error(slice.problems.join(" "));
       setState((old) => {
         if (records.length === 0 && lost === 0)
-          return messageIn(old.error) === messageIn(error) ? old : { ...old, error };
+          return errorMessage(old.error) === errorMessage(error) ? old : { ...old, error };
         const all = [...records.reverse(), ...old.records];
         return {
           records: all.slice(0, MAX_TAIL_RECORDS),
@@ -124,7 +124,7 @@ export function useMergedTail(on: boolean, topic: string): Tail {
   return state;
 }
 
-function messageIn(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : "";
 }
 

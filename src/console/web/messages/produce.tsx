@@ -5,11 +5,11 @@ import { zoneName } from "../../moment";
 import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes";
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
-import { bytesText, count, ErrorNote, errorOf, FieldError } from "../ui/parts";
-import { Format, SchemaText, useDefaultFormats } from "./format";
+import { formatBytes, count, ErrorNote, findFieldError, FieldError } from "../ui/parts";
+import { FormatField, SchemaText, useDefaultFormats } from "./format";
 import { type BinaryFile, readValueFile } from "./value-file";
 
-interface Sent {
+interface SendResult {
   readonly partition: number;
   readonly offset: number;
 }
@@ -66,7 +66,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
     mutationFn: () => {
       if (file !== null && valueFormat !== "text")
         throw new Error(`${file.name} is not UTF-8 text. To send its bytes unchanged, set “Value as” to text.`);
-      return command<Sent>("/api/messages/send", request);
+      return command<SendResult>("/api/messages/send", request);
     },
     onSuccess: onSent,
   });
@@ -88,8 +88,8 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
         }}
       >
         <div className="field-row">
-          <Format part="key" topic={topic} format={keyFormat} hasRegistry={hasRegistry} onChange={setKeyFormat} />
-          <Format part="value" topic={topic} format={valueFormat} hasRegistry={hasRegistry} onChange={setValueFormat} />
+          <FormatField part="key" topic={topic} format={keyFormat} hasRegistry={hasRegistry} onChange={setKeyFormat} />
+          <FormatField part="value" topic={topic} format={valueFormat} hasRegistry={hasRegistry} onChange={setValueFormat} />
         </div>
         <div className="field-row">
           <div className="field">
@@ -110,7 +110,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
               value={value}
               disabled={isTombstone}
               aria-describedby={`${id}-value`}
-              placeholder={file === null ? "" : `${file.name}, ${bytesText(file.bytes)} of binary data`}
+              placeholder={file === null ? "" : `${file.name}, ${formatBytes(file.bytes)} of binary data`}
               onChange={(event) => {
                 setValue(event.target.value);
                 setBinaryFile(null);
@@ -122,11 +122,11 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
             {work.isPending ? "Sending …" : "Send"}
           </button>
         </div>
-        <FieldError id={`${id}-key`} error={errorOf(work.error, "key")} />
-        <FieldError id={`${id}-value`} error={errorOf(work.error, "value")} />
-        <ErrorNote error={errorOf(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
+        <FieldError id={`${id}-key`} error={findFieldError(work.error, "key")} />
+        <FieldError id={`${id}-value`} error={findFieldError(work.error, "value")} />
+        <ErrorNote error={findFieldError(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
         <p className="small" role="status">
-          {work.data === undefined ? "" : sentence(work.data, selectedPartition === BY_KEY)}
+          {work.data === undefined ? "" : describeSendResult(work.data, selectedPartition === BY_KEY)}
         </p>
         <SchemaText title="Key" format={keyFormat} />
         <SchemaText title="Value" format={valueFormat} />
@@ -167,7 +167,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
                 aria-describedby={`${id}-times`}
                 onChange={(event) => setTimes(Number(event.target.value))}
               />
-              <FieldError id={`${id}-times`} error={errorOf(work.error, "times")} />
+              <FieldError id={`${id}-times`} error={findFieldError(work.error, "times")} />
             </label>
           </div>
           <label className="field">
@@ -180,7 +180,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
               onChange={(event) => setHeaders(event.target.value)}
               spellCheck={false}
             />
-            <FieldError id={`${id}-headers`} error={errorOf(work.error, "headers")} />
+            <FieldError id={`${id}-headers`} error={findFieldError(work.error, "headers")} />
           </label>
           <div className="field-row">
             <label className="check">
@@ -214,7 +214,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
   );
 }
 
-function sentence({ offset, partition }: Sent, hasPartition: boolean): string {
+function describeSendResult({ offset, partition }: SendResult, hasPartition: boolean): string {
   return `Acknowledged at offset ${count(offset)}${hasPartition ? ` of partition ${count(partition)}` : ""}.`;
 }
 

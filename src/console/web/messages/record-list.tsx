@@ -2,16 +2,16 @@ import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useMemo, useRef, useState } from "react";
-import { indentedJson, isJson } from "../../json-text";
+import { indentJson, isJson } from "../../json-text";
 import { formatTimestamp, formatTimestampIso } from "../../moment";
 import type { Decoded, Message, Shown, Topic } from "../../shapes";
-import { useAct } from "../ui/act";
+import { useAction } from "../ui/act";
 import { ApiError, command } from "../ui/api";
 import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
-import { bytesText, Copy, count, DialogForm, ErrorNote } from "../ui/parts";
+import { formatBytes, Copy, count, DialogForm, ErrorNote } from "../ui/parts";
 import { TopicField } from "./topic-field";
 
 const FORMATS = ["text", "json", "hex", "number"] as const;
@@ -125,7 +125,7 @@ function RecordLine({ record, hasRegistry, isMerged, isOpen, onToggle }: RecordL
         {isUndecoded ? <span className="warn">! not decoded </span> : null}
         {value === null ? <span className="muted">null (a tombstone)</span> : previewText(value)}
       </span>
-      <span className="muted">{bytesText(value?.bytes ?? 0)}</span>
+      <span className="muted">{formatBytes(value?.bytes ?? 0)}</span>
     </button>
   );
 }
@@ -145,7 +145,7 @@ function ExpandedRecord({
   const [form, setForm] = useState<ValueFormat>(() => initialFormat(value));
   const [whole, setWhole] = useState<Uint8Array | null>(null);
   const [wholeDecoded, setWholeDecoded] = useState<string | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const place = `topic=${encodeURIComponent(topic)}&partition=${partition}&offset=${offset}`;
   const path = `/api/messages/value?${place}`;
   const isIncomplete =
@@ -167,7 +167,7 @@ function ExpandedRecord({
         ))}
         {isIncomplete && value !== null ? (
           <button type="button" className="primary" disabled={busy} onClick={() => void load()}>
-            {busy ? "Reading …" : form === "decoded" ? "Show all" : `Show all ${bytesText(value.bytes)}`}
+            {busy ? "Reading …" : form === "decoded" ? "Show all" : `Show all ${formatBytes(value.bytes)}`}
           </button>
         ) : null}
         {value === null ? null : (
@@ -207,7 +207,7 @@ function ExpandedRecord({
       )}
       {isIncomplete && value !== null ? (
         <p className="small muted">
-          Only the first part{form === "decoded" ? "" : ` of ${bytesText(value.bytes)}`} is shown.
+          Only the first part{form === "decoded" ? "" : ` of ${formatBytes(value.bytes)}`} is shown.
         </p>
       ) : null}
       {key === null && headers.length === 0 ? null : (
@@ -372,10 +372,10 @@ function previewText(shown: Shown, chars = 160): string {
   return text.length > chars ? `${text.slice(0, chars)}…` : text;
 }
 
-function indentOrExplain(text: string, isCut: boolean): string {
+function indentOrExplain(text: string, isTruncated: boolean): string {
   return (
-    indentedJson(text) ??
-    (isCut ? "Only the first part is loaded. Choose “Show all” first." : "Not JSON. Choose text instead.")
+    indentJson(text) ??
+    (isTruncated ? "Only the first part is loaded. Choose “Show all” first." : "Not JSON. Choose text instead.")
   );
 }
 

@@ -129,7 +129,7 @@ export function RateChart({ rates }: { rates: readonly Sample[] }) {
 }
 
 /** Lists the topics that are currently receiving the most records. */
-export function Busiest({ rates }: { rates: readonly Sample[] }) {
+export function BusiestTopics({ rates }: { rates: readonly Sample[] }) {
   const busiest = [...(rates.at(-1)?.topics ?? [])]
     .filter(({ rate }) => rate > 0)
     .sort((a, b) => b.rate - a.rate)

@@ -3,7 +3,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import type { Acl, User } from "../../shapes";
 import { aclOptions, RESOURCE_TYPES } from "../access/acl-options";
-import { CreateAcl } from "../access/create-acl";
+import { CreateAclDialog } from "../access/create-acl";
 import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
 import { ask, command } from "../ui/api";
@@ -99,13 +99,13 @@ export function Page() {
         )}
       </section>
       <Quotas readOnly={readOnly} />
-      {open === "acl" ? <CreateAcl onClose={close} /> : null}
-      {open === "user" ? <CreateUser onClose={close} /> : null}
+      {open === "acl" ? <CreateAclDialog onClose={close} /> : null}
+      {open === "user" ? <CreateUserDialog onClose={close} /> : null}
       {open !== null && typeof open === "object" && "operation" in open ? (
-        <DeleteAcl acl={open} all={acls.data ?? []} onClose={close} />
+        <DeleteAclDialog acl={open} all={acls.data ?? []} onClose={close} />
       ) : null}
       {open !== null && typeof open === "object" && "user" in open ? (
-        <DeleteUser user={open.user} onClose={close} />
+        <DeleteUserDialog user={open.user} onClose={close} />
       ) : null}
     </div>
   );
@@ -137,7 +137,7 @@ const USER_COLUMNS: readonly Column<User>[] = [
   },
 ];
 
-function DeleteAcl({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClose(): void }) {
+function DeleteAclDialog({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClose(): void }) {
   const client = useQueryClient();
   const work = useMutation({
     mutationFn: () => command("/api/acls/delete", acl),
@@ -165,7 +165,7 @@ function DeleteAcl({ acl, all, onClose }: { acl: Acl; all: readonly Acl[]; onClo
   );
 }
 
-function CreateUser({ onClose }: { onClose(): void }) {
+function CreateUserDialog({ onClose }: { onClose(): void }) {
   const client = useQueryClient();
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
@@ -212,7 +212,7 @@ function CreateUser({ onClose }: { onClose(): void }) {
   );
 }
 
-function DeleteUser({ user, onClose }: { user: string; onClose(): void }) {
+function DeleteUserDialog({ user, onClose }: { user: string; onClose(): void }) {
   const client = useQueryClient();
   const [typed, setTyped] = useState("");
   const work = useMutation({

@@ -4,7 +4,7 @@ import { useEffect, useRef } from "react";
 import type { BrokerReport, BrokerVersions, ConfigEntry, Process, ProcessChange, Software } from "../../shapes";
 import { ask } from "../ui/api";
 import { ConfigLine } from "../ui/config-line";
-import { BrokerTag, bytesText, Copy, count, ErrorNote, Loading } from "../ui/parts";
+import { BrokerTag, formatBytes, Copy, count, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { BrokerHistory } from "./broker-history";
@@ -88,8 +88,8 @@ export function Page() {
                 <div key={dir.path} className="dir">
                   <Copy text={dir.path} />
                   <p className="small">
-                    {bytesText(dir.bytes)} of logs
-                    {dir.totalBytes < 0 ? "" : `; ${bytesText(dir.usableBytes)} free of ${bytesText(dir.totalBytes)}`}
+                    {formatBytes(dir.bytes)} of logs
+                    {dir.totalBytes < 0 ? "" : `; ${formatBytes(dir.usableBytes)} free of ${formatBytes(dir.totalBytes)}`}
                     {dir.errorCode === 0 ? "" : " — offline"}
                   </p>
                 </div>

@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
-import { type Config, configChanges, configText, parseConfig } from "../../config-text";
+import { type Config, diffConfigs, formatConfig, parseConfig } from "../../config-text";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
@@ -181,14 +181,14 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
                 Change …
               </button>
             </header>
-            <pre className="wrapped">{configText(found.config)}</pre>
+            <pre className="wrapped">{formatConfig(found.config)}</pre>
           </section>
         </>
       )}
       {open === "config" && found !== undefined ? (
         <ConfigDialog connector={found} onClose={() => setOpen(null)} />
       ) : null}
-      {open === "delete" ? <DeleteConnector name={name} onClose={() => setOpen(null)} /> : null}
+      {open === "delete" ? <DeleteConnectorDialog name={name} onClose={() => setOpen(null)} /> : null}
     </div>
   );
 }
@@ -271,11 +271,11 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
   // Remember the config as it was when the dialog opened, because the page refreshes the connector
   // and only the user's own edits should be saved.
   const [before] = useState(connector.config);
-  const [text, setText] = useState(configText(before));
+  const [text, setText] = useState(formatConfig(before));
   const draft = parseDraft(text);
   const work = useMutation({
     mutationFn: () => {
-      const changes = configChanges(before, parseConfig(text));
+      const changes = diffConfigs(before, parseConfig(text));
       const path = `/api/connectors/${encodeURIComponent(connector.name)}/config`;
       return command<{ problems: readonly ConfigProblem[] }>(path, { changes });
     },
@@ -294,7 +294,7 @@ function ConfigDialog({ connector, onClose }: { connector: ConnectorDetail; onCl
           service="connect"
           method="PATCH"
           path={`${restPath(connector.name)}/config`}
-          body={configChanges(before, draft)}
+          body={diffConfigs(before, draft)}
         />
       )}
     </DialogForm>
@@ -356,7 +356,7 @@ function CreateDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function DeleteConnector({ name, onClose }: { name: string; onClose(): void }) {
+function DeleteConnectorDialog({ name, onClose }: { name: string; onClose(): void }) {
   const client = useQueryClient();
   const navigate = useNavigate();
   const [typed, setTyped] = useState("");

@@ -16,7 +16,7 @@ import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, Loading, Search
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
-interface Line {
+interface GroupRow {
   readonly group: string;
   readonly type: string;
   readonly state: string;
@@ -28,7 +28,7 @@ export function Page() {
   return group === undefined ? <List /> : <Detail name={group} />;
 }
 
-const LIST_COLUMNS: readonly Column<Line>[] = [
+const LIST_COLUMNS: readonly Column<GroupRow>[] = [
   {
     title: "Group",
     className: "name",
@@ -49,7 +49,7 @@ const LIST_COLUMNS: readonly Column<Line>[] = [
   },
 ];
 
-function lagColumn(known: ReadonlyMap<string, GroupLag>): Column<Line> {
+function lagColumn(known: ReadonlyMap<string, GroupLag>): Column<GroupRow> {
   return {
     title: "Lag",
     isNumber: true,
@@ -90,14 +90,14 @@ const MEMBER_COLUMNS_WITH_EPOCH: readonly Column<Member>[] = [
   ...MEMBER_COLUMNS.slice(3),
 ];
 
-const NONE: readonly Line[] = [];
+const NONE: readonly GroupRow[] = [];
 
 function List() {
   const { q = "", sort } = useSearch({ from: "/groups" });
   const navigate = useNavigate({ from: "/groups" });
   const groups = useQuery({
     queryKey: ["groups"],
-    queryFn: () => ask<readonly Line[]>("/api/groups"),
+    queryFn: () => ask<readonly GroupRow[]>("/api/groups"),
     refetchInterval: 3000,
   });
   const shown = useMemo(
@@ -201,7 +201,7 @@ function Detail({ name }: { name: string }) {
         <>
           <WhyLag group={group.data} />
           <p className="note" data-rebalance>
-            {rebalanceText(group.data.rebalance, dayAndTime)}
+            {rebalanceText(group.data.rebalance, formatDateTime)}
           </p>
           <section className="card">
             <header>
@@ -232,7 +232,7 @@ function Detail({ name }: { name: string }) {
 }
 
 /** Formats a time, and includes the date unless it is today. */
-function dayAndTime(ms: number): string {
+function formatDateTime(ms: number): string {
   const day = (date: Date): string => date.toLocaleDateString("en", { dateStyle: "medium" });
   const isToday = day(new Date(ms)) === day(new Date(backend.now()));
   return isToday ? clockTime(ms) : `${clockTime(ms)} on ${day(new Date(ms))}`;

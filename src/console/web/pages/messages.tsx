@@ -3,7 +3,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useMemo, useState } from "react";
 import { formatTimestampInput, zoneName } from "../../moment";
 import type { MergedSlice, Message, Slice, Topic } from "../../shapes";
-import { CopyRows, MergedNotes, MergedPaging, mergedSentence, Problems } from "../messages/all-partitions";
+import { CopyRowsButton, MergedNotes, MergedPaging, describeMergedSlice, Problems } from "../messages/all-partitions";
 import { type Filter, useFilter } from "../messages/filter";
 import { ALL, fetchMerged, mergedScan, parseMergedFrom, useMergedTail } from "../messages/merged";
 import { Produce } from "../messages/produce";
@@ -13,7 +13,7 @@ import { messagesPath, type Tail, useTail } from "../messages/tail";
 import { TopicField } from "../messages/topic-field";
 import { type ApiError, ask } from "../ui/api";
 import { backend } from "../ui/backend";
-import { count, Empty, ErrorNote, errorOf, FieldError, Loading } from "../ui/parts";
+import { count, Empty, ErrorNote, findFieldError, FieldError, Loading } from "../ui/parts";
 import { saveFile } from "../ui/save-file";
 import { useStatus } from "../ui/status";
 import { MAX_LISTED, TypedChoice } from "../ui/typed-choice";
@@ -52,7 +52,7 @@ export function Page() {
     placeholderData: (old, query) => (query?.queryKey.slice(1, 3).join() === [topic, from].join() ? old : undefined),
   });
   const reading = isAll ? merged : slice;
-  const fromError = tail ? null : errorOf(reading.error, "offset", "time");
+  const fromError = tail ? null : findFieldError(reading.error, "offset", "time");
   const partitionTail = useTail(tail && topic !== "" && !isAll, topic, partition);
   const mergedTail = useMergedTail(tail && topic !== "" && isAll, topic);
   const live = isAll ? mergedTail : partitionTail;
@@ -76,12 +76,12 @@ export function Page() {
     set({ partition: next, ...(isOther ? { from: "newest" } : {}) });
   };
   const sentence = (): string => {
-    if (tail) return liveSentence(live, isAll);
-    if (scan !== null) return scanSentence(scan);
-    if (isAll) return merged.data === undefined ? "" : mergedSentence(merged.data, shown.length);
-    return sliceSentence(slice.data, shown.length, records.length);
+    if (tail) return describeTail(live, isAll);
+    if (scan !== null) return describeScan(scan);
+    if (isAll) return merged.data === undefined ? "" : describeMergedSlice(merged.data, shown.length);
+    return describeSlice(slice.data, shown.length, records.length);
   };
-  useFilterInAddress(filter);
+  useFilterInUrl(filter);
   return (
     <div className="page">
       <header className="page-head">
@@ -90,7 +90,7 @@ export function Page() {
           <h1>{topic === "" ? "Choose a topic" : topic}</h1>
         </div>
         <div className="page-do">
-          <CopyRows records={shown} />
+          <CopyRowsButton records={shown} />
           <button
             type="button"
             disabled={shown.length === 0}
@@ -339,7 +339,7 @@ function TruncationWarning({ isFiltered, isTail, cut }: { isFiltered: boolean; i
 }
 
 /** Keeps the filter in the page's URL, so that a link finds the same records. */
-function useFilterInAddress({ mode, text }: Filter): void {
+function useFilterInUrl({ mode, text }: Filter): void {
   const navigate = useNavigate({ from: "/messages" });
   const search = useSearch({ from: "/messages" });
   const isKept = (search.q ?? "") === text && (search.mode === "javascript") === (mode === "javascript");
@@ -442,18 +442,18 @@ function ScanButtons(props: {
   );
 }
 
-function liveSentence(live: Tail, isAll: boolean): string {
+function describeTail(live: Tail, isAll: boolean): string {
   const about = live.hasSkipped ? "about " : "";
   const sentence = `Live: ${about}${count(live.seen)} records, the newest ${count(live.records.length)} shown, ${about}${count(live.dropped)} skipped.`;
   return isAll ? `${sentence} In order of arrival.` : sentence;
 }
 
-function scanSentence(scan: Scan): string {
+function describeScan(scan: Scan): string {
   const state = scan.isRunning ? "Searching" : scan.done < scan.total ? "Stopped" : "Searched";
   return `${state}: ${count(scan.done)} of ${count(scan.total)} offsets ${scan.where}; ${count(scan.found.length)} match.`;
 }
 
-function sliceSentence(slice: Slice | undefined, shown: number, read: number): string {
+function describeSlice(slice: Slice | undefined, shown: number, read: number): string {
   if (slice === undefined) return "";
   if (slice.start === slice.highWatermark) return "The partition is empty.";
   return `${count(shown)} of ${count(read)} loaded records match; the partition has offsets ${count(slice.start)} to ${count(slice.highWatermark - 1)}.`;

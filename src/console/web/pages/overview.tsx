@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
-import { Busiest, RateChart, useRates } from "../overview/rates";
+import { BusiestTopics, RateChart, useRates } from "../overview/rates";
 import { BrokerTag, clockTime, count, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
@@ -87,7 +87,7 @@ export function Page() {
                 <span className="tag">records per second in all topics, based on high watermarks</span>
               </header>
               <RateChart rates={rates} />
-              <Busiest rates={rates} />
+              <BusiestTopics rates={rates} />
             </section>
           </div>
           <section className="card">

@@ -179,17 +179,17 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
           {old === null ? (
             <pre className="wrapped">{current.descriptor ?? current.schema}</pre>
           ) : (
-            <Difference before={old.descriptor ?? old.schema} after={current.descriptor ?? current.schema} />
+            <SchemaDiff before={old.descriptor ?? old.schema} after={current.descriptor ?? current.schema} />
           )}
         </section>
       )}
       {open === "register" ? <RegisterDialog subject={name} latest={latest} onClose={() => setOpen(null)} /> : null}
-      {open === "delete" ? <DeleteSubject name={name} onClose={() => setOpen(null)} /> : null}
+      {open === "delete" ? <DeleteSubjectDialog name={name} onClose={() => setOpen(null)} /> : null}
     </div>
   );
 }
 
-function Difference({ before, after }: { before: string; after: string }) {
+function SchemaDiff({ before, after }: { before: string; after: string }) {
   const lines = useMemo(() => diffLines(before, after), [before, after]);
   return (
     <pre className="diff wrapped" data-difference>
@@ -219,11 +219,11 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const [name, setName] = useState(subject);
   const [chosenType, setType] = useState((latest?.type ?? null) as NewSchema["type"] | null);
   const [schema, setSchema] = useState(latest?.schema ?? "");
-  const type = chosenType ?? typeFrom(schema);
+  const type = chosenType ?? detectSchemaType(schema);
   const [referenceLines, setReferenceLines] = useState(
     (latest?.references ?? []).map((each) => `${each.name}=${each.subject}:${each.version}`).join("\n"),
   );
-  const { references, problem } = referencesFrom(referenceLines);
+  const { references, problem } = parseReferences(referenceLines);
   const request: NewSchema = { type, schema, references };
   const path = `/subjects/${encodeURIComponent(name)}`;
   const send = <T,>(action: string) => {
@@ -321,7 +321,7 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
 }
 
 /** Parses one reference per line. `problem` names the first invalid line; null if there is none. */
-function referencesFrom(text: string) {
+function parseReferences(text: string) {
   const references: NewSchema["references"][number][] = [];
   for (const line of text.split("\n").map((each) => each.trim())) {
     if (line === "") continue;
@@ -333,14 +333,14 @@ function referencesFrom(text: string) {
 }
 
 /** Guesses the type of a schema from its text. */
-function typeFrom(schema: string): NewSchema["type"] {
+function detectSchemaType(schema: string): NewSchema["type"] {
   if (/^\s*(syntax|edition|package|import|option|message|enum|\/[/*])/.test(schema)) return "PROTOBUF";
   return /"\$schema"\s*:/.test(schema) || (/"properties"\s*:/.test(schema) && !/"fields"\s*:/.test(schema))
     ? "JSON"
     : "AVRO";
 }
 
-function DeleteSubject({ name, onClose }: { name: string; onClose(): void }) {
+function DeleteSubjectDialog({ name, onClose }: { name: string; onClose(): void }) {
   const client = useQueryClient();
   const navigate = useNavigate();
   const [typed, setTyped] = useState("");

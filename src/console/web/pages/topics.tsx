@@ -4,7 +4,7 @@ import { useState } from "react";
 import type { ElectionKind, TopicDetail } from "../../shapes";
 import { ResourceAccess } from "../access/resource-access";
 import { DeleteRecordsDialog } from "../topics/delete-records-dialog";
-import { ElectButton, ElectDialog, electionsFor } from "../topics/elect-dialog";
+import { ElectButton, ElectDialog, availableElections } from "../topics/elect-dialog";
 import { TopicList } from "../topics/list";
 import { MoveDialog, MoveProgress } from "../topics/move-dialog";
 import { PartitionsDialog } from "../topics/partitions-dialog";
@@ -13,7 +13,7 @@ import { TopicSchemas } from "../topics/topic-schemas";
 import { ask } from "../ui/api";
 import { ConfigLine } from "../ui/config-line";
 import { DeleteDialog } from "../ui/delete-dialog";
-import { BrokerTag, bytesText, count, ErrorNote, Loading } from "../ui/parts";
+import { BrokerTag, formatBytes, count, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 
@@ -52,7 +52,7 @@ const PARTITION_COLUMNS: readonly Column<PartitionRow>[] = [
   { title: "Epoch", isNumber: true, isWideOnly: true, cell: ({ leaderEpoch }) => leaderEpoch },
   { title: "Start", isNumber: true, isWideOnly: true, cell: ({ start }) => count(start) },
   { title: "High watermark", isNumber: true, cell: ({ end }) => count(end) },
-  { title: "Size", isNumber: true, isWideOnly: true, cell: ({ bytes }) => bytesText(bytes) },
+  { title: "Size", isNumber: true, isWideOnly: true, cell: ({ bytes }) => formatBytes(bytes) },
 ];
 
 function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
@@ -108,7 +108,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
             <header>
               <h2>Partitions</h2>
               <span className="buttons">
-                {electionsFor(topic.data.partitions).map((kind) => (
+                {availableElections(topic.data.partitions).map((kind) => (
                   <ElectButton key={kind} kind={kind} disabled={readOnly} onPress={() => setElecting(kind)} />
                 ))}
                 <button

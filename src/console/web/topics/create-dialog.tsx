@@ -27,7 +27,7 @@ export function CreateDialog({ onClose }: { onClose(): void }) {
   const [cleanup, setCleanup] = useState("");
   const [retention, setRetention] = useState("");
   const [more, setMore] = useState("");
-  const { configs, problem } = configsFrom(cleanup, retention, more);
+  const { configs, problem } = buildConfigs(cleanup, retention, more);
   const create = useMutation({
     mutationFn: () => {
       if (problem !== null) throw new Error(problem);
@@ -111,7 +111,7 @@ export function CreateDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function configsFrom(cleanup: string, retention: string, more: string) {
+function buildConfigs(cleanup: string, retention: string, more: string) {
   const configs: Record<string, string> = {};
   if (cleanup !== "") configs["cleanup.policy"] = cleanup;
   if (retention !== "") configs["retention.ms"] = retention;

@@ -9,7 +9,7 @@ import { DialogForm, ErrorNote, Loading } from "../ui/parts";
  * Returns the kinds of leader election that would currently change something in the topic's
  * partitions.
  */
-export function electionsFor(partitions: TopicDetail["partitions"]): readonly ElectionKind[] {
+export function availableElections(partitions: TopicDetail["partitions"]): readonly ElectionKind[] {
   const canElectPreferred = partitions.some(({ leader, replicas, isr }) => {
     return leader !== null && leader !== replicas[0] && isr.includes(replicas[0]);
   });

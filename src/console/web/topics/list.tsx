@@ -4,11 +4,11 @@ import { useMemo, useState } from "react";
 import type { Topic, TopicFigures } from "../../shapes";
 import { useRates } from "../overview/rates";
 import { ask } from "../ui/api";
-import { bytesText, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
+import { formatBytes, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { CreateDialog } from "./create-dialog";
 
-interface Line extends Topic {
+interface TopicRow extends Topic {
   readonly figures: TopicFigures | undefined;
   /** Rate of new records, per second; undefined if not measured yet. */
   readonly rate: number | undefined;
@@ -36,7 +36,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
     const byName = new Map(figures.data?.map((each) => [each.name, each]));
     const rateOf = new Map(rates?.map((each) => [each.name, each.rate]));
     return (topics.data ?? []).map(
-      (topic): Line => ({ ...topic, figures: byName.get(topic.name), rate: rateOf.get(topic.name) }),
+      (topic): TopicRow => ({ ...topic, figures: byName.get(topic.name), rate: rateOf.get(topic.name) }),
     );
   }, [topics.data, figures.data, rates]);
   const shown = useMemo(() => {
@@ -94,7 +94,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
   );
 }
 
-const COLUMNS: readonly Column<Line>[] = [
+const COLUMNS: readonly Column<TopicRow>[] = [
   {
     title: "Name",
     className: "name",
@@ -120,21 +120,21 @@ const COLUMNS: readonly Column<Line>[] = [
   },
   {
     title: "In sync",
-    className: (topic) => SYNC_CLASSES[syncOf(topic).state],
-    cell: (topic) => syncOf(topic).text,
+    className: (topic) => SYNC_CLASSES[syncStatus(topic).state],
+    cell: (topic) => syncStatus(topic).text,
   },
   {
     title: "Records",
     isNumber: true,
-    sortKey: ({ figures }) => known(figures?.records),
+    sortKey: ({ figures }) => nullIfUnknown(figures?.records),
     cell: ({ figures }) => count(figures?.records ?? -1),
   },
   {
     title: "Size",
     isNumber: true,
     isWideOnly: true,
-    sortKey: ({ figures }) => known(figures?.bytes),
-    cell: ({ figures }) => ((figures?.bytes ?? -1) < 0 ? "–" : bytesText(figures?.bytes ?? -1)),
+    sortKey: ({ figures }) => nullIfUnknown(figures?.bytes),
+    cell: ({ figures }) => ((figures?.bytes ?? -1) < 0 ? "–" : formatBytes(figures?.bytes ?? -1)),
   },
   {
     title: "Per second",
@@ -158,13 +158,13 @@ const COLUMNS: readonly Column<Line>[] = [
   },
 ];
 
-function known(value: number | undefined): number | null {
+function nullIfUnknown(value: number | undefined): number | null {
   return value === undefined || value < 0 ? null : value;
 }
 
 const SYNC_CLASSES = { offline: "bad", incomplete: "warn", all: "good" } as const;
 
-function syncOf({ partitions }: Topic): { state: keyof typeof SYNC_CLASSES; text: string } {
+function syncStatus({ partitions }: Topic): { state: keyof typeof SYNC_CLASSES; text: string } {
   const offline = partitions.filter((each) => each.leader === null).length;
   if (offline > 0) return { state: "offline", text: `✕ ${count(offline)} offline` };
   const incomplete = partitions.filter((each) => each.isr.length < each.replicas.length).length;

@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { DialogForm, errorOf, FieldError } from "../ui/parts";
+import { DialogForm, findFieldError, FieldError } from "../ui/parts";
 
 /**
  * A dialog that adds partitions to a topic. It warns that new records with a key may go to another
@@ -42,7 +42,7 @@ export function PartitionsDialog({ topic, current, onClose }: { topic: string; c
           aria-describedby="count-error"
           onChange={(event) => setCount(Number(event.target.value))}
         />
-        <FieldError id="count-error" error={errorOf(work.error, "count")} />
+        <FieldError id="count-error" error={findFieldError(work.error, "count")} />
       </label>
       <Equivalent words={["topic", "alter", topic, "--partitions", String(count)]} />
     </DialogForm>

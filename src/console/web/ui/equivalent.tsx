@@ -1,4 +1,4 @@
-import { COMMAND_CONFIG_PLACEHOLDER, type HoldfastCommand, shellWords } from "../../command-line";
+import { COMMAND_CONFIG_PLACEHOLDER, type HoldfastCommand, formatShellCommand } from "../../command-line";
 import type { Status } from "../../shapes";
 import { backend } from "./backend";
 import { Copy } from "./parts";
@@ -17,7 +17,7 @@ export function useHoldfastCommand(): HoldfastCommand {
   const cluster = isOfUp ? [] : ["--bootstrap-server", status.bootstrapServers];
   const login = status?.commandConfig ? ["--command-config", status.commandConfig] : [];
   const program = status?.usesNpx === true ? ["npx", "holdfast"] : ["holdfast"];
-  return (words) => shellWords([...program, ...words, ...cluster, ...login]);
+  return (words) => formatShellCommand([...program, ...words, ...cluster, ...login]);
 }
 
 /** Shows the command line that is equivalent to a form, so that the user can copy it. */
@@ -57,5 +57,5 @@ export function EquivalentRequest({ service, method, path, body, title }: Equiva
   if (status === undefined) return null;
   const data = body === undefined ? [] : ["-H", "Content-Type: application/json", "-d", JSON.stringify(body)];
   const words = ["curl", ...status.curlLogins[service], "-X", method, `${status[service]}${path}`, ...data];
-  return <EquivalentLine line={shellWords(words)} title={title} />;
+  return <EquivalentLine line={formatShellCommand(words)} title={title} />;
 }

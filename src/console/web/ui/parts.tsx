@@ -23,7 +23,7 @@ export function FieldError({ id, error }: { id: string; error: ApiError | null }
 }
 
 /** Returns the error if it concerns one of the given fields, otherwise null. */
-export function errorOf(error: unknown, ...fields: readonly string[]): ApiError | null {
+export function findFieldError(error: unknown, ...fields: readonly string[]): ApiError | null {
   return error instanceof ApiError && error.field !== null && fields.includes(error.field) ? error : null;
 }
 
@@ -146,7 +146,7 @@ export function DialogForm(props: DialogFormProps) {
         }}
       >
         {children}
-        <ErrorNote error={errorOf(work.error, ...fields) === null ? work.error : null} />
+        <ErrorNote error={findFieldError(work.error, ...fields) === null ? work.error : null} />
         <button
           type="submit"
           className={isDanger ? "danger" : "primary"}
@@ -169,7 +169,7 @@ export function SearchField({ value, onChange }: { value: string; onChange(value
   );
 }
 
-export function bytesText(bytes: number): string {
+export function formatBytes(bytes: number): string {
   if (bytes < 0) return "unknown";
   if (bytes < 1024) return `${bytes} B`;
   const units = ["kB", "MB", "GB", "TB"];

@@ -3,9 +3,9 @@ import type { Status } from "../../shapes";
 import { ask } from "./api";
 
 /**
- * Returns the status of the console and its cluster, refreshed every `everyMs` ms. If `everyMs` is
+ * Returns the status of the console and its cluster, refreshed every `intervalMs` ms. If `intervalMs` is
  * omitted, the status is refreshed only when another component polls it.
  */
-export function useStatus(everyMs?: number): UseQueryResult<Status> {
-  return useQuery({ queryKey: ["status"], queryFn: () => ask<Status>("/api/status"), refetchInterval: everyMs });
+export function useStatus(intervalMs?: number): UseQueryResult<Status> {
+  return useQuery({ queryKey: ["status"], queryFn: () => ask<Status>("/api/status"), refetchInterval: intervalMs });
 }

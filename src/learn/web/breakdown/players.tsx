@@ -1,6 +1,6 @@
 import { useState } from "react";
-import { useAct } from "../../../console/web/ui/act";
-import { BrokerTag, ErrorNote, errorOf, FieldError } from "../../../console/web/ui/parts";
+import { useAction } from "../../../console/web/ui/act";
+import { BrokerTag, ErrorNote, findFieldError, FieldError } from "../../../console/web/ui/parts";
 import { formatCrc } from "../../story/parts";
 import type { Story } from "../../story/story";
 import { type Acks, type ReplicaReadResult, read, readFromEach } from "./actions";
@@ -34,7 +34,7 @@ export function Producer(props: ProducerProps) {
   const { value, acks, story, store } = props;
   const { topic, minInsync } = story;
   const copies = story.replicas.length;
-  const tooLong = errorOf(props.error, "value");
+  const tooLong = findFieldError(props.error, "value");
   const bytes = new TextEncoder().encode(value).length;
   return (
     <section className="card player" aria-label="Producer">
@@ -141,7 +141,7 @@ interface ConsumerProps {
 export function Consumer({ store, story, predictions }: ConsumerProps) {
   const [value, setValue] = useState<{ run: string; text: string } | null>(null);
   const [copies, setCopies] = useState<{ run: string; copies: readonly ReplicaReadResult[] } | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const { run } = story;
   const ready = run !== null && run.offset !== null && store.feed !== "file" && store.base?.readOnly !== true;
 

@@ -1,6 +1,6 @@
 import { useRef } from "react";
 import type { StoryBase } from "../../../console/event";
-import { useAct } from "../../../console/web/ui/act";
+import { useAction } from "../../../console/web/ui/act";
 import { command } from "../../../console/web/ui/api";
 import { backend } from "../../../console/web/ui/backend";
 import { ErrorNote } from "../../../console/web/ui/parts";
@@ -17,7 +17,7 @@ interface Props {
  * then calls `done`.
  */
 function useScratch(onLocationChange: Props["onLocationChange"], done: () => void = () => undefined) {
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const switchTo = (on: boolean): Promise<void> =>
     act(async () => {
       await command("/api/scratch", { on });

@@ -1,6 +1,6 @@
 import { type RefObject, useEffect, useRef, useState } from "react";
 import type { StoryBase } from "../../../console/event";
-import { useAct } from "../../../console/web/ui/act";
+import { useAction } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { formatBrokerIds } from "../../story/parts";
 import type { Story } from "../../story/story";
@@ -31,7 +31,7 @@ interface Props {
  */
 export function StaleReplica({ store, story, base, isPast, onLocationChange }: Props) {
   const [guess, setGuess] = useState<string | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const isHere = story.topic === STALE_TOPIC;
   const [holder = 1, stale = 2] = isHere ? story.replicas : [];
   const done = isHere ? countCompletedSteps(story, { holder, stale }) : 0;

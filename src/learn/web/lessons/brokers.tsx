@@ -1,4 +1,4 @@
-import { useAct } from "../../../console/web/ui/act";
+import { useAction } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import type { StoryStore } from "../breakdown/store";
 import { BrokerMark } from "../stage/icons";
@@ -6,7 +6,7 @@ import { BrokerMark } from "../stage/icons";
 /** Shows a topic's leader and the state of each broker, with buttons to kill and restart them. */
 export function Brokers({ store }: { store: StoryStore }) {
   const { story, base } = store;
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   if (story === null || base === null) return null;
   const press = (verb: string, broker: number): void => {
     if (!busy) void act(() => store.command("/api/fault", { verb, broker }));

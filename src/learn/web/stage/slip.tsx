@@ -1,5 +1,5 @@
 import { useRef, useState } from "react";
-import { useAct } from "../../../console/web/ui/act";
+import { useAction } from "../../../console/web/ui/act";
 import { ErrorNote } from "../../../console/web/ui/parts";
 import { saveFile } from "../../../console/web/ui/save-file";
 import { brokerShape, Icon } from "./icons";
@@ -9,7 +9,7 @@ import { HEADING, type Receipt, receiptPicture, receiptText, summarizeReceipt } 
 export function ReceiptCard({ receipt }: { receipt: Receipt }) {
   const [copied, setCopied] = useState(false);
   const slip = useRef<HTMLDivElement>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const savePicture = async (): Promise<void> => {
     if (slip.current !== null)
       saveFile("holdfast-kept-this.png", "image/png", await receiptPicture(slip.current, receipt));

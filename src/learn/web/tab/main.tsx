@@ -1,6 +1,6 @@
 import { createHashHistory, type RouterHistory } from "@tanstack/react-router";
 import { useSyncExternalStore } from "react";
-import { draw, Pages } from "../../../console/web/app";
+import { renderApp, Pages } from "../../../console/web/app";
 import { replaceBackend } from "../../../console/web/ui/backend";
 import { restoreTheme } from "../../../console/web/ui/theme";
 import { type Link, LinkFailure, parseRelease, readLink } from "../../tab/link";
@@ -25,14 +25,14 @@ function openPages(link: Link | null): void {
   try {
     worker = new Worker(new URL("tab-worker.js", RELEASE_FOLDER), { type: "module" });
   } catch (problem) {
-    draw(
+    renderApp(
       <ErrorPage title="This browser cannot run the brokers." why={`It does not allow workers: ${String(problem)}`} />,
     );
     return;
   }
   worker.addEventListener("error", ({ message }) => {
     const why = `${message || "Their file could not be loaded."} The page needs a browser from 2023 or later, which supports modules in workers.`;
-    draw(<ErrorPage title="The brokers could not be started." why={why} />);
+    renderApp(<ErrorPage title="The brokers could not be started." why={why} />);
   });
   const backend = new WorkerBackend(worker as WorkerPort);
   backend.linkToRun = () =>
@@ -50,7 +50,7 @@ function openPages(link: Link | null): void {
     const { seed, script, us } = link;
     backend.open({ seed, script, from: firstShownTime(script, us), to: us });
   }
-  draw(<Tab backend={backend} link={link} history={createHashHistory()} />);
+  renderApp(<Tab backend={backend} link={link} history={createHashHistory()} />);
 }
 
 interface TabProps {
@@ -92,7 +92,7 @@ async function start(): Promise<void> {
       const hasRelease = brokers?.ok === true && (brokers.headers.get("Content-Type") ?? "").includes("javascript");
       if (!hasRelease) {
         const why = `It was created with Holdfast ${release}, which is not available here. This page has Holdfast ${RELEASE}.`;
-        draw(<ErrorPage title="This link cannot be played here." why={why} />);
+        renderApp(<ErrorPage title="This link cannot be played here." why={why} />);
         return;
       }
       location.replace(`${folder.href}#${text}`);
@@ -104,7 +104,7 @@ async function start(): Promise<void> {
     history.replaceState(null, "", `#/${chapter}`);
     openPages(link);
   } catch (problem) {
-    draw(<ErrorPage title="This link cannot be played." why={(problem as Error).message} />);
+    renderApp(<ErrorPage title="This link cannot be played." why={(problem as Error).message} />);
   }
 }
 

@@ -1,5 +1,5 @@
 import { useEffect, useState, useSyncExternalStore } from "react";
-import { useAct } from "../../../console/web/ui/act";
+import { useAction } from "../../../console/web/ui/act";
 import { Dialog, ErrorNote } from "../../../console/web/ui/parts";
 import { ChapterRun } from "../../chapters/chapter";
 import { replayChapter } from "../../tab/chapter-replay";
@@ -242,7 +242,7 @@ function ActionList({ backend, onClose }: { backend: WorkerBackend; onClose(): v
 
 function CopyLink({ backend, store }: { backend: WorkerBackend; store: StoryStore | null }) {
   const [copied, setCopied] = useState("");
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const copy = (): Promise<void> =>
     act(async () => {
       const link = await linkTo(backend, store?.chapter?.chapter.id ?? null);

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "react";
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { backend } from "../../../../console/web/ui/backend";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
@@ -60,7 +60,7 @@ function Trial({ step, stores, delay, onDelay, onNext }: TrialProps) {
   /** Sequence number of the last event before the current trial. */
   const [since, setSince] = useState<number | null>(null);
   const [isDone, setDone] = useState(false);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const [, , store] = stores;
   const isTimed = id !== "work";
   const start = (): Promise<void> =>

@@ -1,4 +1,4 @@
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { command } from "../../../../console/web/ui/api";
 import { ErrorNote } from "../../../../console/web/ui/parts";
 
@@ -24,7 +24,7 @@ export const DEFAULT_DELAY: Delay = { networkUs: NETWORKS[0].us, diskUs: DISKS[0
 /** Lets the learner choose the delays of the simulated network and disks. */
 export function Delays({ delay, onDelay }: { delay: Delay; onDelay(delay: Delay): void }) {
   const { networkUs, diskUs } = delay;
-  const { error, act } = useAct();
+  const { error, act } = useAction();
   const set = (change: Partial<Delay>): void => {
     const next = { ...delay, ...change };
     onDelay(next);

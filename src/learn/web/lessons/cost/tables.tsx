@@ -1,5 +1,5 @@
 import { backend } from "../../../../console/web/ui/backend";
-import { bytesText } from "../../../../console/web/ui/parts";
+import { formatBytes } from "../../../../console/web/ui/parts";
 import type { Election } from "../../../lessons/account";
 import { computeSpread, type Work as WorkDone } from "../../../lessons/cost";
 import { timeText } from "../../stage/clock";
@@ -23,7 +23,7 @@ export function Work({ rows }: WorkProps) {
       </thead>
       <tbody>
         {rows.map(({ copies, work: { messages, received, written, fetchedByFollowers } }) => {
-          const each = (bytes: number): string => (messages === 0 ? "…" : bytesText(Math.round(bytes / messages)));
+          const each = (bytes: number): string => (messages === 0 ? "…" : formatBytes(Math.round(bytes / messages)));
           const times = received === 0 ? "" : ` · ${Math.round(written / received)} ×`;
           return (
             <tr key={copies}>

@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { backend } from "../../../../console/web/ui/backend";
 import { Copy, ErrorNote } from "../../../../console/web/ui/parts";
 import { useStatus } from "../../../../console/web/ui/status";
@@ -17,7 +17,7 @@ interface StepProps {
 /** Shows the same message in the log files of all brokers. */
 export function Files({ store, onNext }: StepProps) {
   const [copies, setCopies] = useState<readonly ReplicaReadResult[] | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const { run } = store.story ?? { run: null };
   const open = (): Promise<void> => act(async () => setCopies((await readFromEach(store)).copies));
   return (

@@ -1,5 +1,5 @@
 import { Fragment, useEffect, useState } from "react";
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
@@ -15,7 +15,7 @@ import { beginLesson } from "../visit";
 /** Plays a chapter and shows the log of each broker, with its leader epochs and high watermark. */
 export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext(): void; isLast: boolean }) {
   const store = useStoryStore();
-  const { error, act } = useAct();
+  const { error, act } = useAction();
   /** Error that prevents the chapter from starting; null if there is none. */
   const [problem, setProblem] = useState<unknown>(null);
   const [guess, setGuess] = useState<string | null>(null);

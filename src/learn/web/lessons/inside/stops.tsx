@@ -1,5 +1,5 @@
 import { useState } from "react";
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { backend } from "../../../../console/web/ui/backend";
 import { Copy, ErrorNote } from "../../../../console/web/ui/parts";
 import {
@@ -33,7 +33,7 @@ interface StepProps {
 /** Shows all events on the path of one message, to scale. */
 export function Stops({ store, onNext }: StepProps) {
   const [guess, setGuess] = useState<PathPart | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const journey = store.story?.journey.stops ?? [];
   const stops = toStops(journey);
   const durations = partDurations(stops);

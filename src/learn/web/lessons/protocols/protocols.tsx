@@ -1,5 +1,5 @@
 import { useEffect, useState } from "react";
-import { useAct } from "../../../../console/web/ui/act";
+import { useAction } from "../../../../console/web/ui/act";
 import { ErrorNote } from "../../../../console/web/ui/parts";
 import {
   buildGroupStates,
@@ -24,7 +24,7 @@ const TICK_MS = 250;
 export function Page() {
   const store = useTopic(PROTOCOLS_TOPIC);
   const [guess, setGuess] = useState<string | null>(null);
-  const { busy, error, act } = useAct();
+  const { busy, error, act } = useAction();
   const sides = buildGroupStates(store.events);
   const phase = currentPhase(sides);
   useTicks(phase === "waiting");
