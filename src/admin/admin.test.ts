@@ -119,7 +119,10 @@ test("a broker that accepts connections but does not respond delays requests onl
 test("the error lists each broker's failure if no broker responds", async () => {
   const { addresses } = await startBrokers(OLD_VIEW);
   for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
-  await assert.rejects(Admin.connect(addresses), /No broker is responding\. Broker 127\.0\.0\.1:\d+: connect ECONNREFUSED/);
+  await assert.rejects(
+    Admin.connect(addresses),
+    /No broker is responding\. Broker 127\.0\.0\.1:\d+: connect ECONNREFUSED/,
+  );
 });
 
 test("the timeout is extended while a response is still arriving", async () => {

@@ -53,7 +53,10 @@ export async function fetchCommitted(
   return found;
 }
 
-async function fetchShareStartOffsets(link: BrokerLink, groups: readonly string[]): Promise<Map<string, CommittedOffsets>> {
+async function fetchShareStartOffsets(
+  link: BrokerLink,
+  groups: readonly string[],
+): Promise<Map<string, CommittedOffsets>> {
   const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
   const response = await link.call(Apis.DescribeShareGroupOffsets, request, RESPONSE_TIMEOUT_MS);
   return new Map(

@@ -16,7 +16,7 @@ import { committedOffsets, coordinatorOf } from "./groups.js";
 import type { Isolation } from "./isolation.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
-import { requireTopic, type ReadRecord, RecordReader } from "./record-reader.js";
+import { type ReadRecord, RecordReader, requireTopic } from "./record-reader.js";
 import type { RecordPorts } from "./record-sender.js";
 
 export interface GroupReadOptions {

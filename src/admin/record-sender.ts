@@ -7,9 +7,9 @@ import { Failure, messageOf } from "./failure.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { partitionForKey } from "./partitioner.js";
 import {
+  initProducerId,
   type ProduceResult,
   produceBatch,
-  initProducerId,
   produceUnacknowledged,
   rejectionReason,
 } from "./produce-batch.js";

@@ -250,7 +250,10 @@ export async function openTransactions(
  * Returns the transactions that coordinators will end, keyed by `ownerKey`, with one entry per
  * partition.
  */
-async function findOwners(admin: Admin, open: readonly OpenTransaction[]): Promise<Map<string, TransactionDescription>> {
+async function findOwners(
+  admin: Admin,
+  open: readonly OpenTransaction[],
+): Promise<Map<string, TransactionDescription>> {
   const owners = new Map<string, TransactionDescription>();
   if (open.length === 0) return owners;
   for (const { transactionalId } of await listTransactions(admin, [...new Set(open.map((each) => each.producerId))])) {

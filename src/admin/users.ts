@@ -3,10 +3,10 @@ import { promisify } from "node:util";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import {
+  findScramMechanism,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  findScramMechanism,
 } from "../core/protocol/sasl/scram-mechanisms.js";
 import type { Input } from "../core/protocol/schema.js";
 import { type Admin, throwIfError } from "./admin.js";
@@ -30,7 +30,10 @@ export async function describeUsers(admin: Admin): Promise<UserReport[]> {
   return results
     .map(({ user, credentialInfos }) => ({
       user,
-      mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({ mechanism: mechanismNameFor(mechanism), iterations })),
+      mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({
+        mechanism: mechanismNameFor(mechanism),
+        iterations,
+      })),
     }))
     .sort((a, b) => (a.user < b.user ? -1 : 1));
 }
@@ -60,8 +63,7 @@ export async function setPassword(
 /** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none. */
 export async function deleteUser(admin: Admin, user: string): Promise<void> {
   const found = (await describeUsers(admin)).find((each) => each.user === user);
-  if (found === undefined)
-    throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
+  if (found === undefined) throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
   const link = await admin.anyWithController();
   // A request may change each user only once, so each mechanism needs its own request.
   for (const { mechanism } of found.mechanisms) {

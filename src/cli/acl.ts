@@ -3,7 +3,7 @@ import { OPERATIONS } from "../admin/acl-operations.js";
 import type { Acl } from "../admin/acls.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface AclOptions extends CommonOptions {
   readonly topic?: string;
@@ -19,7 +19,9 @@ interface AclOptions extends CommonOptions {
 
 export function define(): Command {
   const acl = new Command("acl").description("manage access control lists (needs an authorizer in the cluster)");
-  addResourceOptions(acl.command("list").alias("describe").description("list all entries, or those that match")).action(list);
+  addResourceOptions(acl.command("list").alias("describe").description("list all entries, or those that match")).action(
+    list,
+  );
   addResourceOptions(acl.command("create").alias("alter").description("add an entry to the access control lists"))
     .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
     .action(create);

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { ConfigChange, ConfigReport, Resource } from "../admin/configs.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { assignment, each, nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;

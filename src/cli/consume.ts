@@ -7,7 +7,7 @@ import { ASSIGNORS, type Assignor } from "../core/client/assignors.js";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "./number-keys.js";
 import { nonEmpty, separator, topicName, wholeNumber } from "./options.js";
 import { textOrBase64, withExactTimestamp } from "./record-text.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface ConsumeOptions extends CommonOptions {
   readonly follow?: boolean;

@@ -28,7 +28,9 @@ const CARRIAGE_RETURN = 13;
  * `Failure` if the separator is ambiguous.
  */
 export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: string | null): CsvLayout | null {
-  const end = isLastChunk ? bytes.length : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
+  const end = isLastChunk
+    ? bytes.length
+    : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
   const lines = bytes.subarray(0, end);
   // The first line may be `sep=` and a separator, which tells Excel how to read the file.
   const [named = "", fileSeparator = null] =

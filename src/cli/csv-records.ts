@@ -35,7 +35,11 @@ export async function* recordsOfCsv(
     let bytes = chunk ?? EMPTY_BYTES;
     if (table === null) {
       start = concatBytes([start, bytes]);
-      const layout = detectLayout(Buffer.from(start.buffer, start.byteOffset, start.length), isLastChunk, format.separator);
+      const layout = detectLayout(
+        Buffer.from(start.buffer, start.byteOffset, start.length),
+        isLastChunk,
+        format.separator,
+      );
       if (layout === null) {
         if (start.length > format.maxBytes)
           throw new Failure(`No header row was found in the first ${start.length} bytes.`);

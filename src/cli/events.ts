@@ -3,7 +3,7 @@ import type { StreamedEvent } from "../admin/event-source.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { brokerListeners } from "./broker-listeners.js";
 import { addresses, each, nonEmpty, wholeNumber } from "./options.js";
-import { type CommonOptions, addCommonOptions } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions } from "./with-admin.js";
 
 interface EventsOptions extends CommonOptions {
   readonly http?: string;

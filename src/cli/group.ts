@@ -4,7 +4,7 @@ import { withFormerNames } from "../admin/former-names.js";
 import type { ResetTarget } from "../admin/groups.js";
 import { formatTime, timeParser } from "./instant.js";
 import { assignment, each, integer, nonEmptyName } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface ResetOptions extends CommonOptions {
   readonly topic: string[];

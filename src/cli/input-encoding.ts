@@ -62,7 +62,11 @@ interface DetectedEncoding {
 }
 
 /** Returns the encoding of an input that begins with these bytes; null if more bytes are needed. */
-function detectEncoding(bytes: Uint8Array, isLastChunk: boolean, { form, encoding }: EncodingOptions): DetectedEncoding | null {
+function detectEncoding(
+  bytes: Uint8Array,
+  isLastChunk: boolean,
+  { form, encoding }: EncodingOptions,
+): DetectedEncoding | null {
   // The chosen decoder removes the byte order mark itself.
   if (encoding !== null) return { name: encoding, bomBytes: 0 };
   if (bytes.length < UTF8_MARK.length && !isLastChunk) return null;

@@ -75,7 +75,10 @@ async function printRecords(batches: Batches): Promise<void> {
   let count = 0;
   for await (const records of batches) {
     for (const { key, value, headers, timestamp } of records) {
-      const shown = (headers ?? []).map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) }));
+      const shown = (headers ?? []).map((header) => ({
+        key: textOrBase64(header.key),
+        value: textOrBase64(header.value),
+      }));
       printJson({ key: textOrBase64(key), value: textOrBase64(value), headers: shown, timestamp });
     }
     count += records.length;

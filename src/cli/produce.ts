@@ -3,7 +3,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import type { InputFormat } from "./input-encoding.js";
 import { KEY_FORMATS, type KeyFormat } from "./number-keys.js";
 import { assignment, each, encodingName, nonEmpty, separator, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, addCommonOptions } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions } from "./with-admin.js";
 
 export interface ProduceOptions extends CommonOptions {
   readonly key?: string;

@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { QuotaChange, QuotaClient } from "../admin/reports.js";
 import { assignment, each, nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface QuotaOptions extends CommonOptions {
   readonly user?: string;

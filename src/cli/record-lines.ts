@@ -91,7 +91,11 @@ function parseHeaders(headers: unknown, originalText: () => string): NonNullable
   if (!Array.isArray(headers))
     return Object.entries(headers).map(([name, value]) => ({
       key: Buffer.from(name),
-      value: fieldBytes(`header ${JSON.stringify(name)}`, value, () => parseMembers(originalText()).get(name) as string),
+      value: fieldBytes(
+        `header ${JSON.stringify(name)}`,
+        value,
+        () => parseMembers(originalText()).get(name) as string,
+      ),
     }));
   return headers.map((header: unknown, at) => {
     const { key = null, value = null } = Object(header) as Record<string, unknown>;

@@ -4,7 +4,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { confirmLoss } from "./confirm.js";
 import { timeParser } from "./instant.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface DeleteRecordsOptions extends CommonOptions {
   readonly all?: boolean;

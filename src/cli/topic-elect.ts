@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { Failure } from "../admin/failure.js";
 import { confirmLoss } from "./confirm.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface ElectOptions extends CommonOptions {
   readonly partition: number[];

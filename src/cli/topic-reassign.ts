@@ -2,7 +2,7 @@ import type { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Placement } from "../admin/reassignments.js";
 import { each, topicName, wholeNumber } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface ReassignOptions extends CommonOptions {
   readonly brokers?: readonly number[];

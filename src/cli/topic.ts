@@ -5,7 +5,7 @@ import { assignment, each, topicName, wholeNumber } from "./options.js";
 import { addDeleteRecordsCommand } from "./topic-delete-records.js";
 import { addElectCommand } from "./topic-elect.js";
 import { addReassignCommand } from "./topic-reassign.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface TopicOptions extends CommonOptions {
   readonly partitions?: number;

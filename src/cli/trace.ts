@@ -7,7 +7,7 @@ import type { PartitionTrace } from "../admin/trace.js";
 import { formatTimestampIso } from "../console/moment.js";
 import { addresses, nonEmpty } from "./options.js";
 import { textOrBase64, withExactTimestamp } from "./record-text.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 export function define(): Command {
   return addCommonOptions(

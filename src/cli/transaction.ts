@@ -4,7 +4,7 @@ import { withFormerNames } from "../admin/former-names.js";
 import type { OpenTransaction } from "../admin/transactions.js";
 import { formatTime } from "./instant.js";
 import { each } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 export function define(): Command {
   const transaction = new Command("transaction").description("list, inspect and abort transactions");

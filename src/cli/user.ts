@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty, nonEmptyName } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface PasswordOptions extends CommonOptions {
   readonly mechanism: string;

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { nonEmpty } from "./options.js";
-import { type CommonOptions, addCommonOptions, withAdmin } from "./with-admin.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
 interface WhyOptions extends CommonOptions {
   readonly group: string;

@@ -65,7 +65,10 @@ for (const [words, reason] of [
     "java.nio.file.FileSystemException: /data: Read-only file system",
     /^The disk that holds \S+ is read-only .*Mount it/,
   ],
-  ["java.nio.file.AccessDeniedException: /data/meta.properties", /^This user does not have permission to access \S+ .*chown/],
+  [
+    "java.nio.file.AccessDeniedException: /data/meta.properties",
+    /^This user does not have permission to access \S+ .*chown/,
+  ],
   ["java.io.IOException: Too many open files", /too many open files .*ulimit -n/],
   ["java.lang.OutOfMemoryError: Java heap space", /^The broker ran out of memory\./],
 ] as const) {

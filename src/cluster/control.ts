@@ -151,7 +151,10 @@ export function skipTime(path: string, skipMs: number, areSilent: boolean): Prom
 async function requestTimeChange(path: string, request: RestoreRequest | SkipRequest): Promise<number> {
   const reply = await send(path, request);
   if ("now" in reply) return reply.now;
-  throw new Failure("The cluster's supervisor does not support this command.", "Is it running an older release of Holdfast?");
+  throw new Failure(
+    "The cluster's supervisor does not support this command.",
+    "Is it running an older release of Holdfast?",
+  );
 }
 
 async function send(path: string, request: Request): Promise<SuccessReply> {

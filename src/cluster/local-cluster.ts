@@ -20,7 +20,7 @@ import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-optio
 import { hasLogBytes } from "./log-bytes.js";
 import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
 import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
-import { requireBroker, type RunningCluster } from "./running-cluster.js";
+import { type RunningCluster, requireBroker } from "./running-cluster.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 import { stopCleanly } from "./stop-in-order.js";
 import { asFailure } from "./system-failure.js";

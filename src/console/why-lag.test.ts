@@ -1,6 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { addReadings, explainLag, type History, lagText, measureRates, type Reading, formatDuration } from "./why-lag.js";
+import {
+  addReadings,
+  explainLag,
+  formatDuration,
+  type History,
+  lagText,
+  measureRates,
+  type Reading,
+} from "./why-lag.js";
 
 const ORDERS: Reading = {
   topic: "orders",
@@ -153,5 +161,8 @@ test("a group's lag is a lower bound while a partition has no leader", () => {
   const silent = reading({ committed: 5, end: -1, start: -1 });
   assert.equal(lagText(known), "lag 60");
   assert.equal(lagText([...known, silent]), "lag at least 60; no leader is responding for 1 partition");
-  assert.equal(lagText([silent, reading({ committed: -1, start: -1, end: -1 })]), "lag unknown: no leader is responding");
+  assert.equal(
+    lagText([silent, reading({ committed: -1, start: -1, end: -1 })]),
+    "lag unknown: no leader is responding",
+  );
 });

@@ -95,7 +95,13 @@ export function measureRates(samples: readonly Sample[]): Rates | null {
         : "shrinks";
   const moved = samples.findLast((each) => each.committed >= each.end || steps.includes(each)) ?? first;
   const earlier = samples.findLast(({ at }) => last.at - at >= MIN_MEASURING_MS) ?? first;
-  return { arrivalRate, consumptionRate, trend, stuckMs: last.at - moved.at, isKeepingUp: last.committed >= earlier.end };
+  return {
+    arrivalRate,
+    consumptionRate,
+    trend,
+    stuckMs: last.at - moved.at,
+    isKeepingUp: last.committed >= earlier.end,
+  };
 }
 
 /**
@@ -183,7 +189,8 @@ export function explainLag(
   history: History,
   nameOf: (owner: string) => string,
 ): LagExplanation {
-  if (readings.length === 0) return { kind: "fine", text: "The group has no committed offsets and no assigned partitions." };
+  if (readings.length === 0)
+    return { kind: "fine", text: "The group has no committed offsets and no assigned partitions." };
   const found = readings.map((reading) => {
     const rates = measureRates(history.get(partitionName(reading))?.samples ?? []);
     return { reading, rates, kind: classifyLag(reading, rates) };

@@ -33,7 +33,10 @@ async function openEventSources(
         onLost: () => undefined,
       };
       const address = { host: plan.host, port: httpPort as number };
-      const source = new EventSource(id, address, streamListener, { ...SOURCE_OPTIONS, getProcessId: () => broker.pid });
+      const source = new EventSource(id, address, streamListener, {
+        ...SOURCE_OPTIONS,
+        getProcessId: () => broker.pid,
+      });
       sources.push(source);
       source.open();
       if (broker.state !== "running") resolve();

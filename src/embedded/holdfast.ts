@@ -20,8 +20,8 @@ import { Namespace } from "./namespace.js";
 import type { TopicSpec } from "./options.js";
 import {
   type ClusterOptions,
-  invalidValue,
   checkOptionNames,
+  invalidValue,
   type ResolvedOptions,
   resolveOptions,
   resolveTopic,
@@ -42,7 +42,7 @@ import {
   waitForRecord,
 } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
-import { readSnapshot, type Snapshot, wrapSnapshot, unwrapSnapshot } from "./snapshot.js";
+import { readSnapshot, type Snapshot, unwrapSnapshot, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
 

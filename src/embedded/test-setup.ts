@@ -5,7 +5,7 @@ import { wallMs } from "../runtime/time/real-time.js";
 import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { Holdfast } from "./holdfast.js";
 import { Namespace } from "./namespace.js";
-import { type ClusterOptions, invalidValue, isPlainObject, checkOptionNames } from "./options.js";
+import { type ClusterOptions, checkOptionNames, invalidValue, isPlainObject } from "./options.js";
 import { type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
 
 /**
@@ -122,7 +122,8 @@ async function waitUntilInSync(admin: Admin, topic: string): Promise<void> {
         return leaderId >= 0 && isrNodes.length === replicaNodes.length;
       });
     if (isInSync) return;
-    if (wallMs() > deadline) throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
+    if (wallMs() > deadline)
+      throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
     await pause(POLL_MS);
   }
 }

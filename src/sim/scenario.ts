@@ -264,9 +264,10 @@ function baseScenario(seed: number): Scenario {
     chaosFromMs,
     chaosToMs,
     endMs: 60_500,
-    faults: [...drawFaults(random, chaosFromMs, chaosToMs), ...drawLeaderSuccessions(seed, chaosFromMs, chaosToMs)].sort(
-      (x, y) => x.atMs - y.atMs,
-    ),
+    faults: [
+      ...drawFaults(random, chaosFromMs, chaosToMs),
+      ...drawLeaderSuccessions(seed, chaosFromMs, chaosToMs),
+    ].sort((x, y) => x.atMs - y.atMs),
     groups: [
       ...drawGroups(seed, topics, chaosFromMs, chaosToMs),
       ...drawConsumerGroup(seed, topics, chaosFromMs, chaosToMs),

@@ -109,7 +109,11 @@ test("/tab/ serves pages with simulated brokers, whose worker has no network acc
 });
 
 test("the server of a read-only console rejects every command", async () => {
-  const readOnly = await serveConsoleForCluster(cluster.bootstrapServers, { host: "127.0.0.1", port: 0, readOnly: true });
+  const readOnly = await serveConsoleForCluster(cluster.bootstrapServers, {
+    host: "127.0.0.1",
+    port: 0,
+    readOnly: true,
+  });
   try {
     const topics = [
       "/api/topics",

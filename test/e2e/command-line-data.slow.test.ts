@@ -112,7 +112,11 @@ test("a group cannot be reset or deleted until its members have left", {
     const shares = found.map(({ partitions }) => partitions.length).sort();
     if (shares.join() === "1,2") break;
   }
-  assertRejected(await cli.run(["group", "reset", "pair", "--all-topics", "--to-earliest"]), 1, /pair has active members/);
+  assertRejected(
+    await cli.run(["group", "reset", "pair", "--all-topics", "--to-earliest"]),
+    1,
+    /pair has active members/,
+  );
   assertRejected(await cli.run(["group", "delete", "pair"]), 1, /pair has active members/);
   for (const partition of ["0", "1", "2"])
     await cli.out("produce", "orders", "--partition", partition, `to-${partition}`);

@@ -81,7 +81,14 @@ test("AclCommand: a user can produce to a topic only while an ACL allows it", as
 test("`holdfast acl` creates, lists and deletes ACLs, and the changes take effect", async () => {
   const topic = await makeTopic(cluster, "payments-2026:1:3");
   const acl = (...args: string[]): Promise<string> =>
-    cli.out("acl", ...args, "--bootstrap-server", cluster.bootstrapServers, "--command-config", clientPropertiesPath(security));
+    cli.out(
+      "acl",
+      ...args,
+      "--bootstrap-server",
+      cluster.bootstrapServers,
+      "--command-config",
+      clientPropertiesPath(security),
+    );
   const entry = ["--topic", "payments-", "--prefixed", "--principal", `User:${USER}`, "--operation", "write"];
   await acl("create", ...entry);
   await untilOutcome(topic, "sent");

@@ -6,8 +6,8 @@ import {
   buildGroupStates,
   currentPhase,
   observedAnswer,
-  partitionOwners,
   type Phase,
+  partitionOwners,
 } from "../../src/learn/lessons/protocols.js";
 import { readLink, writeLink } from "../../src/learn/tab/link.js";
 import { SERVING_US } from "../../src/learn/tab/protocol.js";

@@ -4,7 +4,7 @@ import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
-import { buildLogView, newestPerOffset, findWatermark } from "../../src/learn/story/log-cells.js";
+import { buildLogView, findWatermark, newestPerOffset } from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answerQuestions } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
-import { assignRoles, type Chapter, ChapterRun, type Move, lessonTopicName } from "../../src/learn/chapters/chapter.js";
+import { assignRoles, type Chapter, ChapterRun, lessonTopicName, type Move } from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
 import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";

@@ -18,7 +18,7 @@ import { newUuid } from "../engines/meta-properties.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
 import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
-import { requireBroker, type RunningCluster, subscribeToAll } from "../running-cluster.js";
+import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
 import {
   type ClusterSnapshot,
   MEMORY_DIRECTORY,
@@ -28,7 +28,13 @@ import {
 } from "../snapshots/cluster-snapshot.js";
 import { stopCleanly } from "../stop-in-order.js";
 import { InProcessBroker, SharedPorts } from "./in-process-broker.js";
-import { hasOutOfSyncReplicas, latestImage, groupMembers, missingMembers, removeFromGroups } from "./restored-brokers.js";
+import {
+  groupMembers,
+  hasOutOfSyncReplicas,
+  latestImage,
+  missingMembers,
+  removeFromGroups,
+} from "./restored-brokers.js";
 
 export interface InProcessOptions {
   /**

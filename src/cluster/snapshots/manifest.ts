@@ -68,7 +68,9 @@ export function parseManifest(line: string): Manifest {
     contents: isListOf(lengths, isCount) && lengths.length > 0 && sumOf(lengths) <= MAX_CONTENT_BYTES,
     files: isListOf(files, (file) => {
       const isOfBroker = isCount(file.broker) && file.broker > 0 && file.broker <= brokers;
-      return isOfBroker && isSafeRelativePath(file.path) && isValidIndex(lengths, file.content) && isCount(file.modifiedMs);
+      return (
+        isOfBroker && isSafeRelativePath(file.path) && isValidIndex(lengths, file.content) && isCount(file.modifiedMs)
+      );
     }),
   };
   const invalid = Object.keys(checks).find((name) => !checks[name]);

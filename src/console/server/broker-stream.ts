@@ -49,7 +49,12 @@ export class BrokerStream implements EventSourceListener {
     this.emit = emit;
     const { id, address, pid: getProcessId } = broker;
     const admit = (clock: string): Promise<boolean> => this.ensureClockKnown(clock);
-    this.source = new EventSource(id, address, this, { retryMs: RETRY_MS, keepsProcessAlive: false, getProcessId, admit });
+    this.source = new EventSource(id, address, this, {
+      retryMs: RETRY_MS,
+      keepsProcessAlive: false,
+      getProcessId,
+      admit,
+    });
     this.source.open();
   }
 

@@ -11,7 +11,10 @@ import type { Target } from "./target.js";
  * Returns all brokers in the metadata, each with its leaders, replicas, software and log
  * directories.
  */
-export async function fetchBrokerReports(admin: Admin, target: Pick<Target, "local" | "http">): Promise<BrokerReport[]> {
+export async function fetchBrokerReports(
+  admin: Admin,
+  target: Pick<Target, "local" | "http">,
+): Promise<BrokerReport[]> {
   const metadata = await admin.metadata(null);
   return Promise.all(
     metadata.brokers

@@ -120,7 +120,8 @@ export class ConsoleFeed {
         cause,
       });
     }
-    for (const event of this.recentEvents) if (event.seq > since && isRelevantTo(watcher, event)) watcher.onEvent(event);
+    for (const event of this.recentEvents)
+      if (event.seq > since && isRelevantTo(watcher, event)) watcher.onEvent(event);
     this.watchers.add(watcher);
     this.protocol?.watch(this.watchedPartitions());
     return () => this.removeWatcher(watcher);
@@ -157,7 +158,8 @@ export class ConsoleFeed {
     const known = event.kind === "config" ? this.withRequester(event) : event;
     const numbered: ConsoleEvent = { ...known, seq: ++this.lastSeq };
     this.recentEvents.push(numbered);
-    if (this.recentEvents.length > MAX_STORED_EVENTS * 2) this.recentEvents = this.recentEvents.slice(-MAX_STORED_EVENTS);
+    if (this.recentEvents.length > MAX_STORED_EVENTS * 2)
+      this.recentEvents = this.recentEvents.slice(-MAX_STORED_EVENTS);
     for (const watcher of [...this.watchers]) if (isRelevantTo(watcher, numbered)) watcher.onEvent(numbered);
   }
 

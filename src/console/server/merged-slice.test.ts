@@ -130,7 +130,11 @@ test("finding the newest records of 10,000 partitions takes only a few requests 
 test("a live tail receives the new records of all partitions", async () => {
   const times = Array.from({ length: 500 }, (_, partition) => [partition + 1]);
   const first = cluster(times);
-  const start = await fetchMergedSlice(first.admin, { topic: "t", from: "newest", limit: 10, follow: true }, displayOptions);
+  const start = await fetchMergedSlice(
+    first.admin,
+    { topic: "t", from: "newest", limit: 10, follow: true },
+    displayOptions,
+  );
   assert.deepEqual(new Map(start.high), new Map(times.map((_, partition) => [partition, 1])));
   assert.equal(start.ahead, 0);
   const later = cluster([

@@ -64,7 +64,11 @@ interface MergePlan {
  * Returns the merged records of all partitions of a topic, or of the partitions in `positions`.
  * Throws a `Failure` if the topic does not exist or has no records at or after the requested time.
  */
-export async function fetchMergedSlice(admin: Admin, request: MergedRequest, displayOptions: DisplayOptions): Promise<MergedSlice> {
+export async function fetchMergedSlice(
+  admin: Admin,
+  request: MergedRequest,
+  displayOptions: DisplayOptions,
+): Promise<MergedSlice> {
   const { topic, from, limit, follow = false } = request;
   const plan = await planMerge(admin, request);
   const isBackward = from === "newest" || from === "before";

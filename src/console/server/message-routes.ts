@@ -73,7 +73,11 @@ export function addMessageRoutes(
   });
   app.get("/api/messages/value", async (context) => {
     const { topic = "" } = context.req.query();
-    const place = { topic, partition: wholeNumberParam(context, "partition", 0), offset: wholeNumberParam(context, "offset", 0) };
+    const place = {
+      topic,
+      partition: wholeNumberParam(context, "partition", 0),
+      offset: wholeNumberParam(context, "offset", 0),
+    };
     const { value } = await target.ask((admin) => recordAt(target, admin, place));
     const name = `${topic}-${place.partition}@${place.offset}`.replace(/[^\w.@-]/g, "_");
     return new Response(value === null ? "" : new Uint8Array(value), {
@@ -85,7 +89,11 @@ export function addMessageRoutes(
   });
   app.get("/api/messages/decoded", async (context) => {
     const { topic = "" } = context.req.query();
-    const place = { topic, partition: wholeNumberParam(context, "partition", 0), offset: wholeNumberParam(context, "offset", 0) };
+    const place = {
+      topic,
+      partition: wholeNumberParam(context, "partition", 0),
+      offset: wholeNumberParam(context, "offset", 0),
+    };
     const record = await target.ask((admin) => recordAt(target, admin, place));
     return context.text(await decodeToText(record, topic, registry));
   });

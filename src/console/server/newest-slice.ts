@@ -29,7 +29,8 @@ export async function fetchNewestSlice(
     records = [...part.records, ...records].slice(-limit);
     bytes += part.bytes;
     edge = part.from;
-    if (records.length >= limit || edge <= start || part.isTruncated || bytes >= maxBytes) return { ...newest, records };
+    if (records.length >= limit || edge <= start || part.isTruncated || bytes >= maxBytes)
+      return { ...newest, records };
   }
 }
 

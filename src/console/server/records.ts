@@ -125,7 +125,11 @@ export interface DisplayOptions {
   readonly shownBytes: number;
 }
 
-function toMessage(record: FetchedRecord, { topic, partition }: TopicPartition, displayOptions: DisplayOptions): Message {
+function toMessage(
+  record: FetchedRecord,
+  { topic, partition }: TopicPartition,
+  displayOptions: DisplayOptions,
+): Message {
   const { offset, timestamp, exactTimestamp, key, value, headers } = record;
   return {
     partition,

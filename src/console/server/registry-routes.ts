@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import type { NewSchema } from "../shapes.js";
-import { type Subjects, parseNewSchema, UncheckedSchemaFailure } from "./registry/subjects.js";
+import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "./registry/subjects.js";
 import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 

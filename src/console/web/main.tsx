@@ -1,5 +1,5 @@
 import { createBrowserHistory } from "@tanstack/react-router";
-import { renderApp, Pages } from "./app";
+import { Pages, renderApp } from "./app";
 import { CLUSTER_PATH } from "./ui/chosen-cluster";
 
 renderApp(<Pages history={createBrowserHistory()} basepath={`${CLUSTER_PATH}/`} />);

@@ -125,7 +125,10 @@ function assignedCount(assignment: ReadonlyMap<string, TopicPartition[]>, member
  * Returns the owner of each partition; the claim from the newest generation wins. Members that no
  * longer subscribe to the topic are ignored.
  */
-export function currentOwners(members: readonly Subscriber[], counts: ReadonlyMap<string, number>): Map<string, string> {
+export function currentOwners(
+  members: readonly Subscriber[],
+  counts: ReadonlyMap<string, number>,
+): Map<string, string> {
   const owners = new Map<string, string>();
   const generations = new Map<string, number>();
   for (const { memberId, topics, owned, generation } of members) {

@@ -20,7 +20,7 @@ import {
   NO_OVERRIDES,
   type Overrides,
 } from "./settings.js";
-import { isListenerTlsStore, isTlsStore, baseConfigName } from "./synonyms.js";
+import { baseConfigName, isListenerTlsStore, isTlsStore } from "./synonyms.js";
 import { parseValue } from "./values.js";
 
 /** Ids of Kafka's ConfigResource.Type. */

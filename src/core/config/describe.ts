@@ -9,7 +9,7 @@ import { defaultReplicationFactor, defaultText } from "./defaults.js";
 import type { ConfigDefinition, ConfigType } from "./definition.js";
 import type { NodeConfig } from "./node-config.js";
 import { type BrokerOverrides, EffectiveBroker, EffectiveResource, type Overrides } from "./settings.js";
-import { brokerSynonyms, baseConfigName } from "./synonyms.js";
+import { baseConfigName, brokerSynonyms } from "./synonyms.js";
 import { canonicalText } from "./values.js";
 
 /** Ids of DescribeConfigsResponse.ConfigSource. */
@@ -79,7 +79,8 @@ export function describeTopic(
     const value = displayValue(definition, effective.textOf(definition));
     // Kafka describes only the first synonym. `describeSynonyms` returns that synonym and all other
     // configs with the same meaning.
-    const synonyms = definition.synonyms.length === 0 ? [] : describeSynonyms(definition.synonyms[0], broker, node, options);
+    const synonyms =
+      definition.synonyms.length === 0 ? [] : describeSynonyms(definition.synonyms[0], broker, node, options);
     if (topic.has(definition.name)) {
       synonyms.unshift({ name: definition.name, value, source: ConfigSource.topic });
     }

@@ -26,8 +26,8 @@ import { heartbeatRejection } from "./consumer/request-checks.js";
 import { GroupConfigs } from "./group-configs.js";
 import {
   type DescribedGroup,
-  errorDescription,
   describeGroup,
+  errorDescription,
   type ListedGroup,
   matches,
   toListedGroup,

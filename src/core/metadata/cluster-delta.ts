@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { PersistentMap } from "../base/persistent-map.js";
 import type { BrokerRegistration, ClusterImage, ControllerRegistration } from "./image.js";
 import type { BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord } from "./records.js";
-import { brokerFromRecord, mergeBrokerChange, controllerFromRecord } from "./registration.js";
+import { brokerFromRecord, controllerFromRecord, mergeBrokerChange } from "./registration.js";
 
 /**
  * Registrations of brokers and controllers that changed since the previous image (Kafka:

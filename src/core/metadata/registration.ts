@@ -25,7 +25,10 @@ export function brokerFromRecord(record: RegisterBrokerRecord): BrokerRegistrati
   };
 }
 
-export function mergeBrokerChange(before: BrokerRegistration, record: BrokerRegistrationChangeRecord): BrokerRegistration {
+export function mergeBrokerChange(
+  before: BrokerRegistration,
+  record: BrokerRegistrationChangeRecord,
+): BrokerRegistration {
   const directories = record.logDirs !== null && record.logDirs.length > 0 ? record.logDirs.slice().sort() : null;
   return {
     ...before,

@@ -1,10 +1,10 @@
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { MetadataDelta } from "./delta.js";
 import {
-  supportsControllerRegistration,
   METADATA_VERSION,
   partitionRecordVersion,
   registerBrokerRecordVersion,
+  supportsControllerRegistration,
 } from "./feature-levels.js";
 import {
   type BrokerRegistration,

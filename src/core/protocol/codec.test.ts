@@ -7,16 +7,27 @@ import { Apis } from "./apis.js";
 import {
   decode,
   decodeExact,
-  getDecoder,
   encode,
   encodeChunks,
   encodeElements,
+  getDecoder,
   getEncoder,
   ProtocolError,
 } from "./codec.js";
 import { interpretDecode, interpretEncode } from "./interpreter.js";
 import { FetchResponse } from "./messages/01-fetch.js";
-import { array, elementSchema, INT64_MAX, int16, int32, int64, message, type Schema, string, uint16 } from "./schema.js";
+import {
+  array,
+  elementSchema,
+  INT64_MAX,
+  int16,
+  int32,
+  int64,
+  message,
+  type Schema,
+  string,
+  uint16,
+} from "./schema.js";
 import { randomBytes, randomValue } from "./testing/random-value.js";
 import { ALL_SCHEMAS, versionsOf } from "./testing/schemas.js";
 import { Writer } from "./wire.js";

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.js";
 import { EMPTY_BYTES, writeUvarint } from "../base/bytes.js";
 import { compileFunction, Source } from "./compile-source.js";
-import { type FieldLayout, fixedBytes, isDefault, getLayout, type StructLayout } from "./layout.js";
+import { type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.js";
 import type { Field, Primitive, Schema } from "./schema.js";
 import {
   bytesSize,

@@ -1,5 +1,5 @@
 import { readInt16, writeInt16 } from "../base/bytes.js";
-import { decode, encodeInto, borrowWriter, takeCopy } from "./codec.js";
+import { borrowWriter, decode, encodeInto, takeCopy } from "./codec.js";
 import { ProtocolError } from "./protocol-error.js";
 import type { Input, Schema, Value } from "./schema.js";
 

@@ -1,7 +1,7 @@
 import { concatBytes, readInt16, readInt32, writeInt32 } from "../base/bytes.js";
 import type { Api } from "./apis.js";
 import { requireApi } from "./apis.js";
-import { decode, encodeInto, borrowChunkWriter, takeChunks } from "./codec.js";
+import { borrowChunkWriter, decode, encodeInto, takeChunks } from "./codec.js";
 import { RequestHeader } from "./header/request-header.js";
 import { ResponseHeader } from "./header/response-header.js";
 import { ProtocolError } from "./protocol-error.js";

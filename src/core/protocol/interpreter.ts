@@ -8,7 +8,7 @@ import {
   writeInt32,
   writeUvarint,
 } from "../base/bytes.js";
-import { defaultValue, type FieldLayout, fixedBytes, isDefault, getLayout, type StructLayout } from "./layout.js";
+import { defaultValue, type FieldLayout, fixedBytes, getLayout, isDefault, type StructLayout } from "./layout.js";
 import type { Primitive, RecordsInput, Schema } from "./schema.js";
 import { MAX_TEXT_BYTES, readText } from "./text.js";
 import {

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.js";
 import { writeUvarint } from "../base/bytes.js";
-import { decodeExact, encodeInto, borrowWriter, takeCopy } from "./codec.js";
+import { borrowWriter, decodeExact, encodeInto, takeCopy } from "./codec.js";
 import { RegisterBrokerRecord } from "./metadata/00-register-broker-record.js";
 import { UnregisterBrokerRecord } from "./metadata/01-unregister-broker-record.js";
 import { TopicRecord } from "./metadata/02-topic-record.js";

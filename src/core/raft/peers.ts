@@ -35,7 +35,11 @@ export class Peer implements PeerLinkListener {
     this.inFlight = new Set();
     this.lastFailure = null;
     const { host, port } = endpoint;
-    this.link = new PeerLink(ports, { host, port, clientId, requestTimeoutMs, negotiateVersions: true, isUrgent: true }, this);
+    this.link = new PeerLink(
+      ports,
+      { host, port, clientId, requestTimeoutMs, negotiateVersions: true, isUrgent: true },
+      this,
+    );
   }
 
   canSend(kind: RequestKind, nowMs: number): boolean {

@@ -80,7 +80,10 @@ class UpdateVoterCall implements CallHandler<typeof Apis.UpdateRaftVoter> {
     this.peer.end("update");
     const { errorCode } = response;
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNSUPPORTED_VERSION) this.state.hasUpdatedVoter = true;
-    else this.node.ports.logger.debug("The leader has not accepted this voter's update yet.", { error: errorName(errorCode) });
+    else
+      this.node.ports.logger.debug("The leader has not accepted this voter's update yet.", {
+        error: errorName(errorCode),
+      });
     this.node.pollSoon();
   }
 

@@ -34,7 +34,9 @@ export class NodeListeners implements ListenObserver {
   onListenFailed(listener: ListenerInfo, error: NetworkError): void {
     const { host, port } = this.config.listeners.find(({ name }) => name === listener.name) as ListenerConfig;
     const advice =
-      error.code === "EADDRINUSE" ? "Another process is using this port; stop it, or choose another port." : error.message;
+      error.code === "EADDRINUSE"
+        ? "Another process is using this port; stop it, or choose another port."
+        : error.message;
     this.host.onListenFailed(
       `The listener ${listener.name} cannot listen on ${host === "" ? "*" : host}:${port} (${error.code}). ${advice}`,
     );

@@ -408,7 +408,11 @@ export class Log implements TurnTask {
     }
     if (at === 0) return result;
     result.recordCount = count;
-    this.store(at === records.length ? records : records.subarray(0, at), newestTimestamp, this.context.ports.clock.wallMs());
+    this.store(
+      at === records.length ? records : records.subarray(0, at),
+      newestTimestamp,
+      this.context.ports.clock.wallMs(),
+    );
     return result;
   }
 

@@ -14,7 +14,7 @@ import {
   producerEpoch,
   producerId,
 } from "../protocol/records/batch.js";
-import { ControlType, parseControlType, markerCoordinatorEpoch } from "../protocol/records/control.js";
+import { ControlType, markerCoordinatorEpoch, parseControlType } from "../protocol/records/control.js";
 import type { RecordCursor } from "../protocol/records/cursor.js";
 import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
 

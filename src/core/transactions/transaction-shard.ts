@@ -8,10 +8,10 @@ import { TransactionRecords } from "../protocol/transaction-records.js";
 import { Ending } from "./ending.js";
 import { completedFields, type DecisionContext, fence, type Outcome } from "./rules.js";
 import {
-  toTransactionFields,
   type PartitionSets,
   Transaction,
   type TransactionFields,
+  toTransactionFields,
   transactionRecord,
   transactionTombstone,
 } from "./transaction.js";

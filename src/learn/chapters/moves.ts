@@ -1,5 +1,5 @@
 import type { ConsoleEventKind } from "../../console/event.js";
-import { type ChapterAction, type ChapterRun, type Move, lessonTopicName } from "./chapter.js";
+import { type ChapterAction, type ChapterRun, lessonTopicName, type Move } from "./chapter.js";
 
 /** A request to the console that executes one action of a chapter. */
 export interface ConsoleRequest {
@@ -44,7 +44,10 @@ export function requestFor(
     case "discard":
       return { path: `/api/topics/${topic}/delete`, body: { typed: topic } };
     case "make":
-      return { path: "/api/chapter", body: { topic: lessonTopicName(action.topic), copies: action.copies, configs: {} } };
+      return {
+        path: "/api/chapter",
+        body: { topic: lessonTopicName(action.topic), copies: action.copies, configs: {} },
+      };
     case "setting":
       return { path: `/api/topics/${topic}/config`, body: { key: action.name, value: action.value } };
     case "reread": {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { errorText, findSyntaxError, guessLoopLine, findLineInStack, withKafkajsSetup } from "./code-lines.js";
+import { errorText, findLineInStack, findSyntaxError, guessLoopLine, withKafkajsSetup } from "./code-lines.js";
 import { READ, SEND, SEND_MANY } from "./code-steps.js";
 
 const AsyncFunction = (async () => undefined).constructor as new (...words: string[]) => unknown;

@@ -155,9 +155,7 @@ function runningBrokers({ local }: Target): number[] {
 
 function requireTemporaryCluster(target: Target): void {
   if (target.local === null)
-    throw new Failure(
-      "Experiments require a cluster that `holdfast up` started together with this console.",
-    );
+    throw new Failure("Experiments require a cluster that `holdfast up` started together with this console.");
   if (!target.local.plan.ephemeral)
     throw new Failure("This cluster keeps its data. Run experiments that lose data on a scratch cluster.");
 }

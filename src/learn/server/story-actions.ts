@@ -2,7 +2,7 @@ import type { Admin } from "../../admin/admin.js";
 import { Failure, messageOf, NoResponseFailure } from "../../admin/failure.js";
 import { commitOffsets } from "../../admin/groups.js";
 import type { Isolation } from "../../admin/isolation.js";
-import { produceBatch, initProducerId, produceUnacknowledged, rejectionReason } from "../../admin/produce-batch.js";
+import { initProducerId, produceBatch, produceUnacknowledged, rejectionReason } from "../../admin/produce-batch.js";
 import { createTopic, describeTopics } from "../../admin/topics.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import { fetchSlice } from "../../console/server/records.js";

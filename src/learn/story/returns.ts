@@ -44,7 +44,8 @@ export class ReturnTracker {
    */
   onFenced(broker: number, end: number): void {
     const brokerReturn = this.returns.get(broker);
-    if (brokerReturn === undefined ? !this.endsBefore.has(broker) : brokerReturn.caughtUpNs !== null) this.onFailed(broker, end);
+    if (brokerReturn === undefined ? !this.endsBefore.has(broker) : brokerReturn.caughtUpNs !== null)
+      this.onFailed(broker, end);
   }
 
   onUnfenced(broker: number, tNs: number): void {
@@ -64,7 +65,9 @@ export class ReturnTracker {
    */
   truncationOffsetOf(broker: number): number | null {
     const brokerReturn = this.returns.get(broker);
-    return brokerReturn === undefined || brokerReturn.from === null || brokerReturn.from >= brokerReturn.endBefore ? null : brokerReturn.from;
+    return brokerReturn === undefined || brokerReturn.from === null || brokerReturn.from >= brokerReturn.endBefore
+      ? null
+      : brokerReturn.from;
   }
 
   /** Adds an event about a returning broker, from its leader or from the broker itself. */

@@ -100,9 +100,7 @@ export function readLink(text: string): Link {
   }
   us += decodeNumber(restUs, SCRIPT_LIMITS.us);
   if (us > SCRIPT_LIMITS.us)
-    throw new LinkFailure(
-      `This link exceeds the run time limit of ${SCRIPT_LIMITS.us / 60e6} minutes.`,
-    );
+    throw new LinkFailure(`This link exceeds the run time limit of ${SCRIPT_LIMITS.us / 60e6} minutes.`);
   return { release, seed: decodeNumber(seed, MAX_SEED), chapter, script, us, hash };
 }
 

@@ -3,9 +3,9 @@ import { clusterDefaults } from "../../cluster/cluster-defaults.js";
 import { ClusterFaults } from "../../cluster/cluster-faults.js";
 import {
   type BrokerState,
-  requireBroker,
   type RunningBroker,
   type RunningCluster,
+  requireBroker,
   STOP_LIMIT_MS,
   subscribeToAll,
 } from "../../cluster/running-cluster.js";

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { EventFeed } from "../../core/base/events.js";
 import { isLoopback } from "../../core/base/network-address.js";
 import type { HoldfastNode } from "../../core/server/node.js";
-import { parseFaultState, type NodeFaults } from "../faults/node-faults.js";
+import { type NodeFaults, parseFaultState } from "../faults/node-faults.js";
 import { SharedRuns } from "../metrics/shared-runs.js";
 import type { NodePorts } from "../process/ports.js";
 import { RELEASE } from "../release.js";

@@ -145,11 +145,7 @@ function exposeOffsets(
   const sums = new Map<string, TopicSum>();
   into.family("kafka_consumergroup_current_offset", "gauge", "Committed offset of the group.");
   for (const { offset, ...labels } of rows) into.sample(offset, labels);
-  into.family(
-    "kafka_consumergroup_lag",
-    "gauge",
-    "Lag of the group: the end offset minus its committed offset.",
-  );
+  into.family("kafka_consumergroup_lag", "gauge", "Lag of the group: the end offset minus its committed offset.");
   for (const row of rows) {
     const { offset, ...labels } = row;
     const end = endOf(row);

@@ -1,11 +1,11 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import {
+  deriveScramKeys,
   MAX_ITERATIONS,
   MIN_ITERATIONS,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  deriveScramKeys,
 } from "../../core/protocol/sasl/scram-mechanisms.js";
 import { NodeSecrets } from "./secrets.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
@@ -78,7 +78,11 @@ function buildCredentialRecord(
   return { name, mechanism: id, iterations, salt, ...deriveScramKeys(new NodeSecrets(), hash, saltedPassword) };
 }
 
-function decodeBase64Value(key: string, values: ReadonlyMap<string, string>, invalidArgument: FailureFactory): Uint8Array {
+function decodeBase64Value(
+  key: string,
+  values: ReadonlyMap<string, string>,
+  invalidArgument: FailureFactory,
+): Uint8Array {
   const text = values.get(key) ?? "";
   if (text === "" || !BASE64.test(text)) throw invalidArgument(`${key} must be in base64`);
   return Buffer.from(text, "base64");

@@ -12,7 +12,7 @@ import {
 import { ControlType, parseControlType } from "../../core/protocol/records/control.js";
 import { RecordCursor } from "../../core/protocol/records/cursor.js";
 import { TransactionRecords } from "../../core/protocol/transaction-records.js";
-import { toTransactionFields, type TransactionFields } from "../../core/transactions/transaction.js";
+import { type TransactionFields, toTransactionFields } from "../../core/transactions/transaction.js";
 import { SIM_COMPRESSION } from "../ports.js";
 import type { ClusterChecker } from "./cluster-checker.js";
 import type { PartitionChecker } from "./partition-checker.js";

@@ -145,7 +145,8 @@ export class GroupWorkload {
   /** Called when a member has its partitions and knows their committed offsets. */
   onRunning(plan: GroupPlan): void {
     for (const group of this.groups) {
-      if (group.plan === plan && this.describeInstability(group) === null) group.stableAtUs = this.world.simulation.nowUs;
+      if (group.plan === plan && this.describeInstability(group) === null)
+        group.stableAtUs = this.world.simulation.nowUs;
     }
   }
 
@@ -158,7 +159,11 @@ export class GroupWorkload {
     if (!slots.every(({ member }) => member?.phase === "run" && member.generation === generation))
       return `its ${plan.members} members are not in the same generation`;
     if (plan.protocol === "classic") return null;
-    return this.world.checker.groups.describeUnsettled(plan.name, plan.members, allPartitions(partitionCounts).map(nameOf));
+    return this.world.checker.groups.describeUnsettled(
+      plan.name,
+      plan.members,
+      allPartitions(partitionCounts).map(nameOf),
+    );
   }
 
   /**

@@ -1,7 +1,7 @@
 import { Apis } from "../../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
-import { type ClusterClient, shouldRetry, type NoResponse } from "./client.js";
+import { type ClusterClient, type NoResponse, shouldRetry } from "./client.js";
 import type { PartitionHistory } from "./history.js";
 import { writeBatch } from "./records.js";
 import type { Workload } from "./workload.js";

@@ -108,5 +108,7 @@ test("errors contain Kafka Connect's address and its error message", async () =>
   });
   await assert.rejects(connect.create("a/b", {}), { message: 'Invalid connector name: "a/b".' });
   const unreachable = new ConnectClient(new URL("http://127.0.0.1:9"));
-  await assert.rejects(unreachable.list(), { message: /^Kafka Connect at http:\/\/127\.0\.0\.1:9 is not responding: / });
+  await assert.rejects(unreachable.list(), {
+    message: /^Kafka Connect at http:\/\/127\.0\.0\.1:9 is not responding: /,
+  });
 });

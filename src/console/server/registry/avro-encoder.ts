@@ -1,13 +1,13 @@
 import type { Type, types } from "avsc";
 import { isJson, quoteLongNumbers } from "../../json-text.js";
 import {
-  parseBytes,
-  parseDecimal,
   type Encoder,
   EncodingError,
   fieldPath,
   isObject,
   notAllowed,
+  parseBytes,
+  parseDecimal,
   type Reference,
   twosComplement,
   unknownField,

@@ -10,13 +10,13 @@ import type { ProtoField, ProtoMessage } from "./proto-file.js";
 import { type ProtobufFile, protobufFile, resolveType } from "./protobuf.js";
 import { DecodingError } from "./shown-value.js";
 import {
-  parseBytes,
-  parseDecimal,
   type Encoder,
   EncodingError,
   fieldPath,
   isObject,
   notAllowed,
+  parseBytes,
+  parseDecimal,
   type Reference,
   twosComplement,
   unknownField,
@@ -51,7 +51,8 @@ export async function protobufEncoder(
     references.map((each) => each.text),
   );
   const found = flattenMessages(file.topLevelMessages).find(({ message }) => name === null || message.name === name);
-  if (found === undefined) throw new EncodingError(`The schema has no message type${name === null ? "" : ` named ${name}`}.`);
+  if (found === undefined)
+    throw new EncodingError(`The schema has no message type${name === null ? "" : ` named ${name}`}.`);
   const library = await loadLibrary();
   const { fromJson, toBinary } = library;
   let descriptors: Descriptors;

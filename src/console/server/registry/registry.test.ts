@@ -346,7 +346,10 @@ test("data that cannot be decoded is reported with the reason", async () => {
   );
   assert.match(await problem(registry, withSchemaId(3, [0x7b])), /does not match schema 3 \(JSON\)/);
   const unreachable = new SchemaRegistry(new URL("http://127.0.0.1:9"));
-  assert.match(await problem(unreachable, withSchemaId(1, ORDER_BYTES)), /at http:\/\/127\.0\.0\.1:9 is not responding/);
+  assert.match(
+    await problem(unreachable, withSchemaId(1, ORDER_BYTES)),
+    /at http:\/\/127\.0\.0\.1:9 is not responding/,
+  );
 });
 
 test("data with too many elements or levels is rejected quickly, and __proto__ is an ordinary field name", () => {

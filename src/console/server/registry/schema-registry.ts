@@ -272,7 +272,9 @@ export class SchemaRegistry {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const text = `${error.message} ${error.advice}`.trim();
-      throw error instanceof RegistryFailure && error.isUnknown ? new UnknownSchemaError(text) : new DecodingError(text);
+      throw error instanceof RegistryFailure && error.isUnknown
+        ? new UnknownSchemaError(text)
+        : new DecodingError(text);
     }
   }
 

@@ -119,7 +119,8 @@ export class Subjects {
       if (!(error instanceof RegistryFailure)) throw error;
       // Karapace has only the route with a version.
       if ([404, 405].includes(error.status)) return request(`${path}/latest`);
-      if ([422, 500].includes(error.status) && schema.references.length > 0) throw new UncheckedSchemaFailure(error.message);
+      if ([422, 500].includes(error.status) && schema.references.length > 0)
+        throw new UncheckedSchemaFailure(error.message);
       throw error;
     });
     const found = await this.nullIfUnknown(checked);

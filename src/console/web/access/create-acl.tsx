@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { Acl } from "../../shapes";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { DialogForm, findFieldError, FieldError } from "../ui/parts";
+import { DialogForm, FieldError, findFieldError } from "../ui/parts";
 import { aclOptions, RESOURCE_TYPES } from "./acl-options";
 
 const OPERATIONS = [

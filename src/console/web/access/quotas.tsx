@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { QuotaChange, QuotaClient, QuotaReport, QuotasReport } from "../../shapes";
 import { ask, command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { formatBytes, count, DialogForm, ErrorNote, findFieldError, FieldError } from "../ui/parts";
+import { count, DialogForm, ErrorNote, FieldError, findFieldError, formatBytes } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { refetchInterval } from "./refetch-interval";
 

@@ -3,7 +3,7 @@ import { useState } from "react";
 import { partitionName, type Reading } from "../../why-lag";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { ErrorNote, findFieldError, FieldError } from "../ui/parts";
+import { ErrorNote, FieldError, findFieldError } from "../ui/parts";
 import type { Group } from "./group";
 
 /** Value of the option for all partitions. No partition can have this name. */

@@ -2,14 +2,14 @@ import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
 import {
   explainLag,
+  formatDuration,
+  formatRate,
   type LagState,
   measureRates,
   type PartitionHistory,
   partitionName,
   type Rates,
   type Reading,
-  formatRate,
-  formatDuration,
 } from "../../why-lag";
 import { count } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
@@ -36,7 +36,11 @@ const COLUMNS: readonly Column<LagRow>[] = [
     cell: ({ owner }) => (owner === "" ? <span className="muted">nobody</span> : owner),
   },
   { title: "Arrive / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.arrivalRate)) },
-  { title: "Read / s", isNumber: true, cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.consumptionRate)) },
+  {
+    title: "Read / s",
+    isNumber: true,
+    cell: ({ rates }) => (rates === null ? "…" : formatRate(rates.consumptionRate)),
+  },
   {
     title: "Lag",
     isNumber: true,

@@ -5,7 +5,7 @@ import { zoneName } from "../../moment";
 import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../shapes";
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
-import { formatBytes, count, ErrorNote, findFieldError, FieldError } from "../ui/parts";
+import { count, ErrorNote, FieldError, findFieldError, formatBytes } from "../ui/parts";
 import { FormatField, SchemaText, useDefaultFormats } from "./format";
 import { type BinaryFile, readValueFile } from "./value-file";
 
@@ -89,7 +89,13 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
       >
         <div className="field-row">
           <FormatField part="key" topic={topic} format={keyFormat} hasRegistry={hasRegistry} onChange={setKeyFormat} />
-          <FormatField part="value" topic={topic} format={valueFormat} hasRegistry={hasRegistry} onChange={setValueFormat} />
+          <FormatField
+            part="value"
+            topic={topic}
+            format={valueFormat}
+            hasRegistry={hasRegistry}
+            onChange={setValueFormat}
+          />
         </div>
         <div className="field-row">
           <div className="field">
@@ -124,7 +130,9 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
         </div>
         <FieldError id={`${id}-key`} error={findFieldError(work.error, "key")} />
         <FieldError id={`${id}-value`} error={findFieldError(work.error, "value")} />
-        <ErrorNote error={findFieldError(work.error, "key", "value", "times", "headers") === null ? work.error : null} />
+        <ErrorNote
+          error={findFieldError(work.error, "key", "value", "times", "headers") === null ? work.error : null}
+        />
         <p className="small" role="status">
           {work.data === undefined ? "" : describeSendResult(work.data, selectedPartition === BY_KEY)}
         </p>

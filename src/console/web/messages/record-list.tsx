@@ -11,7 +11,7 @@ import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
-import { formatBytes, Copy, count, DialogForm, ErrorNote } from "../ui/parts";
+import { Copy, count, DialogForm, ErrorNote, formatBytes } from "../ui/parts";
 import { TopicField } from "./topic-field";
 
 const FORMATS = ["text", "json", "hex", "number"] as const;

@@ -4,7 +4,7 @@ import { useEffect, useRef } from "react";
 import type { BrokerReport, BrokerVersions, ConfigEntry, Process, ProcessChange, Software } from "../../shapes";
 import { ask } from "../ui/api";
 import { ConfigLine } from "../ui/config-line";
-import { BrokerTag, formatBytes, Copy, count, ErrorNote, Loading } from "../ui/parts";
+import { BrokerTag, Copy, count, ErrorNote, formatBytes, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { BrokerHistory } from "./broker-history";
@@ -89,7 +89,9 @@ export function Page() {
                   <Copy text={dir.path} />
                   <p className="small">
                     {formatBytes(dir.bytes)} of logs
-                    {dir.totalBytes < 0 ? "" : `; ${formatBytes(dir.usableBytes)} free of ${formatBytes(dir.totalBytes)}`}
+                    {dir.totalBytes < 0
+                      ? ""
+                      : `; ${formatBytes(dir.usableBytes)} free of ${formatBytes(dir.totalBytes)}`}
                     {dir.errorCode === 0 ? "" : " — offline"}
                   </p>
                 </div>

@@ -69,7 +69,9 @@ function LagCell({ found }: { found: GroupLag | undefined }) {
   if (unknown === partitions) return <span className="warn">! no leader is responding</span>;
   return (
     <span data-lag={lag}>
-      {unknown === 0 ? count(lag) : `at least ${count(lag)}; no leader is responding for ${counted(unknown, "partition")}`}
+      {unknown === 0
+        ? count(lag)
+        : `at least ${count(lag)}; no leader is responding for ${counted(unknown, "partition")}`}
     </span>
   );
 }

@@ -4,7 +4,7 @@ import { useState } from "react";
 import type { ElectionKind, TopicDetail } from "../../shapes";
 import { ResourceAccess } from "../access/resource-access";
 import { DeleteRecordsDialog } from "../topics/delete-records-dialog";
-import { ElectButton, ElectDialog, availableElections } from "../topics/elect-dialog";
+import { availableElections, ElectButton, ElectDialog } from "../topics/elect-dialog";
 import { TopicList } from "../topics/list";
 import { MoveDialog, MoveProgress } from "../topics/move-dialog";
 import { PartitionsDialog } from "../topics/partitions-dialog";
@@ -13,7 +13,7 @@ import { TopicSchemas } from "../topics/topic-schemas";
 import { ask } from "../ui/api";
 import { ConfigLine } from "../ui/config-line";
 import { DeleteDialog } from "../ui/delete-dialog";
-import { BrokerTag, formatBytes, count, ErrorNote, Loading } from "../ui/parts";
+import { BrokerTag, count, ErrorNote, formatBytes, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 

@@ -4,7 +4,7 @@ import { useMemo, useState } from "react";
 import type { Topic, TopicFigures } from "../../shapes";
 import { useRates } from "../overview/rates";
 import { ask } from "../ui/api";
-import { formatBytes, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
+import { count, counted, Empty, ErrorNote, formatBytes, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { CreateDialog } from "./create-dialog";
 

@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { DialogForm, findFieldError, FieldError } from "../ui/parts";
+import { DialogForm, FieldError, findFieldError } from "../ui/parts";
 
 /**
  * A dialog that adds partitions to a topic. It warns that new records with a key may go to another

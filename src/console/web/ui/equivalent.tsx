@@ -1,4 +1,4 @@
-import { COMMAND_CONFIG_PLACEHOLDER, type HoldfastCommand, formatShellCommand } from "../../command-line";
+import { COMMAND_CONFIG_PLACEHOLDER, formatShellCommand, type HoldfastCommand } from "../../command-line";
 import type { Status } from "../../shapes";
 import { backend } from "./backend";
 import { Copy } from "./parts";
@@ -21,13 +21,7 @@ export function useHoldfastCommand(): HoldfastCommand {
 }
 
 /** Shows the command line that is equivalent to a form, so that the user can copy it. */
-export function EquivalentLine({
-  line,
-  title = "Equivalent command",
-}: {
-  line: string;
-  title?: string | undefined;
-}) {
+export function EquivalentLine({ line, title = "Equivalent command" }: { line: string; title?: string | undefined }) {
   return (
     <p className="small muted">
       {title}: <Copy text={line} label={line.length > SHOWN_CHARS ? `${line.slice(0, SHOWN_CHARS)} …` : line} />

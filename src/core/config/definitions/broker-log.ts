@@ -227,9 +227,15 @@ export const brokerLog: readonly ConfigDefinition[] = [
     "Maximum bytes per second that compaction reads and writes.",
     { updateMode: "cluster-wide" },
   ),
-  long("log.cleaner.dedupe.buffer.size", 134217728, "medium", "Maximum memory for deduplicating keys during compaction.", {
-    updateMode: "cluster-wide",
-  }),
+  long(
+    "log.cleaner.dedupe.buffer.size",
+    134217728,
+    "medium",
+    "Maximum memory for deduplicating keys during compaction.",
+    {
+      updateMode: "cluster-wide",
+    },
+  ),
   int("log.cleaner.io.buffer.size", 524288, "medium", "Maximum memory for I/O buffers during compaction.", {
     min: 0,
     updateMode: "cluster-wide",

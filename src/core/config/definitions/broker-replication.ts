@@ -51,14 +51,7 @@ export const brokerReplication: readonly ConfigDefinition[] = [
     "high",
     "How long a follower waits for the response to a fetch. If it is not set, the first timeout is 1.5 s, after which the follower reconnects.",
   ),
-  ignored(
-    int(
-      "replica.socket.receive.buffer.bytes",
-      65536,
-      "high",
-      "Socket receive buffer size for replication.",
-    ),
-  ),
+  ignored(int("replica.socket.receive.buffer.bytes", 65536, "high", "Socket receive buffer size for replication.")),
   long("replica.high.watermark.checkpoint.interval.ms", 5000, "high", "How often high watermarks are saved to disk."),
   text(
     "replica.selector.class",

@@ -153,13 +153,9 @@ export const brokerShareGroups: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    int(
-      "share.coordinator.threads",
-      1,
-      "medium",
-      "Number of share coordinator threads. Holdfast uses one thread.",
-      { min: 1 },
-    ),
+    int("share.coordinator.threads", 1, "medium", "Number of share coordinator threads. Holdfast uses one thread.", {
+      min: 1,
+    }),
   ),
   ignored(
     int(

@@ -73,13 +73,10 @@ export const brokerTieredStorage: readonly ConfigDefinition[] = [
     ),
   ),
   ignored(
-    long(
-      "remote.log.index.file.cache.total.size.bytes",
-      1073741824,
-      "low",
-      "Maximum size of the remote index cache.",
-      { min: 1, updateMode: "cluster-wide" },
-    ),
+    long("remote.log.index.file.cache.total.size.bytes", 1073741824, "low", "Maximum size of the remote index cache.", {
+      min: 1,
+      updateMode: "cluster-wide",
+    }),
   ),
   ignored(
     long("remote.log.index.file.cache.ttl.ms", 900000, "low", "How long an unused remote index stays in the cache.", {

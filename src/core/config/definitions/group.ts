@@ -36,10 +36,16 @@ export const groupConfigs: readonly ConfigDefinition[] = [
     }),
   ),
   ignored(
-    int("share.assignment.interval.ms", 1000, "medium", "Minimum time between assignment updates for this share group.", {
-      min: 0,
-      synonyms: ["group.share.assignment.interval.ms"],
-    }),
+    int(
+      "share.assignment.interval.ms",
+      1000,
+      "medium",
+      "Minimum time between assignment updates for this share group.",
+      {
+        min: 0,
+        synonyms: ["group.share.assignment.interval.ms"],
+      },
+    ),
   ),
   ignored(
     text(

@@ -1,4 +1,4 @@
-import { type MemberAssignment, type Assignor, type AssignorMember, subscribersByTopic } from "./assignor.js";
+import { type Assignor, type AssignorMember, type MemberAssignment, subscribersByTopic } from "./assignor.js";
 
 /**
  * Assigns each subscriber of a topic a contiguous range of the topic's partitions (Kafka:

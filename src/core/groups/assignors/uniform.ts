@@ -1,6 +1,12 @@
 import type { Uuid } from "../../base/uuid.js";
 import { hasPartition } from "../consumer/partitions.js";
-import { type MemberAssignment, type Assignor, type AssignorMember, addPartition, subscribersByTopic } from "./assignor.js";
+import {
+  type Assignor,
+  type AssignorMember,
+  addPartition,
+  type MemberAssignment,
+  subscribersByTopic,
+} from "./assignor.js";
 import { LoadOrder } from "./load-order.js";
 
 /**

@@ -197,7 +197,9 @@ export class ClassicRebalance {
   }
 
   private scheduleInitialDelay(groupId: string, delayMs: number, remainingMs: number): void {
-    this.context.timers.schedule(joinKey(groupId), delayMs, () => this.onInitialDelayElapsed(groupId, delayMs, remainingMs));
+    this.context.timers.schedule(joinKey(groupId), delayMs, () =>
+      this.onInitialDelayElapsed(groupId, delayMs, remainingMs),
+    );
   }
 
   private onInitialDelayElapsed(groupId: string, delayMs: number, remainingMs: number): CoordinatorResult {

@@ -32,7 +32,8 @@ export function leaveGroup(
   }
   // A static member keeps its partitions until it returns or its session expires.
   const plan = new GroupPlan(group);
-  if (member.epoch !== memberEpoch) plan.setAssignment({ ...member, ...assignmentAfterStaticLeave(member, memberEpoch) });
+  if (member.epoch !== memberEpoch)
+    plan.setAssignment({ ...member, ...assignmentAfterStaticLeave(member, memberEpoch) });
   return { plan, response };
 }
 

@@ -8,7 +8,7 @@ import type { ConsumerHeartbeatRequest, ConsumerHeartbeatResponse, GroupClient }
 import type { GroupSettings } from "../group-settings.js";
 import { type ConvertedGroup, toConsumerGroup } from "./conversion.js";
 import { ConsumerGroup } from "./group.js";
-import { type Sender, identifySender } from "./identity.js";
+import { identifySender, type Sender } from "./identity.js";
 import { type ConsumerMember, LEFT_STATIC_EPOCH, newMember } from "./member.js";
 import { haveSamePartitions, listPartitions, type Partitions, toPartitions } from "./partitions.js";
 import { GroupPlan } from "./plan.js";

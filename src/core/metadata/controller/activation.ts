@@ -1,5 +1,5 @@
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { ELR_VERSION, supportsTransactions, METADATA_VERSION } from "../feature-levels.js";
+import { ELR_VERSION, METADATA_VERSION, supportsTransactions } from "../feature-levels.js";
 import { ConfigResource } from "../image.js";
 import type { ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";

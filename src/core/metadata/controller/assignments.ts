@@ -6,7 +6,7 @@ import type {
   CreatePartitionsResponse,
 } from "../../protocol/messages/37-create-partitions.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { supportsDirectories, partitionRecordVersion } from "../feature-levels.js";
+import { partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
 import { RECOVERED } from "../image.js";
 import { defaultDirectory, hasUncordonedDirectory } from "../registration.js";
 import type { HandlerScope } from "./handler.js";

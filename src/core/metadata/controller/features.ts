@@ -3,12 +3,12 @@ import type { UpdateFeaturesRequest } from "../../protocol/messages/57-update-fe
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
   ELR_VERSION,
-  supportsControllerRegistration,
   KRAFT_VERSION,
   METADATA_VERSION,
   MINIMUM_METADATA_VERSION,
   metadataChangedBetween,
   REQUIRED_METADATA_VERSIONS,
+  supportsControllerRegistration,
 } from "../feature-levels.js";
 import { ConfigResource, type VersionRange } from "../image.js";
 import type { HandlerScope } from "./handler.js";

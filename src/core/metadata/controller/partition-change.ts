@@ -1,6 +1,6 @@
 import type { Uuid } from "../../base/uuid.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { supportsDirectories, bumpsLeaderEpochOnShrink, partitionRecordVersion } from "../feature-levels.js";
+import { bumpsLeaderEpochOnShrink, partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.js";
 import { directoryOf, NO_LEADER_CHANGE, NO_RECOVERY_CHANGE } from "../partition.js";
 import type { PartitionChangeRecord } from "../records.js";

@@ -4,11 +4,11 @@ import type { BrokerRegistrationRequest } from "../../protocol/messages/62-broke
 import type { ControllerRegistrationRequest } from "../../protocol/messages/70-controller-registration.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import {
-  supportsControllerRegistration,
-  supportsDirectories,
   KRAFT_VERSION,
   METADATA_VERSION,
   registerBrokerRecordVersion,
+  supportsControllerRegistration,
+  supportsDirectories,
 } from "../feature-levels.js";
 import type { BrokerRegistration } from "../image.js";
 import { updateLeadersAndIsrs } from "./elections.js";

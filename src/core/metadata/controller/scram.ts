@@ -1,7 +1,12 @@
 import { ErrorCode } from "../../protocol/errors.js";
 import type { AlterUserScramCredentialsRequest } from "../../protocol/messages/51-alter-user-scram-credentials.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
-import { MAX_ITERATIONS, MIN_ITERATIONS, SCRAM_MECHANISMS, deriveScramKeys } from "../../protocol/sasl/scram-mechanisms.js";
+import {
+  deriveScramKeys,
+  MAX_ITERATIONS,
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+} from "../../protocol/sasl/scram-mechanisms.js";
 import type { HandlerScope } from "./handler.js";
 import { type ApiError, type ControllerDecision, NO_ERROR } from "./options.js";
 

@@ -22,7 +22,7 @@ import {
   withoutElr,
 } from "../partition.js";
 import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
-import { brokerFromRecord, mergeBrokerChange, controllerFromRecord, FENCE } from "../registration.js";
+import { brokerFromRecord, controllerFromRecord, FENCE, mergeBrokerChange } from "../registration.js";
 import { AclState } from "./acls.js";
 import { PartitionIndex, PartitionSet } from "./partition-index.js";
 

@@ -4,9 +4,9 @@ import { NodeSecrets } from "../../../runtime/process/secrets.js";
 import { SeededRandom } from "../../base/random.js";
 import {
   deriveClientKey,
+  deriveScramKeys,
   SCRAM_MECHANISMS,
   type ScramMechanism,
-  deriveScramKeys,
 } from "../../protocol/sasl/scram-mechanisms.js";
 import { textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";

@@ -1,5 +1,10 @@
 import type { Ports } from "../../ports/index.js";
-import { deriveClientKey, MIN_ITERATIONS, type ScramMechanism, deriveScramKeys } from "../../protocol/sasl/scram-mechanisms.js";
+import {
+  deriveClientKey,
+  deriveScramKeys,
+  MIN_ITERATIONS,
+  type ScramMechanism,
+} from "../../protocol/sasl/scram-mechanisms.js";
 import { readText, textBytes } from "../../protocol/text.js";
 import { fromBase64, toBase64 } from "../base64.js";
 import { constantTimeEquals } from "./constant-time.js";

@@ -2,7 +2,7 @@ import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
 import type { NoResponse } from "../../client/peer-link.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
-import { supportsCordonedDirectories, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
+import { SUPPORTED_FEATURES, supportsCordonedDirectories } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
@@ -194,7 +194,10 @@ export class BrokerLifecycle implements TimerTask {
         logDirs: online.map(({ id }) => id).sort(),
         previousBrokerEpoch: this.hasRegistered ? this.channel.brokerEpoch : host.previousBrokerEpoch,
       },
-      { onResponse: (response) => this.onRegistration(response), onNoResponse: (why) => this.onRegistrationNoResponse(why) },
+      {
+        onResponse: (response) => this.onRegistration(response),
+        onNoResponse: (why) => this.onRegistrationNoResponse(why),
+      },
       this.sessionMs,
     );
   }

@@ -6,7 +6,7 @@ import { defaultReplicationFactor } from "../../config/defaults.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import { Controller } from "../../metadata/controller.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
-import { supportsControllerRegistration, SUPPORTED_FEATURES } from "../../metadata/feature-levels.js";
+import { SUPPORTED_FEATURES, supportsControllerRegistration } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { MetadataLoader, MetadataPublisher } from "../../metadata/loader.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";

@@ -5,5 +5,7 @@ import { ErrorCode } from "../../protocol/errors.js";
  * `minFencedVersion`, clients get INVALID_PRODUCER_EPOCH instead of PRODUCER_FENCED (KIP-588).
  */
 export function producerError(errorCode: number, version: number, minFencedVersion: number): number {
-  return errorCode === ErrorCode.PRODUCER_FENCED && version < minFencedVersion ? ErrorCode.INVALID_PRODUCER_EPOCH : errorCode;
+  return errorCode === ErrorCode.PRODUCER_FENCED && version < minFencedVersion
+    ? ErrorCode.INVALID_PRODUCER_EPOCH
+    : errorCode;
 }

@@ -267,7 +267,13 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     if (this.phase === "keys") {
       this.load += OffsetMap.growthLoad(map);
       const { firstDirtyOffset } = this.plan;
-      const job = { bytes: [piece], batchPositions: batches.map(({ at }) => at), map, firstDirtyOffset, maxDecompressedBytes };
+      const job = {
+        bytes: [piece],
+        batchPositions: batches.map(({ at }) => at),
+        map,
+        firstDirtyOffset,
+        maxDecompressedBytes,
+      };
       this.processPiece(collectKeys, job, (result) => this.onKeys(result, bytesRead));
       return;
     }
@@ -369,7 +375,12 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     if (this.isFinished) return;
     const { log } = this;
     this.fail(detail);
-    log.markDamaged({ offset: this.plan.firstDirtyOffset, reason: "bad bytes", expectedEnd: log.flushedOffset, detail });
+    log.markDamaged({
+      offset: this.plan.firstDirtyOffset,
+      reason: "bad bytes",
+      expectedEnd: log.flushedOffset,
+      detail,
+    });
   }
 
   onSegmentRemoved(): void {

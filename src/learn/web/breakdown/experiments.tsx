@@ -70,7 +70,9 @@ export function KillAllExperiment({ store, story, base, onFault, onLocationChang
           >
             Kill all and wipe
           </button>
-          {isScratch || base.scratch === null ? null : <ScratchButton base={base} onLocationChange={onLocationChange} />}
+          {isScratch || base.scratch === null ? null : (
+            <ScratchButton base={base} onLocationChange={onLocationChange} />
+          )}
         </div>
         <div>
           <h3>Then</h3>

@@ -41,8 +41,22 @@ export interface LabProps {
  * timeline.
  */
 export function Lab(props: LabProps & { readonly highlighted: number | null }) {
-  const { store, value, onValue, acks, onAcks, sending, answer, errors, onRun, onFault, onMinInsync, onLocationChange } = props;
-  const { selected, onSelect, predictions, onTogglePredictions, hasLetterKeys, onLetterKeys, onHelp, highlighted } = props;
+  const {
+    store,
+    value,
+    onValue,
+    acks,
+    onAcks,
+    sending,
+    answer,
+    errors,
+    onRun,
+    onFault,
+    onMinInsync,
+    onLocationChange,
+  } = props;
+  const { selected, onSelect, predictions, onTogglePredictions, hasLetterKeys, onLetterKeys, onHelp, highlighted } =
+    props;
   const { story, base } = store;
   return (
     <>

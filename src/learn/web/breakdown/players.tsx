@@ -1,6 +1,6 @@
 import { useState } from "react";
 import { useAction } from "../../../console/web/ui/act";
-import { BrokerTag, ErrorNote, findFieldError, FieldError } from "../../../console/web/ui/parts";
+import { BrokerTag, ErrorNote, FieldError, findFieldError } from "../../../console/web/ui/parts";
 import { formatCrc } from "../../story/parts";
 import type { Story } from "../../story/story";
 import { type Acks, type ReplicaReadResult, read, readFromEach } from "./actions";

@@ -76,7 +76,10 @@ export function ScratchNote({ base, onLocationChange }: Props) {
       <span className="buttons">
         {isHere ? (
           <>
-            <button type="button" onClick={() => onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: false })}>
+            <button
+              type="button"
+              onClick={() => onLocationChange({ topic: REPLICATED_TOPIC, partition: 0, isScratch: false })}
+            >
               Back to your cluster
             </button>
             <button type="button" disabled={busy} onClick={() => void turn(false)}>

@@ -4,7 +4,13 @@ import { REPLICATED_TOPIC, SINGLE_REPLICA_TOPIC } from "./actions";
 import type { PartitionLocation, StoryStore } from "./store";
 
 /** Lets the learner choose the partition to show, from the page's own topics or any other topic. */
-export function TopicPicker({ store, onLocationChange }: { store: StoryStore; onLocationChange(place: PartitionLocation): void }) {
+export function TopicPicker({
+  store,
+  onLocationChange,
+}: {
+  store: StoryStore;
+  onLocationChange(place: PartitionLocation): void;
+}) {
   const { place } = store;
   const topics = useQuery({
     queryKey: ["breakdown-topics", place.isScratch],

@@ -12,7 +12,12 @@ interface QuestionPromptProps<Id extends string> {
  * Renders an optional question. The page's buttons work whether or not it is answered. The answer
  * stays visible next to the result.
  */
-export function QuestionPrompt<Id extends string>({ question: { ask, answers }, guess, onGuess, reply = "" }: QuestionPromptProps<Id>) {
+export function QuestionPrompt<Id extends string>({
+  question: { ask, answers },
+  guess,
+  onGuess,
+  reply = "",
+}: QuestionPromptProps<Id>) {
   return (
     <div className="guess">
       <span>{ask}</span>

@@ -1,12 +1,12 @@
 import { colourClass } from "../../../console/web/ui/theme";
 import {
   buildLogView,
+  findWatermark,
   type LogCell,
   type LogView,
   newestPerOffset,
   nextMessageOffset,
   type Watermark,
-  findWatermark,
 } from "../../story/log-cells";
 import type { Lane } from "../../story/parts";
 import type { Play, SentMessage } from "../../story/play";

@@ -6,9 +6,9 @@ import {
   assignRoles,
   type Chapter,
   ChapterRun,
+  lessonTopicName,
   type Move,
   movesUpTo,
-  lessonTopicName,
 } from "../../chapters/chapter";
 import { findChapter } from "../../chapters/chapters";
 import { makeMove } from "../../chapters/moves";

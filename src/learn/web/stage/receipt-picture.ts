@@ -42,7 +42,8 @@ export async function drawReceipt(slip: Element, receipt: Receipt, link: string 
   context.moveTo(0, 0);
   context.lineTo(WIDTH, 0);
   // Draw the lower edge as if the paper had been torn off.
-  for (let x = WIDTH, isLow = false; x >= 0; x -= TOOTH, isLow = !isLow) context.lineTo(x, height - (isLow ? 0 : TOOTH));
+  for (let x = WIDTH, isLow = false; x >= 0; x -= TOOTH, isLow = !isLow)
+    context.lineTo(x, height - (isLow ? 0 : TOOTH));
   context.fill();
 
   context.fillStyle = ink;

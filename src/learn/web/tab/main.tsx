@@ -1,6 +1,6 @@
 import { createHashHistory, type RouterHistory } from "@tanstack/react-router";
 import { useSyncExternalStore } from "react";
-import { renderApp, Pages } from "../../../console/web/app";
+import { Pages, renderApp } from "../../../console/web/app";
 import { replaceBackend } from "../../../console/web/ui/backend";
 import { restoreTheme } from "../../../console/web/ui/theme";
 import { type Link, LinkFailure, parseRelease, readLink } from "../../tab/link";

@@ -1,4 +1,4 @@
-import { CODE_FILE, errorText, findSyntaxError, findLineInStack } from "../../../lessons/code-lines";
+import { CODE_FILE, errorText, findLineInStack, findSyntaxError } from "../../../lessons/code-lines";
 
 // Runs the learner's code in a worker, which the page can terminate. Under the content security
 // policy, only this file may evaluate strings as code, and it has no network access. The page

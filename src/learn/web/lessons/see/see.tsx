@@ -6,7 +6,7 @@ import { FATES, ROWS, type RowId, SEE_STEPS, SENT_ONCE, stationText } from "../.
 import { Icon } from "../../stage/icons";
 import { Bar, Phases } from "./bar";
 import { Logs } from "./logs";
-import { Legend, FateIcon } from "./signs";
+import { FateIcon, Legend } from "./signs";
 import { type TrialResults, Trials } from "./trials";
 import "../../styles/see.css";
 
