@@ -1,9 +1,9 @@
 import type { Page } from "playwright-core";
 import type { Stage } from "../test/browser/browser.js";
 
-// Measures how long a page of the console does not respond.
+// Measures how long a console page is unresponsive.
 
-/** Starts to record the time between the page's frames. */
+/** Starts recording the time between the page's frames. */
 export async function watchFrames(page: Page): Promise<void> {
   await page.evaluate(`{
     let last = performance.now();
@@ -36,7 +36,7 @@ export function longestTask(page: Page): Promise<number> {
 
 /**
  * Waits until an element contains `text`, and returns the time since the page began to load, in ms.
- * Checks in every frame, because Playwright's locators check as rarely as twice per second.
+ * Checks on every frame, because Playwright's locators may poll only twice per second.
  */
 export function shownAt(page: Page, selector: string, text: string): Promise<number> {
   return page.evaluate<number>(`new Promise((resolve, reject) => {

@@ -25,7 +25,7 @@ const SEARCH_TIMEOUT_MS = 300_000;
 export async function scaleFigures(engine: EngineName): Promise<Record<string, number>> {
   const stage = await Stage.open({ engine });
   try {
-    // The page's field for a time has whole minutes.
+    // The page's time field accepts only whole minutes.
     const firstMs = Math.floor(Date.now() / 60_000) * 60_000 - MESSAGES * SPACING_MS;
     await produceOrders(stage, firstMs);
     await createTopics(stage);
@@ -38,7 +38,10 @@ export async function scaleFigures(engine: EngineName): Promise<Record<string, n
   }
 }
 
-/** Fills the topic "orders" with JSON messages of about 100 bytes, in turn to each partition. */
+/**
+ * Fills the topic "orders" with JSON messages of about 100 bytes, round-robin across its
+ * partitions.
+ */
 async function produceOrders(stage: Stage, firstMs: number): Promise<void> {
   await makeTopic(stage.cluster, `orders:${PARTITIONS}:3`);
   const encoder = new TextEncoder();
@@ -63,7 +66,7 @@ async function produceOrders(stage: Stage, firstMs: number): Promise<void> {
   });
 }
 
-/** Creates topics with one partition each, several at the same time. */
+/** Creates single-partition topics, several in parallel. */
 async function createTopics(stage: Stage): Promise<void> {
   await withAdmin(stage.cluster, async (admin) => {
     const numbers = Array.from({ length: TOPICS }, (_, index) => index).values();
@@ -87,7 +90,7 @@ async function listFigures(page: Page): Promise<Record<string, number>> {
   };
 }
 
-/** Opens the topic "orders" from the list of topics, and measures the page with its messages. */
+/** Opens the topic "orders" from the topic list, and measures its message page. */
 async function messageFigures(page: Page, firstMs: number): Promise<Record<string, number>> {
   /** Returns the time from an action until the page shows the message with this id, in ms. */
   const timeToShow = async (id: number, action: () => Promise<unknown>): Promise<number> => {

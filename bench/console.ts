@@ -96,7 +96,7 @@ async function firstPaints(stage: Stage): Promise<Record<string, number>> {
   };
 }
 
-/** Returns the time from the request for the page to its first content, in ms. */
+/** Returns the time from the page request to the first contentful paint, in ms. */
 function contentfulPaint(page: Page): Promise<number> {
   return page.evaluate<number>(`new Promise((resolve) => {
     new PerformanceObserver((list) => {

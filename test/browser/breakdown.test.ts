@@ -11,8 +11,8 @@ import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
 import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js";
 
-// Tests the story of the Breakdown page on real processes. The tests wait for content on the page,
-// never for a fixed time.
+// Tests the Breakdown page's story against real broker processes. The tests wait for content on the
+// page, never for a fixed time.
 
 let stage: Stage;
 let page: Page;
@@ -27,7 +27,7 @@ async function fact(name: string): Promise<string> {
   return (await page.textContent(`[data-fact=${name}]`)) ?? "";
 }
 
-test("after Run, the page shows how the record is parsed, replicated and committed", async () => {
+test("pressing Run shows how the record is parsed, replicated and committed", async () => {
   await page.getByRole("button", { name: "Run", exact: true }).first().click();
   await page.waitForSelector(row(2));
   for (const number of [1, 2, 3]) await page.waitForSelector(station(number));
@@ -42,7 +42,7 @@ test("after Run, the page shows how the record is parsed, replicated and committ
   assert.match((await page.textContent("[data-verdict]")) ?? "", /any one broker/);
 });
 
-test("the page shows the same state as Kafka's protocol", async () => {
+test("the partition state on the page matches the state that the brokers report", async () => {
   await untilInSync(stage.cluster, "breakdown");
   const [topic] = await withAdmin(stage.cluster, (admin) => describeTopics(admin, ["breakdown"]));
   const [partition] = topic.partitions;
@@ -53,7 +53,7 @@ test("the page shows the same state as Kafka's protocol", async () => {
   for (const id of [1, 2, 3]) assert.equal(await page.textContent(`[data-end='${id}']`), "1");
 });
 
-test("after kill -9 from a shell, row 3 shows the failover, other brokers serve the record, and the killed broker rejoins", async () => {
+test("the page shows that the record survives a kill -9 of the leader from a shell", async () => {
   const leader = await leaderOf(stage.cluster, "breakdown");
   const shown = await page.locator(`[data-lane='${leader}'] code`).textContent();
   assert.equal(shown, `kill -9 ${stage.cluster.broker(leader).pid}`);
@@ -89,7 +89,7 @@ test("after kill -9 from a shell, row 3 shows the failover, other brokers serve 
   await stage.shot(page, "breakdown-whole");
 });
 
-test("the timeline shows past states without changing anything, and LIVE returns to the present", async () => {
+test("the timeline can be rewound to a past state and returned to the present", async () => {
   await page.getByRole("button", { name: "One event back" }).click();
   await page.getByRole("button", { name: /In the past/ }).waitFor();
   await page.getByRole("slider").fill("0");
@@ -98,7 +98,7 @@ test("the timeline shows past states without changing anything, and LIVE returns
   await page.waitForSelector(row(5));
 });
 
-test("a run can be saved and opened again, and a damaged file is rejected", async () => {
+test("a saved run can be reopened unless its file is damaged", async () => {
   const saving = page.waitForEvent("download");
   await page.getByRole("button", { name: "Save this run" }).click();
   const path = join(tmpdir(), "run.json");
@@ -115,7 +115,7 @@ test("a run can be saved and opened again, and a damaged file is rejected", asyn
   await other.context().close();
 });
 
-test("a run saved from real brokers can be replayed in both directions, even on the page with simulated brokers", async () => {
+test("a run saved from real brokers can be replayed on either a real or a simulated cluster's page", async () => {
   await buildTabPages();
   const path = join(tmpdir(), "run.json");
   for (const address of ["", "tab/"]) {
@@ -134,7 +134,7 @@ test("a run saved from real brokers can be replayed in both directions, even on 
   }
 });
 
-test("the quiz explains each answer, and links to the step that shows it", async () => {
+test("the quiz explains each answer and links to the relevant step", async () => {
   await openTab(page, "Check yourself");
   const first = page.locator("[data-question='1']");
   await first.getByRole("button", { name: "All brokers up" }).click();
@@ -149,7 +149,7 @@ test("the quiz explains each answer, and links to the step that shows it", async
   await openLab(page);
 });
 
-test("predictions are next to the buttons that send, kill and read, and are graded by the next event", async () => {
+test("the user's predictions are graded against the actual outcome", async () => {
   assert.equal(await page.locator("[data-guess]").count(), 0);
   await page.getByRole("button", { name: "Predict first" }).first().click();
   await page.waitForURL(/predict=on/);
@@ -187,7 +187,7 @@ test("predictions are next to the buttons that send, kill and read, and are grad
   await page.getByRole("button", { name: "Predict first" }).first().click();
 });
 
-test("without replication, the only copy is amber, red while its broker is down, and available again afterwards", async () => {
+test("an unreplicated record is shown as unavailable until its broker restarts", async () => {
   await page.getByRole("combobox", { name: "topic", exact: true }).selectOption("breakdown-single");
   await page.waitForURL(/breakdown-single/);
   await page.waitForSelector("[data-feed=live]");
@@ -215,7 +215,7 @@ test("without replication, the only copy is amber, red while its broker is down,
   await page.waitForSelector(station(6));
 });
 
-test("a record can be read without a quorum, and again after all brokers were killed and restarted", async () => {
+test("a record survives the loss of the quorum and a restart of all brokers", async () => {
   const own = await stage.breakdown();
   await own.getByRole("button", { name: "Run", exact: true }).first().click();
   await own.waitForSelector(row(2));
@@ -239,7 +239,7 @@ test("a record can be read without a quorum, and again after all brokers were ki
   await own.context().close();
 });
 
-test("if the event feed is blocked, Run highlights no step, and the page explains why", async () => {
+test("if the event feed is blocked, the page explains why no step is highlighted", async () => {
   const blocked = await stage.page();
   await blocked.waitForSelector("[data-feed=live]");
   await blocked.route("**/api/events*", (route) => route.abort());
@@ -253,7 +253,7 @@ test("if the event feed is blocked, Run highlights no step, and the page explain
   await blocked.context().close();
 });
 
-test("keyboard shortcuts send, kill, restart, read and show help, but not while typing in a field", async () => {
+test("keyboard shortcuts control the page, except while the user types in a field", async () => {
   const keys = await stage.breakdown();
   await keys.keyboard.press("s");
   await keys.waitForSelector(row(2));
@@ -292,11 +292,11 @@ test("keyboard shortcuts send, kill, restart, read and show help, but not while 
   await keys.context().close();
 });
 
-test("axe finds no problems in either theme, at widths of 1280 and 390 pixels", async () => {
+test("the Breakdown page is accessible and fits the window at desktop and phone widths", async () => {
   const each = await stage.breakdown();
   await each.getByRole("button", { name: "Run", exact: true }).first().click();
   await each.waitForSelector(row(2));
-  // The run must be over, because axe would otherwise measure colours that are changing.
+  // Wait for the run to end, because axe would otherwise measure colours that are still changing.
   await each.waitForSelector("section[aria-label='Producer'] > .primary:not(:disabled)");
   await each.getByRole("button", { name: "Predict first" }).first().click();
   await each.locator("[data-guess=offset] button").first().click();
@@ -316,7 +316,7 @@ test("axe finds no problems in either theme, at widths of 1280 and 390 pixels", 
   await each.context().close();
 });
 
-test("each tab of “What just happened” fits on two screens of a phone, and a link to an event leads to its sentence", async () => {
+test("each tab of “What just happened” is at most two screens tall on a phone", async () => {
   const phone = await stage.page("", { width: 390, height: 844, theme: "light" });
   for (const scene of ["write", "break", "read", "kept"]) {
     await phone.waitForSelector(`[data-scene=${scene}]`);
@@ -343,7 +343,7 @@ test("each tab of “What just happened” fits on two screens of a phone, and a
   await phone.context().close();
 });
 
-test("Apache Kafka's own reader finds the record in the directory of every replica that the page names", async () => {
+test("Kafka's DumpLogSegments finds the record in every replica that the page lists", async () => {
   const own = await stage.breakdown();
   await own.getByRole("region", { name: "Producer" }).getByLabel("message").fill("found by DumpLogSegments");
   await own.getByRole("button", { name: "Run", exact: true }).first().click();
@@ -367,7 +367,7 @@ test("Apache Kafka's own reader finds the record in the directory of every repli
   await own.context().close();
 });
 
-test("an isolated follower leaves the ISR and rejoins it, and a slow disk is shown", async () => {
+test("the page shows a follower's slow disk or network partition until the fault is healed", async () => {
   const own = await stage.breakdown();
   const leader = Number(await own.textContent("[data-fact=leader]"));
   const follower = leader === 1 ? 2 : 1;
@@ -388,7 +388,7 @@ test("an isolated follower leaves the ISR and rejoins it, and a slow disk is sho
   await own.context().close();
 });
 
-test("the page reports a lost connection to the console's server, and reconnects when the server is back", async () => {
+test("the page reconnects after the console's server restarts", async () => {
   const first = await serveConsole(stage.cluster, "127.0.0.1", 0);
   const lost = await stage.breakdown({ server: first });
   await first.close();
@@ -399,6 +399,6 @@ test("the page reports a lost connection to the console's server, and reconnects
   await second.close();
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -12,7 +12,10 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 /** Folder for screenshots, which CI keeps. */
 const SCREENSHOTS = process.env.HOLDFAST_SCREENSHOTS ?? join(tmpdir(), "holdfast-screenshots");
 
-/** Features of Chromium to turn off. This list replaces Playwright's, so it repeats that list. */
+/**
+ * Chromium features to disable. This list overrides Playwright's, so it includes Playwright's
+ * entries.
+ */
 const DISABLED_FEATURES = [
   // Each new window would otherwise render two hidden pages for its address bar, which takes more
   // CPU time than loading the console.
@@ -62,7 +65,7 @@ export interface PageOptions {
   readonly server?: ConsoleServer;
 }
 
-/** A cluster of real processes, its console, and a browser. */
+/** A test fixture: a cluster of real processes, its console, and a browser. */
 export class Stage {
   readonly cluster: LocalCluster;
   readonly server: ConsoleServer;
@@ -120,8 +123,8 @@ export class Stage {
 }
 
 /**
- * Returns a pattern for a sentence of a chapter as the page shows it. Placeholders in braces, such
- * as `{leader}`, match a broker's number.
+ * Returns a pattern that matches a chapter's sentence as the page shows it. Placeholders in braces,
+ * such as `{leader}`, match a broker id.
  */
 export function sentencePattern(text: string): RegExp {
   return new RegExp(`^${text.replace(/[.*+?^$()|[\]\\]/g, "\\$&").replace(/\{\w+\}/g, "\\d")}$`);
@@ -134,7 +137,7 @@ export async function shoot(page: Page, name: string): Promise<void> {
 
 export function launch(): Promise<Browser> {
   const executablePath = process.env.CHROMIUM_PATH ?? "/usr/bin/chromium";
-  // Without a graphics card, Chromium would emulate one, which is slower than drawing without it.
+  // Without a GPU, Chromium would emulate one, which is slower than plain software rendering.
   const args = [
     "--no-sandbox",
     "--disable-dev-shm-usage",
@@ -160,11 +163,11 @@ export async function openTab(page: Page, name: "Steps" | "Evidence" | "Check yo
 const axeSessions = new WeakMap<Page, CDPSession>();
 
 /**
- * Checks a page for accessibility problems with axe. Returns them as a string, or "" if there are
- * none.
+ * Checks a page for accessibility problems with axe. Returns the problems as a string, or "" if
+ * there are none.
  */
 export async function axe(page: Page): Promise<string> {
-  // Runs axe in an isolated world, because the page's content security policy allows no foreign
+  // Run axe in an isolated world, because the page's content security policy blocks injected
   // scripts.
   const session = axeSessions.get(page) ?? (await page.context().newCDPSession(page));
   axeSessions.set(page, session);
@@ -175,7 +178,7 @@ export async function axe(page: Page): Promise<string> {
   });
   const known = await session.send("Runtime.evaluate", { expression: "typeof axe", contextId });
   if (known.result.value === "undefined") await session.send("Runtime.evaluate", { expression: AXE, contextId });
-  // Waits until colour transitions have ended, because axe would measure intermediate colours.
+  // Wait until colour transitions have ended, because axe would measure intermediate colours.
   await session.send("Runtime.evaluate", { expression: SETTLED, contextId, awaitPromise: true });
   const { result } = await session.send("Runtime.evaluate", {
     expression: `axe.run(document, { resultTypes: ["violations"] }).then(({ violations }) => violations
@@ -187,8 +190,8 @@ export async function axe(page: Page): Promise<string> {
 }
 
 /**
- * Script that waits until all colour transitions have ended. Changes are drawn in the next frames,
- * and only then do their transitions start. Endless animations are ignored.
+ * Script that waits until all colour transitions have ended. A transition starts only once its
+ * change is drawn, in one of the next frames. Infinite animations are ignored.
  */
 const SETTLED = `(async () => {
   const frame = () => new Promise((drawn) => requestAnimationFrame(drawn));
@@ -223,8 +226,8 @@ export async function scriptsOf(page: Page): Promise<{ path: string; bytes: numb
 }
 
 /**
- * Returns the brokers' lanes of the Breakdown page. The guided experiments below them have buttons
- * with the same names.
+ * Returns the broker lanes on the Breakdown page, excluding the guided experiments below, whose
+ * buttons have the same names.
  */
 export function lanes(page: Page): Locator {
   return page.getByRole("region", { name: "Brokers", exact: true });

@@ -22,8 +22,8 @@ import { checkLooks, runShownCommand } from "./operations.js";
 let stage: Stage;
 
 before(async () => {
-  // Each broker has the only replica of one partition, so a stopped broker leaves groups without a
-  // coordinator.
+  // Each broker has the only replica of one `__consumer_offsets` partition, so stopping a broker
+  // leaves some groups without a coordinator.
   stage = await Stage.open({
     refreshesQuickly: true,
     properties: { "offsets.topic.num.partitions": "3", "offsets.topic.replication.factor": "1" },
@@ -43,7 +43,7 @@ async function sliceOf(topic: string): Promise<Slice> {
   return (await fetch(`${stage.server.url}api/messages?topic=${topic}&from=oldest`)).json() as Promise<Slice>;
 }
 
-test("Topics: the list shows figures; a topic's page shows its groups, adds partitions and deletes records", async () => {
+test("Topics: partitions can be added and records deleted on a topic's page", async () => {
   const name = await makeTopic(stage.cluster, "figures:1:3");
   await produce(name, Array(5).fill(Date.now()));
   await withAdmin(stage.cluster, (admin) =>
@@ -93,7 +93,7 @@ test("Topics: the list shows figures; a topic's page shows its groups, adds part
   await page.context().close();
 });
 
-test("Topics: a topic is created with configs; records are deleted by time, and never more than the preview showed", async () => {
+test("Topics: deleting records removes only those that the preview shows", async () => {
   const page = await stage.page("topics");
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Create a topic" }).click();
@@ -152,7 +152,7 @@ test("Topics: the list shows the rate at which a topic grows", async () => {
   await page.context().close();
 });
 
-test("Topics: replicas are moved off a broker after a preview", async () => {
+test("Topics: replicas can be reassigned away from a broker after a preview", async () => {
   const name = await makeTopic(stage.cluster, "moved:2:2");
   const page = await stage.page(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
@@ -177,7 +177,7 @@ test("Topics: replicas are moved off a broker after a preview", async () => {
   await page.context().close();
 });
 
-test("Topics: a move to too few brokers is explained", async () => {
+test("Topics: a reassignment to too few brokers is blocked with an explanation", async () => {
   const name = await makeTopic(stage.cluster, "narrow:1:3");
   const page = await stage.page(`topics?topic=${name}`);
   await page.getByRole("button", { name: "Move replicas" }).click();
@@ -190,7 +190,7 @@ test("Topics: a move to too few brokers is explained", async () => {
   await page.context().close();
 });
 
-test("Messages: a record is sent several times with headers and compression; an invalid header is reported next to its field", async () => {
+test("Messages: several copies of a record can be sent with headers and compression", async () => {
   const name = await makeTopic(stage.cluster, "produced:2:3");
   const page = await stage.page(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
@@ -218,7 +218,7 @@ test("Messages: a record is sent several times with headers and compression; an 
   await page.context().close();
 });
 
-test("Messages: a file is sent byte for byte with a timestamp, and the shown commands send the same records", async (t) => {
+test("Messages: the produce form and the command that it shows send identical records", async (t) => {
   const name = await makeTopic(stage.cluster, "files:1:3", { "retention.ms": "-1" });
   const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));
   t.after(() => rm(folder, { recursive: true, force: true }));
@@ -271,7 +271,7 @@ test("Messages: a file is sent byte for byte with a timestamp, and the shown com
   await page.context().close();
 });
 
-test("Brokers: on a phone, a broker's configs come into view; one is changed for this broker, and reset", async () => {
+test("Brokers: a broker's config can be changed and reset on a phone", async () => {
   const topic = await makeTopic(stage.cluster, "led:3:1");
   const page = await stage.page(`topics?topic=${topic}`, { width: 390 });
   const clicks = await Clicks.on(page);
@@ -300,7 +300,7 @@ test("Brokers: on a phone, a broker's configs come into view; one is changed for
   await page.context().close();
 });
 
-test("Brokers: the event of a changed config does not contain its value, which may be a password", async () => {
+test("Brokers: a config change event omits the value, which may be a password", async () => {
   const key = "listener.name.other.ssl.key.password";
   const response = await fetch(`${stage.server.url}api/brokers/1/config`, {
     method: "POST",
@@ -325,7 +325,7 @@ test("Topics: all groups of a topic are listed, even if there are more than 1,00
   });
 });
 
-test("Topics: a topic's page names the groups whose coordinator does not return their offsets", async (t) => {
+test("Topics: a topic's page names the groups whose offsets cannot be fetched", async (t) => {
   const report = await withAdmin(stage.cluster, async (admin) => {
     for (const { plan } of stage.cluster.brokers) {
       const link = await admin.broker(plan.id);
@@ -347,7 +347,7 @@ test("Topics: a topic's page names the groups whose coordinator does not return 
 });
 
 // This test must run last, because it stops a broker.
-test("Topics: a move that cannot finish is shown in progress, and is cancelled after confirmation", async () => {
+test("Topics: a stuck reassignment can be cancelled", async () => {
   const name = await makeTopic(stage.cluster, "stuck:1:1");
   const replicas = async () =>
     (await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name])))[0].partitions[0].replicas;

@@ -6,9 +6,9 @@ import { until, withAdmin } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. This file plays some of
-// them on real processes with the page's own buttons. Together, these chapters partition the
-// network, kill and start brokers, elect an out-of-sync leader, share a group, wait for the cleaner
-// and crash within a transaction.
+// them on real processes, using the page's own buttons. Together, these chapters cover network
+// partitions, broker restarts, an unclean election, a consumer group, log compaction and a crash
+// during a transaction.
 
 let stage: Stage;
 
@@ -43,7 +43,8 @@ for (const { id, choice } of [
     }
     await page.getByText(end).waitFor();
     if (id === "early" || id === "late") {
-      // The former leader shows its lost message struck through, at the offset of its successor.
+      // The former leader shows its lost message struck through, next to the message that now has
+      // that offset.
       const cell = page.locator(".cell", { has: page.locator("s", { hasText: "Ann paid 20" }) });
       await cell.locator(".tile", { hasText: "Bob paid 50" }).waitFor();
       assert.equal(await page.locator(".clock strong").textContent(), "1 lost");
@@ -53,7 +54,7 @@ for (const { id, choice } of [
   });
 }
 
-test("a chapter about acks=1 says that one replica is enough, and Enter presses its button right after loading", async () => {
+test("the chapter about acks=1 says that only the leader must have the message", async () => {
   const page = await stage.page("?chapter=early");
   await page.getByRole("heading", { name: "Acknowledged too early", level: 1 }).waitFor();
   const answer = page.locator(".three div", { hasText: "How many replicas must have it before it is acknowledged?" });
@@ -63,12 +64,12 @@ test("a chapter about acks=1 says that one replica is enough, and Enter presses 
   await page.context().close();
 });
 
-test("leaving the console in the middle of a chapter starts the killed broker and deletes the topic", async () => {
+test("leaving the console mid-chapter restarts the killed broker and deletes the chapter's topic", async () => {
   const page = await stage.page("?chapter=alone");
   await page.getByRole("button", { name: "Send" }).click();
   await page.getByRole("button", { name: "Kill broker" }).click();
   await page.locator("[data-is=dead]").waitFor();
-  // As when the tab is closed or reloaded, the document is discarded and nothing is unmounted.
+  // Like closing or reloading the tab, this discards the document without unmounting any component.
   await page.goto("about:blank");
   await until("the chapter is cleaned up", 60_000, async () => {
     const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, null));
@@ -77,6 +78,6 @@ test("leaving the console in the middle of a chapter starts the killed broker an
   await page.context().close();
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -4,8 +4,8 @@ import type { Page } from "playwright-core";
 const MAX_CLICKS = 3;
 
 /**
- * Script that counts each use of a link, button, checkbox, radio button, disclosure, list or file
- * field, with the mouse or the keyboard. Typing in a field does not count.
+ * Script that counts each mouse or keyboard activation of a link, button, checkbox, radio button,
+ * disclosure, drop-down list or file field. Typing in a field does not count.
  */
 const COUNTER = `{
   const count = (selector) => ({ target }) => {
@@ -15,7 +15,7 @@ const COUNTER = `{
   addEventListener("change", count("select, [type=file]"), true);
 }`;
 
-/** Counts the clicks that an operator's tasks take on a page. */
+/** Counts the clicks that an operator needs for each task on a page. */
 export class Clicks {
   private readonly page: Page;
 
@@ -42,7 +42,8 @@ export class Clicks {
   }
 
   /**
-   * Runs steps that the task does not need, such as a deliberate mistake, without counting them.
+   * Runs steps that are not part of the task, such as a deliberate mistake, without counting their
+   * clicks.
    */
   async detour(steps: () => Promise<unknown>): Promise<void> {
     const before = await this.count();

@@ -11,7 +11,7 @@ import { Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
 import { checkLooks } from "./operations.js";
 
-// Tests one console that shows several clusters. One of them requires a login.
+// Tests a console that shows several clusters, one of which requires a login.
 
 let stage: Stage;
 let staging: Holdfast;
@@ -45,7 +45,7 @@ after(async () => {
   await stage?.close();
 });
 
-test("the cluster selector opens the same page for another cluster, and links and reloads keep that cluster", async () => {
+test("the cluster selector opens the current page for another cluster", async () => {
   const page = await stage.page("topics", { server, width: 390 });
   await page.getByRole("link", { name: "live" }).first().waitFor();
   await page.getByText("Read-only").first().waitFor();
@@ -74,7 +74,7 @@ test("the cluster selector opens the same page for another cluster, and links an
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("a cluster with read.only rejects changes, and the advice names that property", async () => {
+test("a read-only cluster rejects changes with an error that names the read.only property", async () => {
   const response = await fetch(`${server.url}clusters/production/api/topics/live/delete`, {
     method: "POST",
     headers: { "Content-Type": "application/json" },

@@ -7,8 +7,8 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { axe, row, Stage, station } from "./browser.js";
 
-// Tests the experiments that lose data on purpose. The main cluster's data is kept, so they only
-// run on its scratch cluster.
+// Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
+// experiments run only on a scratch cluster.
 
 let stage: Stage;
 let page: Page;
@@ -44,7 +44,7 @@ async function press(name: string | RegExp): Promise<void> {
   await page.getByRole("button", { name }).first().click();
 }
 
-test("destructive experiments are disabled for a cluster with permanent data, on the page and on the server", async () => {
+test("destructive experiments are disabled on a cluster with persistent data", async () => {
   assert.equal(await page.getByRole("button", { name: "Kill all and wipe" }).isDisabled(), true);
   assert.equal(await post("/api/fault", { verb: "wipe", broker: 1 }), 409);
   assert.equal(await post("/api/experiment/stale", {}), 409);
@@ -61,14 +61,14 @@ test("with acks=0 the record is stored but not acknowledged", async () => {
   await page.getByLabel("acks").selectOption("-1");
 });
 
-test("a change of min.insync.replicas on the page is applied to the topic, and shown once its event arrives", async () => {
+test("min.insync.replicas can be changed on the page", async () => {
   await page.getByLabel("min.insync.replicas").selectOption("3");
   await page.getByText("acknowledged with at least 3 in-sync replicas").waitFor();
   await page.getByLabel("min.insync.replicas").selectOption("2");
   await page.getByText("acknowledged with at least 2 in-sync replicas").waitFor();
 });
 
-test("an out-of-sync replica that starts first does not lead; an unclean election loses acknowledged records", async () => {
+test("an out-of-sync replica becomes leader only through an unclean election, which loses acknowledged records", async () => {
   await press("Start a scratch cluster");
   await page.waitForURL(/cluster=scratch/);
   await page.waitForSelector("[data-scratch=here]:focus");
@@ -156,7 +156,7 @@ test("deleting the scratch cluster leaves the main cluster unchanged", async () 
   await page.context().close();
 });
 
-test("the experiments are accessible and fit the window, in either theme", async () => {
+test("the experiments are accessible and fit the window in both themes", async () => {
   for (const theme of ["dark", "light"] as const) {
     const each = await stage.breakdown({ theme, width: theme === "dark" ? 390 : 1280 });
     assert.equal(await axe(each), "", theme);
@@ -167,6 +167,6 @@ test("the experiments are accessible and fit the window, in either theme", async
   }
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -8,7 +8,7 @@ export const noFirefox =
   process.env.CI === "true" || existsSync(PATH) ? false : "Firefox is needed: install firefox-esr, or set FIREFOX_PATH";
 
 /**
- * Starts Firefox through WebDriver BiDi, because playwright-core only works with its own builds of
+ * Starts Firefox through WebDriver BiDi, because playwright-core works only with its own builds of
  * Firefox.
  */
 export function launchFirefox(): Promise<Browser> {

@@ -10,8 +10,8 @@ import { untilInSync } from "../support/cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { lanes, row, Stage, station } from "./browser.js";
 
-// Tests the console with Apache Kafka's own processes, which do not publish events. One console
-// belongs to the supervisor, and another knows the cluster only through Kafka's protocol.
+// Tests the console with Apache Kafka brokers, which do not publish events. One console belongs to
+// the supervisor, and another accesses the cluster only through the Kafka protocol.
 
 const skipReason = await reasonToSkip();
 let stage: Stage;
@@ -37,7 +37,7 @@ async function reasonToSkip(): Promise<string | null> {
   return kafkaJars().then(() => null, messageOf);
 }
 
-test("the story works with Apache Kafka, in the supervisor's console and in a separate console", {
+test("with Apache Kafka, both the supervisor's console and a standalone console show that a record survives a failover", {
   skip: skipReason ?? false,
 }, async () => {
   const page = withLongTimeout(await stage.breakdown());
@@ -87,7 +87,7 @@ test("the story works with Apache Kafka, in the supervisor's console and in a se
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("with Apache Kafka, an out-of-sync replica does not become leader, and an unclean election loses records", {
+test("with Apache Kafka, an out-of-sync replica becomes leader only through an unclean election, which loses records", {
   skip: skipReason ?? false,
 }, async () => {
   const page = withLongTimeout(await stage.breakdown());
@@ -111,7 +111,7 @@ test("with Apache Kafka, an out-of-sync replica does not become leader, and an u
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("a scratch cluster of Apache Kafka loses its records when all disks are wiped, and starts again as a new cluster", {
+test("with Apache Kafka, a scratch cluster restarts empty after all its disks are wiped", {
   skip: skipReason ?? false,
 }, async () => {
   await scratch(true);
@@ -148,8 +148,8 @@ async function scratch(on: boolean): Promise<void> {
 }
 
 /**
- * Checks the operators' pages for a cluster that is known only through the protocol. Each page must
- * show the effects of the story that the test played before.
+ * Checks the operator pages of a console that accesses the cluster only through the Kafka protocol.
+ * Each page must show the effects of the story that the test has just played.
  */
 async function checkOperatorPages(page: Page): Promise<void> {
   const open = (name: string) => page.getByRole("link", { name, exact: true }).click();

@@ -7,7 +7,7 @@ import { failingDisk } from "../../src/learn/chapters/repair.js";
 import { makeTopic } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
 
-// Tests the lessons at the size of a phone and with the keyboard only. The tests share one page.
+// Tests the lessons on a phone-sized screen, using only the keyboard. The tests share one page.
 
 let stage: Stage;
 let page: Page;
@@ -31,7 +31,9 @@ async function open(name: string): Promise<void> {
   await go().waitFor();
 }
 
-/** Asserts that the page fits its width, and that axe finds no problems in either theme. */
+/**
+ * Asserts that the page fits the window's width, and that axe finds no problems in either theme.
+ */
 async function checkPage(name: string): Promise<void> {
   for (const colorScheme of ["light", "dark"] as const) {
     await page.emulateMedia({ colorScheme });
@@ -41,24 +43,25 @@ async function checkPage(name: string): Promise<void> {
   await stage.shot(page, `learn-${name}`);
 }
 
-test("an unknown way to learn is reported with a list of the existing ways", async () => {
+test("a link to an unknown lesson shows an error", async () => {
   await page.getByRole("heading", { name: "There is no way to learn called “nowhere”." }).waitFor();
   await checkPage("nowhere");
 });
 
-test("a consumer is killed in a group of each protocol, and its partitions lose their owner in both", async () => {
+test("the protocols lesson shows a killed consumer's partitions as unowned under both group protocols", async () => {
   await open("One death, two protocols");
   await go().focus();
   await page.keyboard.press("Enter");
   await page.locator("[data-phase=shared]").waitFor();
   await page.keyboard.press("Enter");
-  // test/sim/tab-protocols.test.ts covers the takeover, which comes after 45 seconds.
+  // test/sim/tab-protocols.test.ts covers the takeover of the partitions, which happens after 45
+  // seconds.
   for (const protocol of ["classic", "consumer"])
     await page.locator(`[data-protocol=${protocol}] .is-orphan`).nth(1).waitFor();
   await checkPage("protocols");
 });
 
-test("the learner's code can send to the cluster; code that never ends is stopped and reported with its line", async () => {
+test("the coding lesson runs the learner's code and reports its errors", async () => {
   await open("Write code");
   const lines = page.getByLabel("Your lines");
   await lines.focus();
@@ -77,7 +80,7 @@ test("the learner's code can send to the cluster; code that never ends is stoppe
   await page.getByRole("heading", { name: "Change -1 to 0." }).waitFor();
 });
 
-test("the proof starts once the topic exists, however it was created", async () => {
+test("the “Build a proof” lesson detects a topic that is created outside the lesson", async () => {
   await open("Build a proof");
   await page.getByText("npx holdfast topic create proof:1:3").waitFor();
   await checkPage("prove");
@@ -90,7 +93,7 @@ test("the proof starts once the topic exists, however it was created", async () 
   await page.getByText("| npx holdfast produce proof").waitFor();
 });
 
-test("a message can be followed inside the cluster, and its copies have the same bytes", async () => {
+test("the “Look inside” lesson shows that all replicas of a message have the same checksum", async () => {
   await open("Look inside");
   await go().focus();
   await page.keyboard.press("Enter");
@@ -112,7 +115,7 @@ test("a message can be followed inside the cluster, and its copies have the same
     await page.locator(".logs-inside tr").nth(index).getByText("high watermark 1").waitFor();
 });
 
-test("the lesson about the cost of copies works even if a broker is down when it starts", async () => {
+test("the lesson about the cost of replication works even if a broker is down at the start", async () => {
   await stage.cluster.brokers[1].kill();
   await open("What does it cost?");
   await go().focus();
@@ -122,7 +125,7 @@ test("the lesson about the cost of copies works even if a broker is down when it
   await checkPage("cost");
 });
 
-test("at the end of a lesson, its topics are deleted and all brokers are running", async () => {
+test("leaving a lesson deletes its topics and leaves all brokers running", async () => {
   await makeTopic(stage.cluster, "orders:1:3");
   await page.getByRole("link", { name: "Back to your message" }).click();
   const operator = await stage.page("topics");
@@ -134,7 +137,7 @@ test("at the end of a lesson, its topics are deleted and all brokers are running
   await page.getByRole("link", { name: "Nine ways to learn" }).click();
 });
 
-test("cards ask about completed lessons, and work even if the browser cannot store anything", async () => {
+test("flashcards work even if the browser's storage is damaged or full", async () => {
   await page.evaluate("localStorage.setItem('holdfast.seen', 'idea'); localStorage.setItem('holdfast.cards', '{')");
   await open("Remember it");
   await page.getByText("are damaged, so the cards start over.").waitFor();
@@ -150,14 +153,16 @@ test("cards ask about completed lessons, and work even if the browser cannot sto
   await page.getByRole("heading", { name: "You knew 2 of 2." }).waitFor();
 });
 
-test("five guesses and a repair can be played with the keyboard, and wrong guesses are listed with the right answers", async () => {
+test("the guessing and repair lessons can be completed with the keyboard", async () => {
   const press = async (name: string | RegExp, role: "button" | "link" = "button"): Promise<void> => {
     await page.getByRole(role, { name }).focus();
     await page.keyboard.press("Enter");
   };
   const heading = (text: string | RegExp) =>
     page.getByRole("heading", { name: text, level: 1 }).waitFor({ timeout: 30_000 });
-  /** Plays the moves by pressing only Enter, because the button that continues keeps the focus. */
+  /**
+   * Plays the moves by pressing only Enter, which works because the main button keeps the focus.
+   */
   const play = async (moves: readonly Move[]): Promise<void> => {
     await go().focus();
     for (const { say } of moves) {
@@ -199,6 +204,6 @@ test("five guesses and a repair can be played with the keyboard, and wrong guess
   await heading("You have not guessed yet.");
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -45,7 +45,7 @@ test("choosing another topic on the page shows its messages", async () => {
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("a value is shown unchanged, including long numbers, the order of its keys and a byte order mark", async () => {
+test("a value is shown without altering its large numbers, key order or byte order mark", async () => {
   const stored = '{"userId":1712238412889623552,"10":"b","2":"a","price":1e400,"total":1.10}';
   await makeTopic(stage.cluster, "stored:1:3");
   await send("stored", 0, [{ value: stored }, { value: "\uFEFFmarked" }]);
@@ -65,7 +65,7 @@ test("a value is shown unchanged, including long numbers, the order of its keys 
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("a timestamp outside the range of dates is shown as a number, and the page names its time zone", async () => {
+test("a timestamp outside the range of valid dates is shown as a number", async () => {
   await makeTopic(stage.cluster, "clocks:1:3");
   await withAdmin(stage.cluster, (admin) =>
     alterConfigs(admin, { type: "topic", name: "clocks" }, [
@@ -80,7 +80,7 @@ test("a timestamp outside the range of dates is shown as a number, and the page 
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("the live tail includes new partitions, and restarts at the first record if the topic is recreated", async () => {
+test("the live tail keeps working when partitions are added or the topic is recreated", async () => {
   await makeTopic(stage.cluster, "again:1:3");
   await send("again", 0, [{ value: "old 0" }, { value: "old 1" }, { value: "old 2" }]);
   const pages = await Promise.all(
@@ -103,7 +103,7 @@ test("the live tail includes new partitions, and restarts at the first record if
   }
 });
 
-test("among hundreds of partitions, one is chosen by typing its number", async () => {
+test("in a topic with hundreds of partitions, a partition can be chosen by typing its number", async () => {
   await makeTopic(stage.cluster, "wide:301:1");
   await send("wide", 300, [{ value: "in the last" }]);
   await send("wide", 30, [{ value: "in another" }]);

@@ -29,7 +29,7 @@ before(async () => {
 });
 after(() => stage.close());
 
-test("the first page loads at most 250 kB of JavaScript, gzipped, and no code of the other pages", async () => {
+test("the first page loads only its own JavaScript, at most 250 kB gzipped", async () => {
   const page = await stage.breakdown();
   const scripts = await scriptsOf(page);
   const sum = scripts.reduce((total, { bytes }) => total + bytes, 0);
@@ -38,7 +38,7 @@ test("the first page loads at most 250 kB of JavaScript, gzipped, and no code of
   await page.context().close();
 });
 
-test("before any script or style has loaded, the page shows its header in the saved theme", async () => {
+test("the page shows its header in the saved theme before any script or stylesheet loads", async () => {
   const page = await stage.page("topics", { theme: "dark" });
   await page.getByRole("button", { name: "Light" }).click();
   await page.context().route("**/assets/**", (route) => route.abort());
@@ -50,7 +50,7 @@ test("before any script or style has loaded, the page shows its header in the sa
   await page.context().close();
 });
 
-test("Overview: the page shows the health in one line, the quorum, and the effects of a killed broker", async () => {
+test("Overview: the cluster's health reflects a killed broker and its recovery", async () => {
   const page = await stage.page("overview");
   await page.getByText(/All 3 brokers are up/).waitFor();
   await stage.cluster.broker(3).kill();
@@ -86,7 +86,7 @@ test("Overview: the page shows the health in one line, the quorum, and the effec
   await page.context().close();
 });
 
-test("Topics: a topic is created, configured, and deleted by typing its name; an invalid name is reported next to the field", async () => {
+test("Topics: a topic can be created, configured and deleted", async () => {
   const page = await stage.page("topics");
   await page.getByRole("button", { name: "Create a topic" }).click();
   await page.getByLabel("Name").fill("not allowed!");
@@ -129,7 +129,7 @@ test("Topics: a topic is created, configured, and deleted by typing its name; an
   await page.context().close();
 });
 
-test("Topics: preferred replicas are elected; an unclean election requires typing the name after a warning about the loss", async () => {
+test("Topics: preferred and unclean leader elections can be run after confirmation", async () => {
   const name = await makeTopic(stage.cluster, "late:1:2", { "min.insync.replicas": "1" });
   const partition = async () =>
     (await withAdmin(stage.cluster, (admin) => describeTopics(admin, [name])))[0].partitions[0];
@@ -173,7 +173,7 @@ test("Topics: preferred replicas are elected; an unclean election requires typin
   await page.context().close();
 });
 
-test("Messages: records are produced, read, filtered and followed live; an offset out of range is reported next to its field", async () => {
+test("Messages: produced records can be browsed, filtered and tailed", async () => {
   const page = await stage.page("messages?topic=orders&partition=0");
   await page.getByText("The partition is empty.").waitFor();
   for (const value of ['{"id":1}', "second"]) {
@@ -208,7 +208,7 @@ test("Messages: records are produced, read, filtered and followed live; an offse
   await page.context().close();
 });
 
-test("Messages: a JavaScript filter that throws or never ends is reported; matching records are searched, exported and sent again", async () => {
+test("Messages: records that match a JavaScript filter can be exported and resent", async () => {
   const page = await stage.page("messages?topic=orders&partition=0", { theme: "light" });
   await page.getByLabel("Filter by").selectOption("javascript");
   const expression = page.getByLabel("Expression");
@@ -249,9 +249,8 @@ test("Messages: a JavaScript filter that throws or never ends is reported; match
   await page.context().close();
 });
 
-test("Messages: all partitions are merged by timestamp, and can be paged, searched, followed and copied", async () => {
-  // The records have old timestamps, so retention would delete them half a minute after the
-  // cluster's start.
+test("Messages: records from all partitions are merged in timestamp order", async () => {
+  // The records have old timestamps, so retention would delete them 30 s after the cluster starts.
   await makeTopic(stage.cluster, "spread:3:3", { "retention.ms": "-1" });
   const day = Date.UTC(2026, 0, 2);
   // Record n of 240 is in partition n mod 3, one minute after the previous record.
@@ -336,7 +335,7 @@ test("Messages: all partitions are merged by timestamp, and can be paged, search
   await page.context().close();
 });
 
-test("Messages: values are decoded with a schema registry, or the reason is shown; filters search the whole value", async () => {
+test("Messages: values are decoded with their schemas from the registry", async () => {
   const schema = JSON.stringify({ type: "record", name: "Order", fields: [{ name: "total", type: "int" }] });
   const guid = "89791762-2336-4186-9674-299b90a802e2";
   const registry = createServer((request, response) => {
@@ -395,7 +394,7 @@ test("Messages: values are decoded with a schema registry, or the reason is show
   registry.close();
 });
 
-test("Messages: a value of 20 MB can be opened and downloaded; if a value of 2 MB is rejected, the page shows the error and keeps the text", async () => {
+test("Messages: the page handles values of several megabytes", async () => {
   const size = 20 * 1024 * 1024;
   await makeTopic(stage.cluster, "big:1:3", { "max.message.bytes": String(size + 1024 * 1024) });
   const value = new TextEncoder().encode(`begin ${"0123456789\n".repeat(size / 11 - 2)} the very end`);
@@ -429,7 +428,7 @@ test("Messages: a value of 20 MB can be opened and downloaded; if a value of 2 M
   await story.context().close();
 });
 
-test("Groups: the page shows the lag, and resets offsets after a dry run", async () => {
+test("Groups: a group's offsets can be reset after a dry run", async () => {
   const story = await stage.breakdown();
   await story.getByRole("button", { name: "Run", exact: true }).first().click();
   await story.waitForSelector("[data-row='2'][data-light=lit]");
@@ -465,7 +464,7 @@ test("Groups: the page shows the lag, and resets offsets after a dry run", async
   await page.getByRole("spinbutton").fill("1");
   await page.getByRole("button", { name: "Dry run" }).click();
   await page.getByText("breakdown-0: 0 → 1").waitFor();
-  // After a change of the value, another dry run is required.
+  // Changing the value requires another dry run.
   await page.getByRole("spinbutton").fill("0");
   assert.ok(await page.getByRole("button", { name: "Reset", exact: true }).isDisabled());
   await withAdmin(stage.cluster, async (admin) => {
@@ -515,7 +514,7 @@ test("Groups: the page shows the lag, and resets offsets after a dry run", async
   await readOnly.close();
 });
 
-test("Groups: the page shows the cause of a group's lag and its next unread record, resets one partition, and deletes the group once its members have left", async () => {
+test("Groups: the page explains why a group is lagging", async () => {
   await makeTopic(stage.cluster, "paced:2:3");
   await withAdmin(stage.cluster, async (admin) => {
     const sender = new RecordSender(admin, "paced", await recordPorts(), 0);
@@ -525,7 +524,7 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
     await sender.sendTo(1, new Array(3).fill(record));
   });
   const page = await stage.page("groups?group=slow");
-  // A consumer counts as stuck after 15 s, so each response moves the server's clock ahead.
+  // A consumer counts as stuck after 15 s, so advance the server time in each response.
   let aheadMs = 0;
   await page.route("**/api/groups/slow", async (route) => {
     const response = await route.fetch();
@@ -542,7 +541,7 @@ test("Groups: the page shows the cause of a group's lag and its next unread reco
   const consumer = kafkaJs(stage.cluster.bootstrapServers).consumer({ groupId: "slow" });
   await consumer.connect();
   await consumer.subscribe({ topic: "paced", fromBeginning: true });
-  // Reads without committing, like a consumer that fails at the same record again and again.
+  // Read without committing, like a consumer that keeps failing on the same record.
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await why
     .getByText(
@@ -640,7 +639,7 @@ test("Brokers: the restart history of a broker does not grow when another broker
   await page.context().close();
 });
 
-test("Events: the page shows the brokers' events and the actions in the console", async () => {
+test("Events: the page shows both broker events and console actions", async () => {
   const page = await stage.page("events");
   await page.waitForSelector("[data-feed=live]");
   await makeTopic(stage.cluster, "later:1:3");
@@ -656,7 +655,7 @@ test("Events: the page shows the brokers' events and the actions in the console"
   await page.context().close();
 });
 
-test("Events: the page reports a lost connection and keeps its events; when the server is back, it continues and marks the gap", async () => {
+test("Events: the page marks the gap in its events after reconnecting to the console's server", async () => {
   const first = await serveConsole(stage.cluster, "127.0.0.1", 0);
   const page = await stage.page("events?kind=feed", { server: first });
   await page.locator("tr[data-kind=feed]").nth(2).waitFor();
@@ -668,7 +667,7 @@ test("Events: the page reports a lost connection and keeps its events; when the 
   const second = await serveConsole(stage.cluster, "127.0.0.1", Number(new URL(first.url).port));
   await page.waitForSelector("[data-feed=live]");
   await page.waitForSelector("[data-lost]", { state: "detached" });
-  // The restarted console numbers its events from 1 again, and none of them is missing.
+  // The restarted console numbers its events from 1 again, and the page must still show them all.
   await page
     .locator("tr[data-kind=feed]")
     .nth(before + 2)
@@ -683,7 +682,7 @@ test("Events: the page reports a lost connection and keeps its events; when the 
   await second.close();
 });
 
-test("with the keyboard only, a topic can be found and opened, and one of its records opened and closed", async () => {
+test("a topic and its records can be browsed with the keyboard alone", async () => {
   const page = await stage.page("overview");
   const { keyboard } = page;
   const reach = async (holds: () => Promise<boolean>): Promise<void> => {
@@ -710,7 +709,7 @@ test("with the keyboard only, a topic can be found and opened, and one of its re
   await page.context().close();
 });
 
-test("axe finds no problems on any page, in either theme, and every page fits a phone", async () => {
+test("the operator pages are accessible and fit the window at desktop and phone widths", async () => {
   const paths = [
     "overview",
     "topics",
@@ -722,6 +721,6 @@ test("axe finds no problems on any page, in either theme, and every page fits a 
   await sweep(stage, [...paths, "brokers?broker=2", "events"]);
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -7,7 +7,7 @@ import { shellWords } from "../../src/console/command-line.js";
 import { repositoryRoot } from "../support/repository.js";
 import { axe, type Stage, shoot } from "./browser.js";
 
-// Helpers for the tests of the operators' pages.
+// Helpers for testing the operator pages.
 
 /** A phone in the dark theme, and a wide screen in the light theme. */
 const LOOKS = [
@@ -16,8 +16,8 @@ const LOOKS = [
 ] as const;
 
 /**
- * Checks a page with axe and for its width, on a phone and on a wide screen. Saves screenshots
- * under the name `shot`, if given. Restores the window's size afterwards.
+ * Asserts that a page passes axe's checks and fits the window's width, on a phone and on a wide
+ * screen. Saves screenshots under the name `shot`, if given. Restores the window's size afterwards.
  */
 export async function checkLooks(page: Page, shot?: string): Promise<void> {
   const size = page.viewportSize();
@@ -44,7 +44,7 @@ export async function sweep(stage: Stage, paths: readonly string[], server = sta
   await page.context().close();
 }
 
-/** Runs the command that a form shows in a shell, with this stage's cluster. */
+/** Runs the command shown in `form` against the stage's cluster, using a shell. */
 export async function runShownCommand(stage: Stage, form: Locator, cwd = repositoryRoot()): Promise<void> {
   const shown = (await form.locator(".copy code").textContent()) ?? "";
   const line = shown.replaceAll("npx holdfast", "holdfast");

@@ -33,7 +33,10 @@ const avro = (name: string, ...fields: object[]) => JSON.stringify({ type: "reco
 const proto = (text: string) => `syntax = "proto3";\npackage shop;\n${text}\n`;
 const json = (properties: object) => JSON.stringify({ type: "object", properties, additionalProperties: false });
 
-/** For each type of schema: a line, and an order that references it and may have a note. */
+/**
+ * Two schemas for each schema type: a line item, and an order that references the line item and may
+ * have a note.
+ */
 const TYPES = [
   {
     type: "Avro",
@@ -81,7 +84,7 @@ async function deleteSubject(page: Page, subject: string): Promise<void> {
 }
 
 for (const { type, reference, line, order } of TYPES) {
-  test(`${type}: a schema with a reference is registered, compared and used, and its records outlive its deletion`, {
+  test(`${type}: a schema with a reference works from registration to deletion`, {
     skip,
   }, async () => {
     const topic = await makeTopic(stage.cluster, `${PREFIX}-${type.replace(" ", "-")}:1:1`);
@@ -146,7 +149,7 @@ test("an incompatible schema is rejected with the registry's reason", { skip }, 
   await page.context().close();
 });
 
-test("a Protobuf schema that a client registered as a descriptor is readable", { skip }, async () => {
+test("a Protobuf schema registered as a descriptor is shown in readable form", { skip }, async () => {
   const subject = `${PREFIX}-descriptor`;
   // The FileDescriptorProto of: message M { string s = 1; }
   const body = { schemaType: "PROTOBUF", schema: "CgFhIg4KAU0SCQoBcxgBIAEoCWIGcHJvdG8z" };

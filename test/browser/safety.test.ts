@@ -6,8 +6,9 @@ import { type ConsoleServer, serveConsole, serveConsoleOf } from "../../src/cons
 import { startCluster } from "../support/cluster.js";
 import { buildTabPages } from "../support/tab-pages.js";
 
-// Tests the console's protection from other sites, DNS rebinding and commands in read-only mode.
-// Sends requests without a browser, because a browser would itself block some of them.
+// Tests that the console blocks cross-site requests, DNS rebinding and, in read-only mode,
+// commands. The tests send requests without a browser, because a browser would block some of them
+// itself.
 
 let cluster: LocalCluster;
 let server: ConsoleServer;
@@ -70,7 +71,7 @@ test("requests from other sites are rejected, even those that browsers send with
     assert.equal((await send(server.url, "/api/fault", { ...headers, ...JSON_TYPE }, body)).status, 403);
     assert.equal((await send(server.url, "/api/events", headers)).status, 403);
   }
-  // HTML forms of other sites cannot send JSON.
+  // HTML forms on other sites cannot send JSON.
   assert.equal((await send(server.url, "/api/fault", { "Content-Type": "text/plain" }, body)).status, 415);
   assert.equal(cluster.broker(1).state, "running");
 });
@@ -82,7 +83,7 @@ test("the content security policy allows no inline scripts and no other hosts", 
   assert.doesNotMatch(policy, /unsafe|https?:/);
 });
 
-test("only the filter's worker may evaluate code from text, and it has no network access", async () => {
+test("the filter's worker may use eval but has no network access", async () => {
   for (const path of ["/assets/filter-worker-x.js", "/assets/index-x.js", "/filter-worker-x.js"]) {
     const policy = String((await send(server.url, path)).headers["content-security-policy"]);
     if (path.startsWith("/assets/filter")) assert.equal(policy, "default-src 'none'; script-src 'unsafe-eval'");
@@ -90,7 +91,7 @@ test("only the filter's worker may evaluate code from text, and it has no networ
   }
 });
 
-test("/tab/ serves pages with simulated brokers, whose worker has no network access", async () => {
+test("/tab/ serves the simulated cluster, whose worker has no network access", async () => {
   await buildTabPages();
   assert.equal((await send(server.url, "/tab")).headers.location, "/tab/");
   const page = await send(server.url, "/tab/");

@@ -17,8 +17,8 @@ import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
 import { runShownCommand, sweep } from "./operations.js";
 
-// Tests the pages for access control, for a schema registry and for Kafka Connect. The services are
-// mocks that respond like the real services.
+// Tests the Access, Schemas and Connect pages. The schema registry and Kafka Connect are mocks that
+// respond like the real services.
 
 let stage: Stage;
 let server: ConsoleServer;
@@ -112,7 +112,7 @@ after(async () => {
   for (const each of mocks) each.close();
 });
 
-/** Begins a task on the page of a topic, and follows a link there. */
+/** Begins a task on a topic's page, and follows the link named `link`. */
 async function openFromTopic(page: Page, clicks: Clicks, link: string): Promise<void> {
   await page.goto(`${server.url}topics?topic=orders`);
   await clicks.begin();
@@ -145,7 +145,7 @@ async function changeQuota(page: Page, clicks: Clicks): Promise<void> {
   await page.getByText("No client is limited.").waitFor();
 }
 
-test("Schemas: versions are compared, and a new version is checked before it is registered", async () => {
+test("Schemas: a new version is registered only if it is compatible", async () => {
   const page = await stage.page("schemas", { server });
   const clicks = await Clicks.on(page);
   await page.getByRole("row", { name: "orders-value Avro 2" }).getByRole("link").waitFor();
@@ -195,7 +195,7 @@ test("Schemas: versions are compared, and a new version is checked before it is 
   await page.context().close();
 });
 
-test("Schemas: a schema is registered with a reference; a subject is deleted unless another one refers to it", async () => {
+test("Schemas: a subject cannot be deleted while another subject references it", async () => {
   const page = await stage.page("schemas", { server, width: 390, theme: "light" });
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Register a schema" }).click();
@@ -225,7 +225,7 @@ test("Schemas: a schema is registered with a reference; a subject is deleted unl
   await page.context().close();
 });
 
-test("Messages: with the keyboard only, a value is checked against a schema, sent, and sent again with the same schema", async () => {
+test("Messages: a value can be sent with a schema using only the keyboard", async () => {
   const page = await stage.page("messages?topic=orders&partition=0", { server });
   const value = page.getByLabel("Value", { exact: true });
   await page.getByRole("option", { name: "orders-value" }).last().waitFor({ state: "attached" });
@@ -280,7 +280,7 @@ test("Messages: a record is sent with a partition, a header and the topic's sche
   await page.context().close();
 });
 
-test("Connect: the page shows why a task failed, restarts it, and validates a changed config", async () => {
+test("Connect: connectors can be restarted, reconfigured, paused and created", async () => {
   const page = await stage.page("topics?topic=orders", { server, width: 390 });
   const clicks = await Clicks.on(page);
   await page.getByRole("link", { name: "Connect" }).click();
@@ -299,7 +299,8 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.getByText("The same on the command line").click();
   await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
 
-  // A connector's config concerns no topic or group, so this task begins on the connector's page.
+  // A connector's config is not tied to a topic or group, so this task begins on the connector's
+  // page.
   await clicks.begin();
   await page.getByRole("button", { name: "Change …" }).click();
   const config = page.getByLabel("Config (one NAME=VALUE per line)");
@@ -331,7 +332,7 @@ test("Connect: the page shows why a task failed, restarts it, and validates a ch
   await page.context().close();
 });
 
-test("Access: an entry is created, shown as a sentence on the topic's page, and deleted; a user is created", async () => {
+test("Access: ACLs, users and quotas can be managed", async () => {
   const topic = await makeTopic(stage.cluster, "guarded:1:3");
   const page = await stage.page("access", { server });
   const clicks = await Clicks.on(page);
@@ -354,7 +355,7 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   await page.getByRole("button", { name: "Create an entry" }).click();
   await page.getByLabel("Principal").fill("User:billing");
   await page.getByLabel("Name, or * for all").fill(topic);
-  // This console does not belong to `holdfast up`, so the command must name the cluster.
+  // This console was not started by `holdfast up`, so the command must name the cluster.
   const entry = `holdfast acl create --topic ${topic} --principal User:billing --operation read`;
   const cluster = `--bootstrap-server ${stage.cluster.bootstrapServers}`;
   await page.getByText(`${entry} ${cluster}`).waitFor();
@@ -411,7 +412,7 @@ test("Access: an entry is created, shown as a sentence on the topic's page, and 
   await page.context().close();
 });
 
-test("axe finds no problems on these pages in either theme, and they fit a phone", async () => {
+test("the Schemas, Connect and Access pages are accessible and fit the window at desktop and phone widths", async () => {
   await sweep(
     stage,
     ["schemas", "schemas?subject=orders-value", "connect", "connect?connector=files", "access"],

@@ -117,19 +117,19 @@ async function playStory(): Promise<string> {
   return /^Survived: it was replicated before it was acknowledged\.\n\n.*:\n(http\S+)$/m.exec(receipt)?.[1] ?? receipt;
 }
 
-/** Link to a run of the story. All tests that need such a link share it. */
+/** Link to a run of the story, shared by all tests that need one. */
 let link: Promise<string> | undefined;
 function linkOfRun(): Promise<string> {
   link ??= playStory();
   return link;
 }
 
-test("a message survives its leader on the page's simulated brokers, and its receipt has a short link", async () => {
+test("playing the story on simulated brokers produces a receipt with a short link", async () => {
   const link = await linkOfRun();
   assert.ok(link.startsWith(`${site}#`) && link.length - site.length < 175, link);
 });
 
-test("the link of a run played with the keyboard repeats the run exactly in another browser and in Node", async () => {
+test("a link to a run replays the run exactly, both in a new browser session and in Node", async () => {
   const link = await linkOfRun();
   const other = await openPage();
   await other.goto(link);
@@ -155,8 +155,9 @@ async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
 }
 
 /**
- * Link to a single run of all chapters, with its hash in Node. The hash covers every event, so one
- * replay compares as much as a link for each chapter would, and loads the brokers' code only once.
+ * Link to a single run of all chapters, with the hash that Node computed for the run. The hash
+ * covers every event, so one replay checks as much as a separate link per chapter would, but loads
+ * the brokers' code only once.
  */
 let courseLink: ReturnType<ChapterPlayer["linkTo"]> | undefined;
 function linkOfCourse(): NonNullable<typeof courseLink> {
@@ -164,7 +165,7 @@ function linkOfCourse(): NonNullable<typeof courseLink> {
   return courseLink;
 }
 
-test("every chapter runs the same in Chromium as in Node", async () => {
+test("every chapter runs identically in Chromium and Node", async () => {
   const { text, hash } = await linkOfCourse();
   const page = await openPage();
   await page.goto(`${site}#${text}`);
@@ -173,7 +174,7 @@ test("every chapter runs the same in Chromium as in Node", async () => {
   await page.context().close();
 });
 
-test("the link of a chapter opens its last scene, and runs the same with a slow processor", async () => {
+test("a link to a chapter's run replays identically on a slow CPU", async () => {
   const player = new ChapterPlayer(2);
   const run = await player.begin(late);
   for (const move of movesTo(late)) {
@@ -190,7 +191,7 @@ test("the link of a chapter opens its last scene, and runs the same with a slow 
   await page.context().close();
 });
 
-test("Firefox repeats a shared run, plays a chapter, and runs every chapter like Node", {
+test("a run replays identically in Firefox and Node", {
   skip: noFirefox,
 }, async () => {
   const firefox = await launchFirefox();
@@ -210,7 +211,7 @@ test("Firefox repeats a shared run, plays a chapter, and runs every chapter like
       await page.locator(".act .go").click();
       await page.locator(`h1::-p-text(${moves[0].say})`).wait();
     }
-    // Stop this page's brokers, which would compete with those of the next page for the processor.
+    // Stop this page's brokers, which would compete for CPU time with those of the next page.
     await page.locator(".time-key").click();
 
     const { text, hash } = await linkOfCourse();
@@ -244,8 +245,8 @@ test("simulated time can be paused, advanced by one event, and rewound", async (
 
   await page.getByLabel("Look back").focus();
   await page.keyboard.press("Home");
-  // The first event is the sending of the message, or the creation of the topic. Either way, no
-  // message precedes that event.
+  // The first event is either the message being sent or the topic being created. In both cases, no
+  // message exists before that event.
   await page.getByRole("button", { name: /Do something else instead|Continue differently from here/ }).click();
   await page.getByText("Time is stopped until you do something").waitFor();
   await scene(page, "write");
@@ -255,7 +256,7 @@ test("simulated time can be paused, advanced by one event, and rewound", async (
   await page.context().close();
 });
 
-test("a run can be repeated with another broker killed", async () => {
+test("a run can be repeated with a different broker killed", async () => {
   const page = await openPage();
   await page.goto(site);
   for (const name of ["write", "break", "read"]) {
@@ -276,7 +277,7 @@ test("a run can be repeated with another broker killed", async () => {
   await page.context().close();
 });
 
-test("an unplayable link is reported with the reason, and the page offers to start a new cluster", async () => {
+test("a link that cannot be replayed shows an error with the reason", async () => {
   const page = await openPage();
   for (const [text, why] of [
     ["0.0.1/1/-//0/00000000", /created with Holdfast 0\.0\.1, which is not available here/],
@@ -293,7 +294,7 @@ test("an unplayable link is reported with the reason, and the page offers to sta
   await page.context().close();
 });
 
-test("the first visit loads at most 550 kB until the cluster works, and afterwards the site works offline", async () => {
+test("the site works offline after a first visit that needs at most 550 kB to start the cluster", async () => {
   const page = await openPage();
   const paths = new Set<string>();
   page.on("request", (request) => void paths.add(new URL(request.url()).pathname.slice(BELOW.length) || "index.html"));
@@ -315,7 +316,7 @@ test("the first visit loads at most 550 kB until the cluster works, and afterwar
   await page.context().close();
 });
 
-test("the leader can be killed at every moment of a message's path, on a phone and with the keyboard", async () => {
+test("a lesson shows the outcome of killing the leader at each point on a message's path", async () => {
   const page = await openPage({ width: 390, height: 844, theme: "light" });
   await page.goto(`${site}#/learn?way=see`);
   const button = (name: string) => page.locator(".act .go", { hasText: name });
@@ -345,7 +346,7 @@ test("the leader can be killed at every moment of a message's path, on a phone a
   await page.context().close();
 });
 
-test("no page logged an error or sent requests to another host", () => {
+test("no page logs an error or sends a request to another host", () => {
   assert.deepEqual(pageErrors, []);
 });
 

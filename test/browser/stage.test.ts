@@ -16,7 +16,7 @@ after(() => stage.close());
 
 const scene = (page: Page, name: string) => page.waitForSelector(`[data-scene='${name}']`);
 const next = (page: Page) => page.locator(".act .go");
-/** Reason why a broker that is down must start before the leader is killed. */
+/** The page's explanation of why a stopped broker must be restarted before the leader is killed. */
 const REASON =
   /(^Broker 2 is down|^Start it first)\. With one more broker down, no majority remains, and nobody can take over\.$/;
 
@@ -46,7 +46,7 @@ async function checkLooks(page: Page, name: string, parts: readonly string[]): P
   }
 }
 
-/** Checks that at a zoom of 200 %, each of `parts` can be read, with scrolling only up and down. */
+/** Checks that each of `parts` can be read at 200 % zoom without horizontal scrolling. */
 async function checkZoomed(page: Page, name: string, parts: readonly string[]): Promise<void> {
   await page.setViewportSize(ZOOMED);
   // The label of the high watermark slides to its new place.
@@ -66,7 +66,7 @@ async function checkZoomed(page: Page, name: string, parts: readonly string[]): 
   }
 }
 
-/** Returns whether an element is completely within the window, and not behind the next action. */
+/** Returns whether an element is completely within the window and not covered by the action bar. */
 async function isInSight(page: Page, selector: string): Promise<boolean> {
   const box = await page.locator(selector).first().boundingBox();
   const act = await page.locator(".act").boundingBox();
@@ -77,7 +77,7 @@ async function isInSight(page: Page, selector: string): Promise<boolean> {
   return box.x >= 0 && box.x + box.width <= width && box.y >= 0 && bottom <= height && !isCovered;
 }
 
-test("the suggested button alone leads from a message to its receipt, on a desktop, on a phone and at 200 % zoom", async () => {
+test("the story can be completed by pressing only the suggested button", async () => {
   const page = await stage.page();
   for (const [name, heading] of [
     ["write", "Send a message that survives a broker crash."],
@@ -118,7 +118,7 @@ test("the suggested button alone leads from a message to its receipt, on a deskt
   await page.context().close();
 });
 
-test("the whole story can be played with Enter alone, and another message shows a replica catching up", async () => {
+test("the story can be advanced with the Enter key", async () => {
   const page = await stage.page();
   await scene(page, "write");
   await page.getByLabel("Your message").focus();
@@ -139,7 +139,7 @@ test("the whole story can be played with Enter alone, and another message shows 
   await page.context().close();
 });
 
-test("if a broker is already down, the page says so, and suggests starting it before killing the leader", async () => {
+test("if a broker is already down, the page suggests starting it before killing the leader", async () => {
   await stage.cluster.broker(2).kill();
   const page = await stage.page();
   await scene(page, "write");
@@ -174,7 +174,7 @@ test("if a broker is already down, the page says so, and suggests starting it be
   await page.context().close();
 });
 
-test("killing a follower stops nothing, and an empty message is reported next to its field", async () => {
+test("killing a follower does not interrupt the story", async () => {
   const page = await stage.page();
   await page.getByLabel("Your message").fill("");
   await page.getByText("One word is enough.").waitFor();
@@ -195,7 +195,7 @@ test("killing a follower stops nothing, and an empty message is reported next to
   await page.context().close();
 });
 
-test("after a while without input, a hint explains the button; clicking any other element explains that element", async () => {
+test("a hint explains the suggested button after a period of inactivity", async () => {
   const page = await stage.page();
   await page.clock.install();
   await next(page).click();
@@ -210,7 +210,7 @@ test("after a while without input, a hint explains the button; clicking any othe
   await page.context().close();
 });
 
-test("an unknown chapter is reported with a link to the existing chapters", async () => {
+test("a link to an unknown chapter shows an error that links to the chapter list", async () => {
   const page = await stage.page("?chapter=nowhere");
   await page.getByText("There is no chapter called “nowhere”.").waitFor();
   await page.getByRole("link", { name: "Show all chapters" }).click();
@@ -218,7 +218,7 @@ test("an unknown chapter is reported with a link to the existing chapters", asyn
   await page.context().close();
 });
 
-test("animations run in labelled slow motion, and a button skips to the end", async () => {
+test("a slow-motion animation can be skipped", async () => {
   const page = await stage.page("", { still: false });
   await scene(page, "write");
   await next(page).click();
@@ -228,6 +228,6 @@ test("animations run in labelled slow motion, and a button skips to the end", as
   await page.context().close();
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

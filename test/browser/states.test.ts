@@ -9,8 +9,8 @@ import { computeCrc } from "../../src/core/protocol/records/batch.js";
 import { untilInSync } from "../support/cluster.js";
 import { lanes, row, Stage, station } from "./browser.js";
 
-// Tests the amber and red states of the Breakdown page that are not part of its story. The tests
-// cause each state on a real cluster.
+// Tests the Breakdown page's amber and red states that do not occur in its story. The tests trigger
+// each state on a real cluster.
 
 let stage: Stage;
 let page: Page;
@@ -55,7 +55,7 @@ async function damage(path: string, text: string, forges: boolean): Promise<void
   await file.close();
 }
 
-test("a corrupt batch in a replica's file is detected, fetched again, and never served", async () => {
+test("a restarted follower replaces a corrupt batch with the leader's copy", async () => {
   const leader = await run("bad byte");
   await page.waitForSelector(row(2));
   await untilInSync(stage.cluster, "breakdown");
@@ -70,7 +70,7 @@ test("a corrupt batch in a replica's file is detected, fetched again, and never 
   assert.ok((await readFile(logOf(follower, "breakdown"))).includes("bad byte"));
 });
 
-test("with too few replicas in sync, a rejected message is amber, an abandoned message is red, and the typed text is kept", async () => {
+test("with too few in-sync replicas, a message is shown in amber, then in red when the producer gives up", async () => {
   await page.getByLabel("min.insync.replicas").selectOption("3");
   await page.getByText("acknowledged with at least 3 in-sync replicas").waitFor();
   const leader = Number(await page.textContent("[data-fact=leader]"));
@@ -95,7 +95,7 @@ test("with too few replicas in sync, a rejected message is amber, an abandoned m
   await untilInSync(stage.cluster, "breakdown");
 });
 
-test("a broker can be paused and resumed, and the page shows its state", async () => {
+test("the page shows a broker as paused until it is resumed", async () => {
   const leader = Number(await page.textContent("[data-fact=leader]"));
   const follower = leader === 1 ? 2 : 1;
   await run("paused");
@@ -107,7 +107,7 @@ test("a broker can be paused and resumed, and the page shows its state", async (
   await page.waitForSelector(`[data-lane='${follower}'][data-state=running].is-up`);
 });
 
-test("changed bytes with a valid CRC are shown in red, because the page compares them with the bytes it sent", async () => {
+test("the page flags a record that differs from the one it sent, even if the CRC is valid", async () => {
   await page.getByRole("combobox", { name: "topic", exact: true }).selectOption("breakdown-single");
   await page.waitForURL(/breakdown-single/);
   await page.waitForSelector("[data-feed=live]");
@@ -128,7 +128,7 @@ test("changed bytes with a valid CRC are shown in red, because the page compares
   await stage.shot(page, "forged");
 });
 
-test("a read-only console shows the story, without controls to send messages or inject faults", async () => {
+test("a read-only console disables the controls that send messages or inject faults", async () => {
   const readOnly = await serveConsole(stage.cluster, "127.0.0.1", 0, { readOnly: true });
   const watching = await stage.breakdown({ server: readOnly });
   await watching.waitForSelector("[data-read-only]");
@@ -139,7 +139,7 @@ test("a read-only console shows the story, without controls to send messages or 
   await readOnly.close();
 });
 
-test("slow motion delays only the display and is labelled; with reduced motion everything appears immediately", async () => {
+test("the page uses labelled slow motion unless the user prefers reduced motion", async () => {
   const moving = await stage.breakdown({ still: false });
   await moving.getByRole("button", { name: "Run", exact: true }).first().click();
   await moving.locator(".slowed", { hasText: /shown [\d,]+ times slower/ }).waitFor();
@@ -154,6 +154,6 @@ test("slow motion delays only the display and is labelled; with reduced motion e
   await still.context().close();
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -25,7 +25,7 @@ async function wipe(broker: number | null): Promise<{ status: number; error: str
   return { status: response.status, error: ((await response.json()) as { error?: string }).error ?? "" };
 }
 
-test("all disks can be wiped together only on a scratch cluster, and the user's topics are kept", async () => {
+test("wiping all disks is allowed only on a scratch cluster", async () => {
   await page.getByRole("button", { name: "It is lost" }).first().click();
   assert.equal(await page.getByRole("button", { name: "Kill all and wipe" }).isDisabled(), true);
   assert.equal((await wipe(null)).status, 409);
@@ -44,7 +44,7 @@ test("all disks can be wiped together only on a scratch cluster, and the user's 
   assert.deepEqual(stage.pageErrors, []);
 });
 
-test("a disk can be wiped only if other brokers have copies of all its data", async () => {
+test("a disk that holds the only complete copy of a partition cannot be wiped", async () => {
   const rejected = await wipe(1);
   assert.equal(rejected.status, 409);
   assert.match(rejected.error, /Broker 1's disk has the only complete copy of single-\d/);

@@ -14,7 +14,7 @@ import { checkLooks } from "./operations.js";
 let stage: Stage;
 
 before(async () => {
-  // The broker must accept a batch in a transaction that its coordinator does not know.
+  // The broker must accept a batch from a transaction that no coordinator knows about.
   stage = await Stage.open({
     refreshesQuickly: true,
     properties: { "transaction.partition.verification.enable": "false" },
@@ -25,8 +25,8 @@ after(() => stage.close());
 const PHONE = { width: 390, height: 844 };
 
 /**
- * Leaves a hanging transaction in partition 0: its only record is an hour old, and no coordinator
- * knows it.
+ * Leaves a hanging transaction in partition 0. Its only record is an hour old, and no coordinator
+ * knows about the transaction.
  */
 async function leaveHanging(topic: string, producerId: number): Promise<void> {
   await withAdmin(stage.cluster, async (admin) => {
@@ -45,7 +45,7 @@ function cell(page: Page, transaction: string, text: string) {
   return page.getByRole("region", { name: transaction, exact: true }).getByRole("cell", { name: text });
 }
 
-test("an open transaction is shown with the offset where consumers wait; a hanging transaction is aborted by typing its topic's name", async () => {
+test("a hanging transaction that blocks consumers can be aborted", async () => {
   const page = await stage.page("transactions", PHONE);
   await page.getByRole("heading", { name: "No open transactions" }).waitFor();
   const topic = await makeTopic(stage.cluster, "payments:1:3", { "retention.ms": "-1" });
@@ -83,7 +83,7 @@ test("an open transaction is shown with the offset where consumers wait; a hangi
   await page.context().close();
 });
 
-test("the Why page is reached from a group and from a record, and names the blocking transaction", async () => {
+test("the Why page names the open transaction that blocks a record", async () => {
   const topic = await makeTopic(stage.cluster, "refunds:1:3");
   const group = "accounts";
   const transactionalId = "refunder";
@@ -118,7 +118,7 @@ test("the Why page is reached from a group and from a record, and names the bloc
   await page.context().close();
 });
 
-test("Events: the page shows an aborted transaction and the reason", async () => {
+test("Events: the page shows why a transaction was aborted", async () => {
   const page = await stage.page("events?kind=transaction");
   await page.waitForSelector("[data-feed=live]");
   const topic = await makeTopic(stage.cluster, "ledger:1:3");
@@ -141,6 +141,6 @@ test("Events: the page shows an aborted transaction and the reason", async () =>
   await page.context().close();
 });
 
-test("no page logged an error", () => {
+test("no page logs an error", () => {
   assert.deepEqual(stage.pageErrors, []);
 });

@@ -30,7 +30,7 @@ export async function topicDetail(admin: Admin, name: string): Promise<TopicDeta
   return { ...topic, partitions, configs };
 }
 
-/** Returns the size of the topic's logs on one broker, in bytes by partition. */
+/** Returns the size in bytes of each of the topic's partitions on `broker`. */
 async function sizesOn(admin: Admin, broker: number, topic: string): Promise<Map<number, number>> {
   const found = new Map<number, number>();
   try {

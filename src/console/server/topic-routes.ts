@@ -105,7 +105,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
 }
 
 /**
- * Returns the number of partitions of `__consumer_offsets` without a leader. The groups in these
+ * Returns the number of leaderless partitions of `__consumer_offsets`. The groups in these
  * partitions have no coordinator, so no broker lists them.
  */
 async function countOfflineOffsetsPartitions(admin: Admin): Promise<number> {
@@ -113,7 +113,7 @@ async function countOfflineOffsetsPartitions(admin: Admin): Promise<number> {
   return topics.flatMap(({ partitions }) => partitions).filter(({ leaderId }) => leaderId < 0).length;
 }
 
-/** Returns the partition from a page's request, or null for all partitions. */
+/** Returns the partition that a page requested, as a list, or null for all partitions. */
 function partitionsFrom(partition: unknown): number[] | null {
   if (partition === undefined || partition === null) return null;
   if (typeof partition !== "number" || !Number.isSafeInteger(partition) || partition < 0)
@@ -139,7 +139,10 @@ function deletionFrom(target: unknown): DeletionTarget {
   return { kind, ms };
 }
 
-/** Removes from a plan the records that were produced after the user saw its preview. */
+/**
+ * Limits a deletion plan to the previewed records, so that records produced after the preview are
+ * kept.
+ */
 function limitToPreview(plan: readonly RecordDeletion[], previewed: unknown): RecordDeletion[] {
   if (!Array.isArray(previewed) || !previewed.every((each) => Number.isSafeInteger(each?.before)))
     throw new Failure("`previewed` must be the plan that a dry run returned.");

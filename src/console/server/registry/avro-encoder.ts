@@ -24,7 +24,7 @@ const LONG_MAX = 2n ** 63n;
 
 /**
  * Returns an encoder for an Avro schema. The encoder accepts values as the console shows them, and
- * Avro's JSON encoding for members of a union. Throws an `EncodingError` if the schema is invalid.
+ * also accepts Avro's JSON encoding of unions. Throws an `EncodingError` if the schema is invalid.
  */
 export async function avroEncoder(text: string, references: readonly Reference[]): Promise<Encoder> {
   const avro = (await import("avsc")).default;
@@ -35,7 +35,7 @@ export async function avroEncoder(text: string, references: readonly Reference[]
       return bytes;
     },
     fromBuffer: (bytes: Buffer) => bytes.readBigInt64LE(),
-    // The library copies default values through JSON, so a string must keep all digits.
+    // The library copies default values through JSON, so use a string to keep all digits.
     toJSON: String,
     fromJSON: BigInt,
     isValid: (value: unknown) => typeof value === "bigint",
@@ -159,8 +159,8 @@ function convertRecord(value: Record<string, unknown>, type: types.RecordType, p
 }
 
 /**
- * Converts a value to the first member of a union that accepts it. An object with the name of a
- * member, such as `{"string": "a"}`, chooses that member.
+ * Converts a value to the first union member that accepts it. An object whose key names a member,
+ * such as `{"string": "a"}`, selects that member.
  */
 function convertUnion(value: unknown, { types: members }: types.WrappedUnionType, place: string): unknown {
   const errors: EncodingError[] = [];

@@ -181,7 +181,7 @@ function pick<T>(from: readonly T[], index: bigint, what: string): T {
 
 /**
  * Reads the blocks of an array or map. If a block's count is negative, its size in bytes follows. A
- * count of 0 ends the blocks.
+ * count of 0 marks the end.
  */
 function readBlocks(from: ReadState, each: () => void): void {
   const { source } = from;

@@ -2,7 +2,7 @@ import { DecodingError } from "./shown-value.js";
 
 const VARINT_BYTES = 10;
 
-/** Reads consecutive values from bytes. Reading beyond the end throws a `DecodingError`. */
+/** Reads consecutive values from a byte array. Reading past the end throws a `DecodingError`. */
 export class ByteSource {
   private readonly bytes: Uint8Array;
   private readonly view: DataView;
@@ -70,8 +70,8 @@ export class ByteSource {
   }
 
   /**
-   * Converts a length that was just read to a number. Throws a `DecodingError` if fewer bytes are
-   * left.
+   * Converts a length that was just read to a number. Throws a `DecodingError` if the length
+   * exceeds the remaining bytes.
    */
   checkedLength(value: bigint): number {
     if (value < 0n || value > BigInt(this.left))

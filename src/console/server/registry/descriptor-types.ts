@@ -1,6 +1,6 @@
 /**
- * The types with which Protobuf describes schemas (`google/protobuf/descriptor.proto`). Every field
- * has presence.
+ * The types that Protobuf uses to describe schemas (`google/protobuf/descriptor.proto`). Every
+ * field has explicit presence.
  */
 export const DESCRIPTOR_TYPES = `syntax = "proto2"; package google.protobuf;
 message FileDescriptorSet { repeated FileDescriptorProto file = 1; }

@@ -16,13 +16,13 @@ interface Version extends Posted {
 
 const FIRST_ID = 11;
 
-/** Returns an Avro record whose fields are strings. */
+/** Returns the schema of an Avro record with the given string fields. */
 export function avroRecord(...fields: string[]): string {
   return JSON.stringify({ type: "record", name: "Order", fields: fields.map((name) => ({ name, type: "string" })) });
 }
 
 /**
- * A registry of Avro records that follows Confluent's documented API, including its errors,
+ * A mock registry for Avro record schemas. It follows Confluent's documented API, including errors,
  * references and soft deletes. Its only compatibility rule is that a field must keep its type.
  */
 export class MockRegistry {
@@ -30,7 +30,7 @@ export class MockRegistry {
   isReadOnly = false;
   private readonly stored: Version[] = [];
 
-  /** Adds a version without any check. Returns its id. */
+  /** Adds a schema version without validating it. Returns the schema id. */
   add(subject: string, posted: Posted): number {
     const version = this.stored.filter((each) => each.subject === subject).length + 1;
     const id = FIRST_ID + this.stored.length;

@@ -6,7 +6,7 @@ import type { OAuthClient } from "./registry-access.js";
 
 /** Fraction of a token's lifetime after which the token is replaced. */
 const RENEWAL_SHARE = 0.8;
-/** Lifetime of a token if the server states none, in seconds. */
+/** Token lifetime to assume if the server specifies none, in seconds. */
 const DEFAULT_LIFETIME_S = 300;
 
 /** Gets bearer tokens from an OAuth server, and renews them before they expire. */

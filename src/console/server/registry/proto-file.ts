@@ -29,10 +29,7 @@ export interface ProtoField {
 export interface ProtoMessage {
   readonly name: string;
   readonly fields: Map<number, ProtoField>;
-  /**
-   * Nested messages in the order in which they are written, because serializers refer to them by
-   * index.
-   */
+  /** Nested messages in declaration order, because serializers refer to them by index. */
   readonly messages: ProtoMessage[];
   /**
    * Indexes of the map entry types among the nested messages of the compiled file; omitted if

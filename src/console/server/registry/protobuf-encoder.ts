@@ -25,7 +25,7 @@ import {
 const LIBRARY_TYPES = "google.protobuf.";
 const DECIMAL = "confluent.type.Decimal";
 
-/** Loads the Protobuf library. The library is needed only to encode values. */
+/** Loads the Protobuf library, which is needed only to encode values. */
 async function loadLibrary() {
   const [protobuf, known, { protoCamelCase }] = await Promise.all([
     import("@bufbuild/protobuf"),
@@ -38,8 +38,8 @@ type Library = Awaited<ReturnType<typeof loadLibrary>>;
 
 /**
  * Returns an encoder for the message `name` of a Protobuf schema, or for the first message if
- * `name` is null. The encoder accepts values as the console shows them, and Protobuf's own JSON.
- * Throws an `EncodingError` if the schema is invalid.
+ * `name` is null. The encoder accepts values as the console shows them, and also accepts Protobuf's
+ * JSON format. Throws an `EncodingError` if the schema is invalid.
  */
 export async function protobufEncoder(
   text: string,
@@ -75,7 +75,7 @@ export async function protobufEncoder(
   };
 }
 
-/** Returns the names of all messages of a schema, or none if the schema is invalid. */
+/** Returns the names of all messages in a schema, or an empty array if the schema is invalid. */
 export function protobufMessages(text: string): string[] {
   try {
     return messagesIn(protobufFile(text, []).topLevelMessages).map(({ message }) => message.name);
@@ -87,7 +87,7 @@ export function protobufMessages(text: string): string[] {
 
 interface LocatedMessage {
   readonly message: ProtoMessage;
-  /** Indexes of the enclosing messages, outermost first, and then of this message. */
+  /** Indexes of the enclosing messages, outermost first, followed by the index of this message. */
   readonly path: readonly number[];
 }
 
@@ -98,7 +98,7 @@ function messagesIn(messages: readonly ProtoMessage[], outer: readonly number[] 
   });
 }
 
-/** Returns the index of a message as serializers write it in front of the message. */
+/** Encodes the message indexes that serializers write in front of a message. */
 function encodeIndexes(path: readonly number[]): Uint8Array {
   const numbers = path.length === 1 && path[0] === 0 ? [0] : [path.length, ...path];
   const bytes = new Uint8Array(numbers.reduce((sum, each) => sum + varintSize(each), 0));
@@ -108,9 +108,9 @@ function encodeIndexes(path: readonly number[]): Uint8Array {
 }
 
 /**
- * The library's description of a message and of the types that it uses. The library expects nested
- * types and files. Because neither affects the encoded bytes, all types are in one file here, with
- * numbers instead of their full names.
+ * The library's descriptors for a message and the types that it uses. The library expects types to
+ * be nested and grouped in files. Neither affects the encoded bytes, so this class puts all types
+ * in one file and replaces their full names with numbers.
  */
 class Descriptors {
   readonly registry: Registry;

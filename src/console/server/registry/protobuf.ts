@@ -14,8 +14,8 @@ import { formatWellKnown, WELL_KNOWN_TYPES } from "./well-known-types.js";
 
 export interface ProtobufSchema {
   /**
-   * Decodes a value in the format that serializers write. It starts with the index of the message
-   * type in the .proto file.
+   * Decodes a value in the format that serializers write. The value starts with the index of its
+   * message type in the .proto file.
    */
   decode(bytes: Uint8Array): { readonly name: string; readonly value: ShownValue };
 }
@@ -53,7 +53,7 @@ const SCALARS: Readonly<
   },
 };
 
-/** A parsed schema with all types that it may use. */
+/** A parsed schema, together with all types available to it. */
 export interface ProtobufFile {
   readonly types: ProtoTypes;
   /** Top-level messages, to which the indexes in front of a value refer. */
@@ -82,14 +82,14 @@ export function protobufSchema(text: string, imports: readonly string[]): Protob
 
 /**
  * Parses a schema, which is a .proto file or, in some registries, a base64 descriptor. `imports`
- * contains the schemas that it imports. Throws a `DecodingError` if the schema is invalid.
+ * contains the imported schemas. Throws a `DecodingError` if the schema is invalid.
  */
 export function protobufFile(text: string, imports: readonly string[]): ProtobufFile {
   const { messages, enums } = builtInTypes();
   // A type from the registry replaces a built-in type with the same name.
   const types = readAll(imports, { messages: new Map(messages), enums: new Map(enums) });
   let topLevelMessages = readSchema(text, types);
-  // If a file has no messages but a public import, the messages of the imported file are used.
+  // If a file has a public import but no messages of its own, use the imported file's messages.
   if (topLevelMessages.length === 0 && imports.length > 0)
     topLevelMessages = readSchema(imports[imports.length - 1], types);
   for (const each of types.messages.values()) recognizeMaps(each, types);
@@ -105,7 +105,7 @@ function readSchema(text: string, types: ProtoTypes): readonly ProtoMessage[] {
   return isDescriptor(text) ? readDescriptor(decodeDescriptor(text), types) : readProto(text, types);
 }
 
-/** Decodes a `FileDescriptorProto` in base64. Throws a `DecodingError` if it is invalid. */
+/** Decodes a base64-encoded `FileDescriptorProto`. Throws a `DecodingError` if it is invalid. */
 export function decodeDescriptor(text: string): ShownValue {
   const types = builtInTypes();
   const message = types.messages.get("google.protobuf.FileDescriptorProto") as ProtoMessage;
@@ -141,7 +141,7 @@ function indexesOf(source: ByteSource): number[] {
 
 /**
  * Returns the message that the indexes refer to. Java's serializer counts only the messages in the
- * schema's text. Python's also counts the entries of maps, so that numbering is tried second.
+ * schema's text. Python's also counts map entry types, so its numbering is tried second.
  */
 function messageAt(topLevelMessages: readonly ProtoMessage[], indexes: readonly number[]): ProtoMessage {
   const found = findMessage(topLevelMessages, indexes, false) ?? findMessage(topLevelMessages, indexes, true);
@@ -167,7 +167,7 @@ interface MessageReadContext {
   readonly types: ProtoTypes;
   readonly source: ByteSource;
   readonly message: ProtoMessage;
-  /** Field number in the end tag of the message if the message is a group, otherwise null. */
+  /** Field number of the end tag if the message is a group; otherwise null. */
   readonly group: number | null;
   readonly depth: number;
 }
@@ -191,7 +191,7 @@ function decodeMessage(context: MessageReadContext): ShownValue {
       continue;
     }
     const field = message.fields.get(number);
-    // A field that the schema does not know is shown with its number as its name.
+    // A field that is not in the schema is shown under its field number.
     if (field === undefined) found[number] = readUnknownField(source, wire, number, depth);
     else readField(context, found, field, wire);
   }

@@ -17,7 +17,7 @@ function client(urls: readonly URL[], properties: Record<string, string> = {}): 
 
 const subjectsOf = (http: RegistryHttp) => http.request("subjects", "/subjects");
 
-test("a password or a bearer token in the client's properties is sent, and never shown", async (t) => {
+test("a password or bearer token from the client properties is sent but never shown", async (t) => {
   const url = await serve(t, ({ headers }) => ok([headers.authorization, headers["target-sr-cluster"]]));
   const basic = client([url], { "schema.registry.basic.auth.user.info": "a:b" });
   assert.deepEqual(await subjectsOf(basic), ["Basic YTpi", null]);
@@ -47,7 +47,7 @@ test("a token from an OAuth server is used until it expires", async (t) => {
   await assert.rejects(subjectsOf(withSecret("wrong")), /issued no token for a: HTTP 401 \(invalid_client\)/);
 });
 
-test("a registry with a private CA that requires a client certificate is reachable only with that certificate", async (t) => {
+test("a registry that uses mutual TLS with a private CA is reachable only with the client certificate", async (t) => {
   const authority = new CertificateAuthority("Test CA");
   const [server, own] = ["registry", "console"].map((name) => authority.issue(name, ["127.0.0.1"]));
   const tls = { cert: server.certificate, key: server.key, ca: authority.certificate, requestCert: true };
@@ -62,7 +62,7 @@ test("a registry with a private CA that requires a client certificate is reachab
   assert.equal(await http.request("a schema", "/subjects/a", "POST", { schema: "a" }), '{"schema":"a"}');
 });
 
-test("servers that are down or fail are skipped, and the one that responds is used from then on", async (t) => {
+test("the client fails over to a working server and keeps using it", async (t) => {
   let failures = 0;
   const failing = await serve(t, () => ({ status: 500, answer: { message: `failure ${++failures}` } }));
   const working = await serve(t, () => ok(["orders"]));
@@ -74,7 +74,7 @@ test("servers that are down or fail are skipped, and the one that responds is us
   await assert.rejects(subjectsOf(client([down, failing])), /HTTP 500 \(failure 2\)/);
 });
 
-test("invalid settings are rejected with their file and name", () => {
+test("an invalid setting is rejected with an error that explains the problem", () => {
   for (const [name, value, message] of [
     ["bearer.auth.issuer.endpoint.url", "login", /must be an http or https address, not "login"/],
     ["bearer.auth.issuer.endpoint.url", "https://login.example", /needs bearer.auth.client.id/],

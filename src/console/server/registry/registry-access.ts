@@ -5,11 +5,11 @@ import type { NamedValues } from "../../../core/config/listener-values.js";
 import { secureContextOptions, TlsSettingError } from "../../../runtime/network/tls-settings.js";
 import { basicAuthorization } from "../service-address.js";
 
-/** The addresses of a schema registry, and how the console logs in to it. */
+/** The addresses of a schema registry, and the console's credentials for it. */
 export interface RegistryAccess {
   /** Addresses of the registry's servers. Each may include a user name and password. */
   readonly urls: readonly URL[];
-  /** Headers of every request. They take precedence over credentials in an address. */
+  /** Headers sent with every request. They take precedence over credentials in an address. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly oauth?: OAuthClient | undefined;
   readonly tls?: SecureContextOptions | undefined;
@@ -24,7 +24,7 @@ export interface OAuthClient {
 }
 
 const PREFIX = "schema.registry.";
-/** Headers that Confluent Cloud requires with a bearer token, by the name of their property. */
+/** Headers that Confluent Cloud requires with a bearer token, keyed by property name. */
 const CLOUD_HEADERS = {
   "bearer.auth.logical.cluster": "target-sr-cluster",
   "bearer.auth.identity.pool.id": "Confluent-Identity-Pool-Id",
@@ -56,7 +56,7 @@ export function registryAccess(
     const value = setting(name);
     if (value !== undefined) headers[header] = value;
   }
-  // If `fetch` rejected an invalid header, its error would reveal the token on a page.
+  // Validate the headers here, because the error from `fetch` would reveal the token on a page.
   if (Object.values(headers).some((value) => /[^ -~]/.test(value)))
     throw invalid("the bearer.auth settings may contain only printable ASCII characters.");
   try {

@@ -8,7 +8,7 @@ const MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 /** Values of `error_code` that mean an unknown subject, version or schema. */
 const UNKNOWN_CODES: ReadonlySet<number> = new Set([40401, 40402, 40403]);
 
-/** A request that the registry rejected. */
+/** Thrown if the registry rejects a request. */
 export class RegistryFailure extends Failure {
   /** HTTP status of the response. */
   readonly status: number;
@@ -24,11 +24,11 @@ export class RegistryFailure extends Failure {
   }
 }
 
-/** Sends requests to a schema registry with Confluent's REST interface. */
+/** Sends requests to a schema registry through Confluent's REST API. */
 export class RegistryHttp {
   private readonly access: RegistryAccess;
   private readonly tokens: OAuthTokens | null;
-  /** The registry's servers, beginning with the one that responded last. */
+  /** The registry's servers, starting with the one that responded most recently. */
   private servers: readonly ServiceAddress[];
 
   constructor(access: RegistryAccess) {
@@ -55,8 +55,8 @@ export class RegistryHttp {
   }
 
   /**
-   * Sends a request and returns the response. Throws a `Failure` that names the requested item,
-   * `what`, if the request fails.
+   * Sends a request and returns the response. If the request fails, throws a `Failure` that names
+   * the requested item (`what`).
    */
   async request<T>(what: string, path: string, method = "GET", body?: object): Promise<T> {
     const [{ shownUrl }, outcome] = await this.sendToAny(path, method, body);
@@ -64,7 +64,7 @@ export class RegistryHttp {
     if ("reason" in outcome) throw new Failure(`${where} does not respond: ${outcome.reason}.`);
     const { status, json } = outcome;
     const { error_code: code = 0, message } = (json ?? {}) as { error_code?: number; message?: string };
-    // The registry's own errors have codes with five digits, unlike those of its web server.
+    // The registry's own error codes have five digits, unlike those of its web server.
     const advice = status === 404 && code < 10_000 ? "Check the path in its address." : "";
     if (json === undefined && status !== 401 && status !== 403) {
       const message = `${shownUrl} is not a schema registry: the response is HTTP ${status} without JSON.`;

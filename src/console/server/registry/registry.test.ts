@@ -128,7 +128,7 @@ before(async () => {
       references: [{ name: "common/money.proto", subject: "money", version: 1 }],
     },
     [`/schemas/guids/${guidOf(3)}`]: { schemaType: "JSON", schema: "{}" },
-    // In the context of this GUID, the subject "money" has another schema than in the default
+    // In this GUID's context, the subject "money" has a different schema than in the default
     // context.
     [`/schemas/guids/${guidOf(4)}`]: {
       schema: ORDER,
@@ -200,7 +200,7 @@ function header(name: string, bytes: readonly number[] | null): RecordHeader {
   return { key: new TextEncoder().encode(name), value: bytes === null ? null : Uint8Array.from(bytes) };
 }
 
-test("Avro: a record whose schema references another schema is decoded, with large numbers as strings", async () => {
+test("Avro: a record whose schema references another schema is decoded", async () => {
   const registry = new SchemaRegistry(url);
   const expected = { id: 1, inHeader: false, type: "AVRO", name: "com.acme.Order", problem: null, value: ORDER_VALUE };
   assert.deepEqual(await decode(registry, withSchemaId(1, ORDER_BYTES)), expected);
@@ -211,7 +211,7 @@ test("Avro: a record whose schema references another schema is decoded, with lar
   assert.doesNotMatch(registry.shownUrl, /secret/);
 });
 
-test("Protobuf: indexes select the message; imports, maps, packed numbers and unknown fields are decoded", async () => {
+test("Protobuf: the message that the indexes select is decoded with all its fields", async () => {
   const registry = new SchemaRegistry(url);
   const expected = { id: 2, inHeader: false, type: "PROTOBUF", name: "acme.Order", problem: null, value: PROTO_VALUE };
   assert.deepEqual(await decode(registry, withSchemaId(2, [0x02, 0x02, ...PROTO_BYTES])), expected);
@@ -232,7 +232,7 @@ test("Protobuf: Google's and Confluent's own types are built in, because no regi
   });
 });
 
-test("a schema in a context is found by its subject, including references that were deleted later", async () => {
+test("a schema in a context is found by its subject, even if its references are deleted", async () => {
   const { value, problem } = await decode(new SchemaRegistry(url), withSchemaId(6, ORDER_BYTES));
   assert.deepEqual([problem, value], [null, ORDER_VALUE]);
 });
@@ -250,7 +250,7 @@ test("JSON Schema: the JSON after the id is shown", async () => {
 
 const VALUE_HEADER = "__value_schema_id";
 
-/** Returns a GUID that ends with this digit. */
+/** Returns a GUID that ends with the digit `last`. */
 function guidOf(last: number): string {
   return `89791762-2336-4186-9674-299b90a802e${last}`;
 }
@@ -259,7 +259,7 @@ function guidBytes(last: number): number[] {
   return [1, ...Buffer.from(guidOf(last).replaceAll("-", ""), "hex")];
 }
 
-test("a header can name the schema by its GUID, and then the value does not begin with a schema id", async () => {
+test("a value without a schema id prefix is decoded using the GUID in its header", async () => {
   const registry = new SchemaRegistry(url);
   const avro = await decodeWithHeaders(registry, Uint8Array.from(ORDER_BYTES), [header(VALUE_HEADER, guidBytes(1))]);
   const expected = { id: guidOf(1), inHeader: true, type: "AVRO", name: "com.acme.Order", problem: null };
@@ -281,7 +281,7 @@ test("the references of a GUID's schema are looked up in that schema's context",
   assert.deepEqual([problem, value], [null, ORDER_VALUE]);
 });
 
-test("a GUID in front of a value is used if the registry has it; other values that begin with 1 stay plain", async () => {
+test("a value that begins with the byte 1 is decoded only if the registry has the GUID that follows", async () => {
   const others = Array.from({ length: 100 }, (_, index) => [1, index, ...new Uint8Array(20)]);
   const records = [[...guidBytes(1), ...ORDER_BYTES], ...others].map((bytes, offset) => {
     return { offset, timestamp: 0, exactTimestamp: null, key: null, value: Uint8Array.from(bytes), headers: [] };
@@ -294,14 +294,14 @@ test("a GUID in front of a value is used if the registry has it; other values th
   assert.ok(requests.length - before < 20, `${requests.length - before} requests`);
 });
 
-test("a schema with an encoding rule is reported as unsupported, and nothing is sent unencrypted", async () => {
+test("a schema with an encoding rule is reported as unsupported, so nothing is sent unencrypted", async () => {
   const registry = new SchemaRegistry(url);
   const reason = /its rule seal \(ENCRYPT_PAYLOAD\) transforms the data/;
   assert.match((await decode(registry, withSchemaId(7, [2, 0x61]))).problem ?? "", reason);
   await assert.rejects(registry.encode({ subject: "encrypted", version: 1 }, '"a"'), reason);
 });
 
-test("if several headers name a schema, the last one applies, and headers without a value are ignored", () => {
+test("if several headers name a schema, the last one with a value applies", () => {
   const headers = [header(VALUE_HEADER, guidBytes(1)), header(VALUE_HEADER, guidBytes(3)), header(VALUE_HEADER, null)];
   assert.equal(splitSchemaId("value", new Uint8Array(2), headers)?.id, guidOf(3));
   assert.equal(splitSchemaId("key", new Uint8Array(2), headers), null);
@@ -349,7 +349,7 @@ test("data that cannot be decoded is reported with the reason", async () => {
   assert.match(await problem(unreachable, withSchemaId(1, ORDER_BYTES)), /at http:\/\/127\.0\.0\.1:9 does not respond/);
 });
 
-test("data with too many elements or levels is rejected quickly, and __proto__ is an ordinary field name", () => {
+test("malicious data is handled safely: too many elements, deep nesting, or a field named __proto__", () => {
   const many = avroSchema('{"type":"array","items":"null"}', new Map());
   const count = [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01];
   assert.throws(() => many.decode(Uint8Array.from(count)), /elements/);
@@ -373,7 +373,7 @@ function nest(depth: number): number[] {
   return bytes;
 }
 
-test("data that was not written by a registry's serializer has no schema", () => {
+test("data that does not come from a schema registry serializer has no schema id", () => {
   assert.equal(splitSchemaId("value", new TextEncoder().encode("a text"), []), null);
   assert.equal(splitSchemaId("value", Uint8Array.from([0, 0, 0]), []), null);
   assert.equal(splitSchemaId("value", Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 42]), []), null);
@@ -386,7 +386,7 @@ test("Protobuf: a map is recognized in a schema that was registered as a descrip
   assert.equal(JSON.stringify(value), '{"by_name":{"a":7}}');
 });
 
-test("Protobuf: a nested message after a map is found by Java's index and by Python's, which counts the map", () => {
+test("Protobuf: a nested message declared after a map is found by both Java's and Python's index", () => {
   const text = 'syntax = "proto3"; message Order { message A {} map<string, int32> by = 1; message B {} }';
   const nameAt = (index: number) => protobufSchema(text, []).decode(Uint8Array.of(4, 0, index * 2)).name;
   assert.deepEqual([0, 1, 2].map(nameAt), ["Order.A", "Order.B", "Order.B"]);
@@ -408,7 +408,7 @@ test("Protobuf: a schema that consists of a public import decodes messages of th
   assert.equal(schema.decode(Uint8Array.of(0)).name, "acme.common.Money");
 });
 
-test("an unknown schema is not requested again soon, and only a few requests run in parallel", async () => {
+test("requests for unknown schemas are throttled", async () => {
   const registry = new SchemaRegistry(url);
   const keys = Array.from({ length: 60 }, (_, index) => ({ id: 1000 + index, subject: SUBJECT }));
   const before = requests.length;
@@ -420,7 +420,7 @@ test("an unknown schema is not requested again soon, and only a few requests run
   assert.equal(requests.length - before, 120);
 });
 
-test("a password may contain a percent sign, and a query in the address is ignored", () => {
+test("a registry address with a query and a percent sign in its password is parsed correctly", () => {
   const registry = new SchemaRegistry(new URL("http://a:50%zz@127.0.0.1:9/base/?x=1#y"));
   assert.equal(registry.shownUrl, "http://127.0.0.1:9/base");
 });
@@ -439,7 +439,7 @@ test("Avro: a value can be entered as it is shown, even if the schema references
   assert.deepEqual(value, { ...ORDER_VALUE, note: "hi", next: ORDER_VALUE });
 });
 
-test("Protobuf: a value of any message can be entered as it is shown, with imports, maps and well-known types", async () => {
+test("Protobuf: a value of any message type can be entered as it is shown", async () => {
   const registry = new SchemaRegistry(url);
   const { 31: _, ...known } = PROTO_VALUE;
   const order = { subject: "proto", version: 2, message: "acme.Order" } as const;
@@ -459,14 +459,14 @@ test("Protobuf: a value of any message can be entered as it is shown, with impor
   assert.deepEqual((await decode(registry, paid)).value, payment);
 });
 
-test("JSON Schema: a value is checked, and its text is sent unchanged", async () => {
+test("JSON Schema: a valid value is sent with its text unchanged", async () => {
   const registry = new SchemaRegistry(url);
   const text = '{ "total": 1.10, "id": 9007199254740993 }';
   const bytes = await registry.encode({ subject: "json", version: 1 }, text);
   assert.deepEqual(bytes, withSchemaId(3, [...new TextEncoder().encode(text)]));
 });
 
-test("the error for a value that does not match its schema names the field, the value and what is allowed", async () => {
+test("a schema validation error names the field, the invalid value and the allowed values", async () => {
   const registry = new SchemaRegistry(url);
   const avro = { subject: SUBJECT, version: "latest" } as const;
   const proto = { subject: "proto", version: 2, message: "acme.Order" } as const;

@@ -16,7 +16,7 @@ const NO_BYTES = new Uint8Array(0);
 
 type Headers = readonly { readonly key: Uint8Array; readonly value: Uint8Array | null }[];
 
-/** A key or value, separated into the id of its schema and the data. */
+/** A key or value, split into its schema id and its data. */
 export interface DataWithSchemaId {
   /**
    * Id of the schema in the registry, or its GUID as text; null if the reference is invalid (see
@@ -32,9 +32,9 @@ export interface DataWithSchemaId {
 }
 
 /**
- * Separates a key or value from the id of its schema. An id in a header takes precedence over the
- * first bytes of the data, and the last of several headers counts, as in Confluent's deserializers.
- * Returns null if the data has no schema id.
+ * Splits a key or value into its schema id and its data. As in Confluent's deserializers, an id in
+ * a header takes precedence over the first bytes of the data, and the last of several headers wins.
+ * Returns null if there is no schema id.
  */
 export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Headers): DataWithSchemaId | null {
   const name = SCHEMA_HEADERS[part];
@@ -54,14 +54,14 @@ export function splitSchemaId(part: SchemaPart, bytes: Uint8Array, headers: Head
 }
 
 /**
- * Returns whether the data's schema id may be a coincidence. Deserializers accept a GUID in front
- * of the data, but many other formats also begin with the byte 1.
+ * Returns whether the schema id may be a false match. Deserializers accept a GUID in front of the
+ * data, but many other formats also begin with the byte 1.
  */
 export function isGuess({ id, inHeader }: DataWithSchemaId): boolean {
   return typeof id === "string" && !inHeader;
 }
 
-/** Returns the data with the id of its schema in front. */
+/** Returns `body` prefixed with the schema id. */
 export function prependSchemaId(id: number, body: Uint8Array): Uint8Array {
   const start = new Uint8Array(ID_END);
   writeInt32(start, 1, id);
@@ -96,8 +96,8 @@ function guidText(bytes: Uint8Array): string {
 function readId(bytes: Uint8Array): number | null {
   if (bytes.length < ID_END) return null;
   const id = new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getUint32(1);
-  // Ids in a registry start at 1. Zero means that the data is something else, such as a small
-  // eight-byte integer.
+  // Schema ids start at 1. Zero means that the data is something else, such as a small eight-byte
+  // integer.
   return id === 0 ? null : id;
 }
 

@@ -15,11 +15,11 @@ import { Subjects } from "./subjects.js";
 import { EncodingError, type Reference } from "./typed-value.js";
 
 /**
- * Delay before a failed request for a schema is repeated, in ms. Without this delay, each of a
- * page's many records would repeat the request.
+ * Delay before a failed schema request is retried, in ms. Without this delay, every record on a
+ * page would repeat the request.
  */
 const RETRY_MS = 5_000;
-/** Delay before a schema that the registry does not have is requested again, in ms. */
+/** Delay before an unknown schema is requested again, in ms. */
 const UNKNOWN_RETRY_MS = 300_000;
 const MAX_REFERENCES = 100;
 /**
@@ -27,9 +27,7 @@ const MAX_REFERENCES = 100;
  * the rate of requests.
  */
 const MAX_CONCURRENT = 8;
-/**
- * Maximum number of schemas kept in memory. The schemas that were loaded first are removed first.
- */
+/** Maximum number of schemas kept in memory. Schemas are evicted in the order they were loaded. */
 const MAX_KNOWN = 2_000;
 
 /** A decoded key or value, or the reason why it could not be decoded. */
@@ -42,7 +40,7 @@ export interface Decoded {
   /** Name of the record or message in the schema. */
   readonly name: string;
   readonly value: ShownValue;
-  /** Reason why there is no value; null if there is one. */
+  /** Reason why decoding failed; null if it succeeded. */
   readonly problem: string | null;
 }
 
@@ -52,7 +50,7 @@ interface Schema {
 }
 
 /**
- * A record's reference to a schema. An id is only unique within a context, which is part of the
+ * A record's reference to a schema. An id is unique only within a context, which is part of the
  * subject.
  */
 export interface SchemaKey {
@@ -90,8 +88,8 @@ type CacheEntry = { readonly schema: Schema } | { readonly problem: string; read
 class UnknownSchema extends DecodingError {}
 
 /**
- * Loads schemas from a registry with Confluent's REST interface, which Karapace, Apicurio and
- * Redpanda also support.
+ * Loads schemas from a registry through Confluent's REST API, which Karapace, Apicurio and Redpanda
+ * also support.
  */
 export class SchemaRegistry {
   /** Lists and changes the registry's subjects. */
@@ -185,7 +183,7 @@ export class SchemaRegistry {
         return prependSchemaId(id, (await protobufEncoder(schema, references, message))(value));
       if (schemaType !== "JSON") throw new EncodingError(`Schemas of type ${schemaType} are not supported.`);
       (await jsonValidator(schema, references))(JSON.parse(json));
-      // The text is sent unchanged, because parsing would change long numbers.
+      // The text is sent unchanged, because parsing would round large numbers.
       return prependSchemaId(id, new TextEncoder().encode(json));
     } catch (error) {
       if (error instanceof DecodingError) throw new EncodingError(error.message);
@@ -250,8 +248,8 @@ export class SchemaRegistry {
         if (found.size >= MAX_REFERENCES) throw new DecodingError(`it references more than ${MAX_REFERENCES} schemas`);
         // Add the name before the schema is loaded, because schemas may reference each other.
         found.set(name, "");
-        // A reference without a context is in the context of the referencing schema. It may also
-        // refer to a deleted version.
+        // A reference without a context inherits the context of the referencing schema. A reference
+        // may point to a deleted version.
         const whole = contextOf(subject) === "" ? context + subject : subject;
         const part = await this.request(
           `/subjects/${encodeURIComponent(whole)}/versions/${version}?deleted=true`,

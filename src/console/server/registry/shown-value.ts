@@ -25,7 +25,10 @@ export function toShownInteger(value: bigint): number | string {
   return Number.isSafeInteger(number) ? number : value.toString();
 }
 
-/** Returns a number for JSON, or a string for infinity and NaN, which JSON does not have. */
+/**
+ * Returns a finite number unchanged, and infinity or NaN as a string, because JSON cannot represent
+ * them.
+ */
 export function toShownFloat(value: number): number | string {
   return Number.isFinite(value) ? value : String(value);
 }
@@ -44,10 +47,7 @@ export function newObject(): Record<string, ShownValue> {
   return Object.create(null) as Record<string, ShownValue>;
 }
 
-/**
- * Formats a decimal, which consists of an integer in two's complement and the number of its decimal
- * places.
- */
+/** Formats a decimal, given its unscaled value in two's complement and its scale. */
 export function toShownDecimal(bytes: Uint8Array, scale: number): string {
   if (bytes.length === 0) return "0";
   const unscaled = BigInt.asIntN(bytes.length * 8, BigInt(`0x${Buffer.from(bytes).toString("hex")}`));

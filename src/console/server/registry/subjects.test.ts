@@ -24,7 +24,7 @@ async function decoded(registry: SchemaRegistry, bytes: Uint8Array): Promise<str
   return JSON.stringify(registry.decode(named, "orders").value);
 }
 
-test("a long default keeps all its digits, both in the shown schema and in a record that omits the field", async (t) => {
+test("the default value of a long keeps all its digits, both in the shown schema and in a record that omits the field", async (t) => {
   const { mock, registry, subjects } = await open(t);
   const long = '{"name":"until","type":"long","default":9223372036854775807}';
   mock.add("orders", { schema: withField(`${long},{"name":"far","type":"double","default":10000000000000000}`) });
@@ -43,7 +43,7 @@ test("a schema is checked against all versions if the compatibility level is tra
   await assert.rejects(subjects.register("orders", NUMERIC_ID), /HTTP 409 \(The field id has another type/);
 });
 
-test("a registry that can only check against one version, like Karapace, is asked for the latest", async (t) => {
+test("the compatibility check falls back to the latest version if the registry requires a version, as Karapace does", async (t) => {
   const mock = new MockRegistry();
   mock.add("orders", { schema: avroRecord("id") });
   const { subjects } = await open(t, mock, (request: MockRequest) =>
@@ -52,7 +52,7 @@ test("a registry that can only check against one version, like Karapace, is aske
   assert.equal((await subjects.check("orders", NUMERIC_ID)).isCompatible, false);
 });
 
-test("a registry that gives a reason only for one version, like Apicurio, is asked for the latest", async (t) => {
+test("the reason for an incompatibility is fetched for the latest version if the registry omits it, as Apicurio does", async (t) => {
   const { subjects } = await open(t, undefined, ({ line }) =>
     ok({ is_compatible: false, ...(line.includes("/latest") ? { reason: "INT is not STRING" } : {}) }),
   );
@@ -62,7 +62,7 @@ test("a registry that gives a reason only for one version, like Apicurio, is ask
   });
 });
 
-test("a failed check leaves a schema unchecked only if the schema has references", async (t) => {
+test("a failed compatibility check throws UncheckedSchema only if the schema has references", async (t) => {
   const answer = { error_code: 42201, message: "Could not execute compatibility rule on invalid Avro schema" };
   const { subjects } = await open(t, undefined, () => ({ status: 422, answer }));
   const references = [{ name: "Line", subject: "line", version: 1 }];
@@ -70,7 +70,7 @@ test("a failed check leaves a schema unchecked only if the schema has references
   await assert.rejects(subjects.check("orders", NUMERIC_ID), (error) => !(error instanceof UncheckedSchema));
 });
 
-test("a subject whose level is NONE is reported with the registry's global level", async (t) => {
+test("the global compatibility level is also reported for a subject whose level is NONE", async (t) => {
   const { subjects } = await open(t, undefined, ({ line }) =>
     ok(line.endsWith("/versions") ? [] : { compatibilityLevel: line === "GET /config" ? "FULL" : "NONE" }),
   );
@@ -89,13 +89,13 @@ test("a Protobuf schema that is stored as a descriptor is shown as JSON", async 
   ]);
 });
 
-test("a wrong path in the registry's address is named as the likely cause of a 404 in JSON", async (t) => {
+test("a 404 from the registry's web server results in advice to check the path in the address", async (t) => {
   const answer = { error_code: 0, message: "Could not find resource" };
   const { subjects } = await open(t, undefined, () => ({ status: 404, answer }));
   await assert.rejects(subjects.list(), { advice: "Check the path in its address." });
 });
 
-test("encoding with an unknown version fails with the version and the subject", async (t) => {
+test("encoding with an unknown version fails with an error that names the version and the subject", async (t) => {
   const { mock, registry } = await open(t);
   mock.add("orders", NUMERIC_ID);
   await assert.rejects(registry.encode({ subject: "orders", version: 9 }, "{}"), /has no version 9 of orders/);
@@ -114,7 +114,7 @@ test("deleted versions and subjects are no longer listed, but their records are 
   assert.equal(await decoded(registry, bytes), '{"note":"a"}');
 });
 
-test("the registry's reasons are reported for invalid schemas, references and its read-only mode", async (t) => {
+test("the error for a rejected change includes the registry's reason", async (t) => {
   const { mock, subjects } = await open(t);
   await assert.rejects(subjects.register("orders", avro("{")), /HTTP 422 \(Invalid schema\)/);
   const referring = { ...NUMERIC_ID, references: [{ name: "Line", subject: "line", version: 1 }] };

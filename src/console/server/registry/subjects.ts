@@ -8,7 +8,7 @@ import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
 
 /**
  * Maximum number of subjects whose latest version is shown in the list. Each of them needs a
- * request.
+ * separate request.
  */
 const MAX_DESCRIBED = 500;
 const MAX_CONCURRENT = 8;
@@ -88,7 +88,7 @@ export class Subjects {
         version,
         id,
         type: schemaType ?? "AVRO",
-        // Registries store JSON with different white space, which would show up as differences.
+        // Normalize the JSON, because differences in whitespace would otherwise show up as changes.
         schema: indentedJson(schema) ?? schema,
         references: references ?? [],
         ...(schemaType === "PROTOBUF" ? describeProtobuf(schema) : {}),
@@ -100,15 +100,18 @@ export class Subjects {
     return { compatibility, globalCompatibility, versions };
   }
 
-  /** Returns the compatibility level at a path of the registry, or "" if there is none. */
+  /**
+   * Returns the compatibility level that the registry reports at `path`, or "" if there is none.
+   */
   private async compatibilityLevel(path: string): Promise<string> {
     const request = this.http.request<{ compatibilityLevel?: string }>("the compatibility level", path);
     return (await this.nullIfUnknown(request))?.compatibilityLevel ?? "";
   }
 
   /**
-   * Returns whether a schema is compatible with the subject's existing versions, and the reasons if
-   * it is not. Throws an `UncheckedSchema` if the registry fails to check a schema with references.
+   * Checks a schema against the subject's existing versions. Returns whether it is compatible and,
+   * if not, why. Throws an `UncheckedSchema` if the registry fails to check a schema with
+   * references.
    */
   async check(subject: string, schema: NewSchema): Promise<CompatibilityCheck> {
     const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions`;
@@ -117,7 +120,7 @@ export class Subjects {
     // Without a version, the registry checks all versions that the subject's level requires.
     const checked = request(path).catch((error: unknown) => {
       if (!(error instanceof RegistryFailure)) throw error;
-      // Karapace has only the route with a version.
+      // Karapace supports only the route that includes a version.
       if ([404, 405].includes(error.status)) return request(`${path}/latest`);
       if ([422, 500].includes(error.status) && schema.references.length > 0) throw new UncheckedSchema(error.message);
       throw error;
@@ -169,7 +172,8 @@ function reasonsIn({ messages, reason }: CheckResponse): readonly string[] {
 }
 
 /**
- * Returns the names of a Protobuf schema's messages, and its content if it is a valid descriptor.
+ * Returns a Protobuf schema's message names and, if the schema is a valid descriptor, its decoded
+ * content.
  */
 function describeProtobuf(schema: string): Pick<SchemaVersion, "messages" | "descriptor"> {
   const messages = protobufMessages(schema);
@@ -183,7 +187,7 @@ function requestBody({ type, schema, references }: NewSchema): object {
   return { schema, ...(type === "AVRO" ? {} : { schemaType: type }), references };
 }
 
-/** Validates a schema that a page wants to check or register. */
+/** Validates a schema that a page submitted for checking or registration. */
 export function schemaFrom(given: Partial<NewSchema>): NewSchema {
   const { type, schema, references = [] } = given;
   if (type !== "AVRO" && type !== "PROTOBUF" && type !== "JSON")

@@ -5,7 +5,8 @@
 export class EncodingError extends Error {}
 
 /**
- * Encodes a value that was parsed from JSON. Throws an `EncodingError` if its schema forbids it.
+ * Encodes a value that was parsed from JSON. Throws an `EncodingError` if the value does not match
+ * the schema.
  */
 export type Encoder = (value: unknown) => Uint8Array;
 
@@ -56,7 +57,7 @@ export interface Decimal {
   readonly scale: number;
 }
 
-/** Converts a number, or a string with a number, to a decimal. Returns null for other values. */
+/** Converts a number or a numeric string to a decimal. Returns null for other values. */
 export function decimalFrom(value: unknown): Decimal | null {
   if (typeof value !== "number" && typeof value !== "string") return null;
   const [, whole, part = ""] = /^(-?\d+)(?:\.(\d+))?$/.exec(String(value)) ?? [];
@@ -64,8 +65,8 @@ export function decimalFrom(value: unknown): Decimal | null {
 }
 
 /**
- * Returns an integer in two's complement, big-endian, with as few bytes as possible or with `size`
- * bytes. Returns null if the integer needs more than `size` bytes.
+ * Encodes an integer in big-endian two's complement, using `size` bytes, or as few as possible if
+ * `size` is null. Returns null if the integer does not fit.
  */
 export function twosComplement(value: bigint, size: number | null = null): Buffer | null {
   let bits = 8;

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { protobufSchema } from "./protobuf.js";
 
 /**
- * The .proto files with messages that are built into Confluent's deserializers and that no registry
- * stores, each with one of its messages.
+ * The .proto files that are built into Confluent's deserializers and define messages, each paired
+ * with one of its messages. No registry stores these files.
  */
 const MESSAGES: readonly (readonly [file: string, type: string])[] = [
   ["google/protobuf/any.proto", "google.protobuf.Any"],
@@ -56,7 +56,7 @@ test("a schema can use every file built into Confluent's deserializers", () => {
   }
 });
 
-test("in a decoded schema descriptor, absent fields are omitted and extensions are shown by number", () => {
+test("a decoded schema descriptor omits unset optional fields and shows extensions by number", () => {
   const schema = `syntax = "proto3"; import "google/protobuf/descriptor.proto";
     extend google.protobuf.FieldOptions { string unit = 50001; }
     message Change { google.protobuf.FieldDescriptorProto field = 1; }`;
@@ -74,7 +74,7 @@ test("in a decoded schema descriptor, absent fields are omitted and extensions a
   });
 });
 
-test("options with nested blocks are skipped, and a field may have the same name as its type", () => {
+test("a schema with nested option blocks and a field named after its type is parsed", () => {
   const schema = `syntax = "proto2"; message M {
     extensions 100 to 200 [declaration = { number: 100, full_name: ".a.b" }, verification = DECLARATION];
     enum State { NEW = 1; } optional State State = 1; optional group Part = 2 { optional bool on = 1; } }`;

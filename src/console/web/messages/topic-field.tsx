@@ -7,14 +7,14 @@ interface TopicFieldProps {
   /** Name of the chosen topic; "" if none is chosen. */
   readonly value: string;
   readonly topics: readonly Topic[];
-  /** Whether the list has an entry for no topic. */
+  /** Whether the list includes an option to choose no topic. */
   readonly isOptional?: boolean;
   onChange(topic: string): void;
 }
 
 /**
- * A field in which the user chooses a topic from a list or, if there are many topics, by typing
- * part of its name.
+ * Renders a field for choosing a topic from a list or, if there are many topics, by typing part of
+ * its name.
  */
 export function TopicField({ label, value, topics, isOptional, onChange }: TopicFieldProps) {
   const names = useMemo(() => topics.map(({ name }) => name), [topics]);

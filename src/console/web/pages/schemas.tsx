@@ -212,7 +212,7 @@ interface RegisterDialogProps {
   onClose(): void;
 }
 
-/** A dialog that registers a schema after checking its compatibility. */
+/** Renders a dialog that registers a schema after checking its compatibility. */
 function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   const client = useQueryClient();
   const navigate = useNavigate();
@@ -231,7 +231,7 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
     return command<T>(`/api${path}/${action}`, request);
   };
   const input = JSON.stringify([name, type, schema, referenceLines]);
-  // A result is shown only as long as the form has the input that was checked.
+  // The result of a check is shown only while the form's input is unchanged.
   const check = useMutation({ mutationFn: (_input: string) => send<CompatibilityCheck>("check") });
   const checked = check.variables === input ? check : null;
   const register = useMutation({
@@ -320,7 +320,10 @@ function RegisterDialog({ subject, latest, onClose }: RegisterDialogProps) {
   );
 }
 
-/** Parses one reference per line. `problem` names the first invalid line; null if there is none. */
+/**
+ * Parses one reference per line. `problem` names the first invalid line, or is null if all lines
+ * are valid.
+ */
 function referencesFrom(text: string) {
   const references: NewSchema["references"][number][] = [];
   for (const line of text.split("\n").map((each) => each.trim())) {

@@ -16,7 +16,8 @@ const RETENTIONS: readonly (readonly [name: string, ms: number | null])[] = [
 ];
 
 /**
- * A dialog that creates a topic with its configs. If a config is invalid, the topic is not created.
+ * Renders a dialog that creates a topic with its configs. If a config is invalid, the topic is not
+ * created.
  */
 export function CreateDialog({ onClose }: { onClose(): void }) {
   const client = useQueryClient();

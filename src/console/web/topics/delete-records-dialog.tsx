@@ -20,8 +20,8 @@ interface DeleteRecordsDialogProps {
 }
 
 /**
- * A dialog that deletes records up to an offset or a time. It first shows which records will be
- * deleted.
+ * Renders a dialog that deletes records up to an offset or a time, after showing which records will
+ * be deleted.
  */
 export function DeleteRecordsDialog({ topic, onClose }: DeleteRecordsDialogProps) {
   const client = useQueryClient();

@@ -6,8 +6,7 @@ import { Equivalent } from "../ui/equivalent";
 import { DialogForm, ErrorNote, Loading } from "../ui/parts";
 
 /**
- * Returns the kinds of leader election that would currently change something in the topic's
- * partitions.
+ * Returns the kinds of leader election that would currently affect any of the topic's partitions.
  */
 export function electionsFor(partitions: TopicDetail["partitions"]): readonly ElectionKind[] {
   const canElectPreferred = partitions.some(({ leader, replicas, isr }) => {
@@ -31,8 +30,8 @@ export function ElectButton({ kind, disabled, onPress }: { kind: ElectionKind; d
 }
 
 /**
- * A dialog that explains the effect of an election and then runs it. If the election may lose
- * records, the user must type the topic's name first.
+ * Renders a dialog that explains the effect of an election and then runs the election. If records
+ * may be lost, the user must type the topic's name first.
  */
 export function ElectDialog({ topic, kind, onClose }: { topic: string; kind: ElectionKind; onClose(): void }) {
   const client = useQueryClient();

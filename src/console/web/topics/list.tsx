@@ -28,7 +28,7 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
     queryKey: ["topic-figures"],
     queryFn: () => ask<readonly TopicFigures[]>("/api/topic-figures"),
     refetchInterval: 10_000,
-    // With thousands of topics, the figures take seconds. The names are shown first.
+    // With thousands of topics, the figures take seconds to load, so the names are shown first.
     enabled: topics.data !== undefined,
   });
   const rates = useRates(topics.data !== undefined).at(-1)?.topics;

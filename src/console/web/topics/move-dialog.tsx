@@ -12,7 +12,7 @@ interface Move {
   readonly after: readonly number[];
 }
 
-/** A dialog that distributes a topic's replicas over the chosen brokers, after a preview. */
+/** Renders a dialog that reassigns a topic's replicas to the chosen brokers, after a preview. */
 export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): void }) {
   const client = useQueryClient();
   const status = useStatus();
@@ -91,10 +91,7 @@ export function MoveDialog({ topic, onClose }: { topic: TopicDetail; onClose(): 
   );
 }
 
-/**
- * Shows the progress of the topic's reassignments while there are any, with a button that cancels
- * them.
- */
+/** Shows the progress of the topic's ongoing reassignments, with a button that cancels them. */
 export function MoveProgress({ topic, readOnly }: { topic: string; readOnly: boolean }) {
   const path = `/api/topics/${encodeURIComponent(topic)}/reassignments`;
   const open = useQuery({

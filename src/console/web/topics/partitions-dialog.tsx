@@ -5,8 +5,8 @@ import { Equivalent } from "../ui/equivalent";
 import { DialogForm, errorOf, FieldError } from "../ui/parts";
 
 /**
- * A dialog that adds partitions to a topic. It warns that new records with a key may go to another
- * partition.
+ * Renders a dialog that adds partitions to a topic. The dialog warns that a key may then map to a
+ * different partition.
  */
 export function PartitionsDialog({ topic, current, onClose }: { topic: string; current: number; onClose(): void }) {
   const client = useQueryClient();

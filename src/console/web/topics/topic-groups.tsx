@@ -20,11 +20,11 @@ const COLUMNS: readonly Column<TopicGroup>[] = [
   { title: "Lag", isNumber: true, cell: ({ lag }) => (lag < 0 ? "unknown" : count(lag)) },
 ];
 
-/** Maximum number of groups that a note names. */
+/** Maximum number of groups listed by name in a note. */
 const MAX_NAMED = 3;
 
 interface Report extends Groups {
-  /** Number of partitions of `__consumer_offsets` without a leader. */
+  /** Number of leaderless partitions of `__consumer_offsets`. */
   readonly offlinePartitions: number;
 }
 
