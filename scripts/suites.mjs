@@ -31,20 +31,23 @@ export function emulationEnvironment(system) {
 const COMMAND_LINE = /^test\/e2e\/(command-line|data-directory|serve|up)\.test\.js$/;
 /** Other tests that CI runs on Linux while emulating macOS and Windows. */
 const EMULATED = /^(src\/runtime\/disk\/disk|test\/embedded\/(cluster|options|secure))\.test\.js$/;
-const LONG_SIMULATIONS = /^test\/sim\/(planted|production|raft|raft-voters|silence|tab-[a-z]+)\.test\.js$/;
+const LONG_SIMULATIONS =
+  /^(test\/sim\/(planted|production|raft|raft-voters|silence|skipped-time|tab-[a-z]+)|src\/learn\/tab\/moments)\.test\.js$/;
 
 /**
  * The test suites. `npm test` runs those that are `quick`. `needs` names the tools that a suite
  * requires. If a tool is missing, the suite fails in CI (CI=true). Elsewhere, the suite is reported
  * as skipped with the reason, or runs without the tool if `optionalNeeds` is set. `concurrency` is
- * the number of test files that run in parallel, and `fileTimeoutMs` is the time limit for each file.
- * `environment` is added to the environment of this process.
+ * the number of test files that run in parallel, and `fileTimeoutMs` is the time limit for each
+ * file. `environment` is added to the environment of this process. With `joinsFiles`, the test
+ * files of a folder share a process.
  */
 const SUITES = [
   { name: "house", quick: true, files: (path) => path.startsWith("test/house/") },
   {
     name: "unit",
     quick: true,
+    joinsFiles: true,
     files: (path) => /^(src|test\/(sim|unit))\//.test(path) && !LONG_SIMULATIONS.test(path),
   },
   {
@@ -279,7 +282,7 @@ export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOU
     // Node mistakes the drive letter of a Windows path for a URL scheme.
     `--test-reporter=${new URL("reporter.mjs", import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    ...joinTestFiles(files, scratch),
+    ...(suite.joinsFiles ? joinTestFiles(files, scratch) : files),
   ];
   const code = await new Promise((resolve) => {
     // When a test calls this function, NODE_TEST_CONTEXT would make the test files report to the

@@ -13,8 +13,8 @@ export interface ClientRuntime {
   /** Returns the current time on the monotonic clock that timestamps events, in ns. */
   monotonicNs(): number;
   /**
-   * Calls `body` once after `ms` milliseconds. If `keepsProcessAlive` is false, the pending call does not
-   * keep the process running.
+   * Calls `body` once after `ms` milliseconds. If `keepsProcessAlive` is false, the pending call
+   * does not keep the process running.
    */
   later(ms: number, body: () => void, keepsProcessAlive?: boolean): ScheduledCall;
   pause(ms: number): Promise<void>;

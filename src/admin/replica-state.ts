@@ -46,8 +46,8 @@ export async function fetchEligibleReplicas(
 }
 
 /**
- * Like `fetchEligibleReplicas`, for all partitions of a topic, by partition number. Requests one page
- * at a time.
+ * Like `fetchEligibleReplicas`, for all partitions of a topic, by partition number. Requests one
+ * page at a time.
  */
 export async function fetchAllEligibleReplicas(admin: Admin, topic: string): Promise<Map<number, readonly number[]>> {
   const link = await admin.any();

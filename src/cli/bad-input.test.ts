@@ -395,7 +395,7 @@ const INVALID_COMMAND_LINES: readonly (readonly [words: readonly string[], expec
   [["config", "describe", "broker/first"], /Invalid broker id: "first"/],
   [["config", "alter", "topic/a"], /Nothing to alter/],
   [["topic", "alter", "a"], /Nothing to alter/],
-  [["acl", "create", "--topic", "a"], /--principal and --operation/],
+  [["acl", "create", "--topic", "a"], /Specify --principal, --operation and one resource/],
   [["acl", "list", "--topic", "a", "--group", "b"], /one resource/],
   [["acl", "delete"], /would delete every ACL/],
   [["consume", "a", "--offset", "1"], /--offset needs exactly one --partition/],

@@ -21,8 +21,8 @@ const UTF8_MARK = [0xef, 0xbb, 0xbf];
 const MAX_FIRST_LINE_BYTES = 64 * 1024;
 
 /**
- * Converts the next chunk to UTF-8. Unless `isLastChunk` is true, it may buffer an incomplete character
- * or line.
+ * Converts the next chunk to UTF-8. Unless `isLastChunk` is true, it may buffer an incomplete
+ * character or line.
  */
 type Decode = (bytes: Uint8Array, isLastChunk: boolean) => Uint8Array;
 

@@ -82,7 +82,8 @@ export function explicitOptionChecker(command: Command): IsExplicit {
 }
 
 /**
- * Adds the options that `up` and `exec` share. `defaultPort` is the default port to show in the help.
+ * Adds the options that `up` and `exec` share. `defaultPort` is the default port to show in the
+ * help.
  */
 export function addClusterShapeOptions(command: Command, defaultPort?: string): Command {
   return command

@@ -37,7 +37,7 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
     "test/interop/admin-tools.test.ts",
   "kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature group.version=1":
     "test/interop/admin-tools.test.ts",
-  "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.test.ts",
+  "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
   "npx holdfast exec --in-process --topic customers --topic orders --topic invoices -- pytest test_orders.py":

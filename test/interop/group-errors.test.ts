@@ -9,8 +9,8 @@ import type { Input } from "../../src/core/protocol/schema.js";
 import { makeTopic, startCluster, until } from "../support/cluster.js";
 import { HostClient } from "../support/host-client.js";
 
-// Sends generated requests, most of them invalid, to a consumer group and a classic group. The error
-// codes must be the same as Apache Kafka's.
+// Sends generated requests, most of them invalid, to a consumer group and a classic group. The
+// error codes must be the same as Apache Kafka's.
 
 const REQUESTS = 400;
 const HOST = "127.0.0.1";

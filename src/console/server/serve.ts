@@ -25,7 +25,9 @@ export interface NamedCluster extends ClusterOptions {
    */
   readonly name: string;
   readonly bootstrapServers: string;
-  /** Value of --command-config for the commands that pages show, if the cluster requires a login. */
+  /**
+   * Value of --command-config for the commands that pages show, if the cluster requires a login.
+   */
   readonly commandConfig?: string | undefined;
 }
 

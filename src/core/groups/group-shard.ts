@@ -102,7 +102,8 @@ export class GroupShard implements CoordinatorShard {
         break;
       }
       default:
-        // All other records belong to consumer groups. Share and streams groups are not supported yet.
+        // All other records belong to consumer groups. Share and streams groups are not supported
+        // yet.
         this.consumers.replay(type, key, value);
         break;
     }

@@ -146,7 +146,9 @@ export class Writer {
   /** Start of the current message. The bytes before it belong to earlier messages. */
   start: number;
   at: number;
-  /** Views of records, which belong at the positions in `viewPositions`; null if records are copied. */
+  /**
+   * Views of records, which belong at the positions in `viewPositions`; null if records are copied.
+   */
   views: Uint8Array[] | null;
   readonly viewPositions: number[];
   viewBytes: number;

@@ -319,8 +319,9 @@ export class Quorum {
   }
 
   /**
-   * Returns whether the candidate gets the vote or pre-vote, and records a granted vote. `hasLongerLog`
-   * is true if the candidate's log is longer than ours, and `isUpToDate` if it is at least as long.
+   * Returns whether the candidate gets the vote or pre-vote, and records a granted vote.
+   * `hasLongerLog` is true if the candidate's log is longer than ours, and `isUpToDate` if it is at
+   * least as long.
    */
   vote(candidate: ReplicaKey, isUpToDate: boolean, hasLongerLog: boolean, isPreVote: boolean, nowMs: number): boolean {
     if (isPreVote) return this.preVote(candidate, isUpToDate, hasLongerLog, nowMs);

@@ -383,7 +383,7 @@ export class Partition implements LogListener {
 
   // --- appends
 
-  /** Called after an append in memory. Waiting fetches get their responses at the end of the turn. */
+  /** Called after an append in memory. Waiting fetches complete at the end of the turn. */
   onAppended(offset: number, records: number, bytes: number): void {
     const { manager, stats } = this;
     stats.recordsIn += records;

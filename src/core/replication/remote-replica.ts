@@ -63,8 +63,8 @@ export class RemoteReplica {
   }
 
   /**
-   * Updates `lastCaughtUpMs` if the follower has all records below `leaderEndOffset`. `fetchedMs` is the
-   * time of its last fetch. The leader's end offset must not have changed since then.
+   * Updates `lastCaughtUpMs` if the follower has all records below `leaderEndOffset`. `fetchedMs`
+   * is the time of its last fetch. The leader's end offset must not have changed since then.
    */
   updateCaughtUp(leaderEndOffset: number, fetchedMs: number): void {
     if (this.endOffset === leaderEndOffset) this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, fetchedMs);

@@ -19,7 +19,8 @@ export interface Remark {
 /**
  * Finds a syntax error and its line. Returns null if there is no error. JavaScript engines do not
  * report the line for code that is compiled from a string, so this function removes lines from the
- * end until the error changes. `tryCompile` compiles the code and returns the error message, or null.
+ * end until the error changes. `tryCompile` compiles the code and returns the error message, or
+ * null.
  */
 export function findSyntaxError(code: string, tryCompile: (code: string) => string | null): Remark | null {
   const wrong = tryCompile(code);

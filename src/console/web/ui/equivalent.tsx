@@ -45,7 +45,9 @@ interface EquivalentRequestProps {
   readonly title?: string;
 }
 
-/** Shows the curl command that sends a form's request to the schema registry or to Kafka Connect. */
+/**
+ * Shows the curl command that sends a form's request to the schema registry or to Kafka Connect.
+ */
 export function EquivalentRequest({ service, method, path, body, title }: EquivalentRequestProps) {
   const status = useStatus().data;
   if (status === undefined) return null;

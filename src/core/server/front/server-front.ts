@@ -200,8 +200,8 @@ export class ServerFront implements ConnectionFront, TimerTask {
   }
 
   /**
-   * Counts a new connection. If its address has exceeded `connection_creation_rate`, keeps the client
-   * waiting and then closes the connection. Returns whether the connection is rejected.
+   * Counts a new connection. If its address has exceeded `connection_creation_rate`, keeps the
+   * client waiting and then closes the connection. Returns whether the connection is rejected.
    */
   rejectAboveQuota(acceptor: Acceptor, socket: Connection): boolean {
     if (acceptor.info.kind === "controller") return false;

@@ -140,9 +140,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.startNextSegment();
   }
 
-  /**
-   * Whether files are being swapped. If so, neither the old nor the new segments may be removed.
-   */
+  /** Whether files are being swapped, in which case no old or new segment may be removed. */
   get isSwapping(): boolean {
     return this.swap !== null;
   }
@@ -267,13 +265,8 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     if (this.phase === "keys") {
       this.load += OffsetMap.growthLoad(map);
       const { firstDirtyOffset } = this.plan;
-      const job = {
-        bytes: [piece],
-        batchPositions: batches.map(({ at }) => at),
-        map,
-        firstDirtyOffset,
-        maxDecompressedBytes,
-      };
+      const batchPositions = batches.map(({ at }) => at);
+      const job = { bytes: [piece], batchPositions, map, firstDirtyOffset, maxDecompressedBytes };
       this.processPiece(collectKeys, job, (result) => this.onKeys(result, bytesRead));
       return;
     }

@@ -75,7 +75,9 @@ export class DueCleanings {
     return isHealthy(log) && log.highWatermark < Math.min(rolledAt, log.appendEndOffset);
   }
 
-  /** Returns the next cleaning of the log and its time, or null if none is due. Throws DiskError. */
+  /**
+   * Returns the next cleaning of the log and its time, or null if none is due. Throws DiskError.
+   */
   next(log: Log): { readonly plan: CleaningPlan; readonly atMs: number } | null {
     const skipped = this.logs.get(log);
     if (skipped === undefined) return null;
