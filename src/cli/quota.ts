@@ -77,17 +77,17 @@ async function set(words: readonly string[], options: QuotaOptions): Promise<voi
     if (value > 0) return { name: word.slice(0, at), value };
     throw new Failure(`${word}: the value must be a number above 0.`, "", ExitCode.usage);
   });
-  await change(changes, options);
+  await applyQuotaChanges(changes, options);
 }
 
 async function remove(names: readonly string[], options: QuotaOptions): Promise<void> {
-  await change(
+  await applyQuotaChanges(
     names.map((name) => ({ name, value: null })),
     options,
   );
 }
 
-async function change(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
+async function applyQuotaChanges(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
   const clients = selectedClients(options);
   await withAdmin(options, async (admin) => {
     const { alterQuotas } = await import("../admin/quotas.js");

@@ -33,6 +33,9 @@ Examples:
         "A second SIGTERM to that process stops it immediately.",
       );
     if (options.json) printJson({ stopped: clusterId });
-    else print(`Cluster ${clusterId} is stopped; its data is ${ephemeral ? "deleted" : `kept in ${directory}`}.`);
+    else
+      print(
+        `Stopped cluster ${clusterId}${ephemeral ? " and deleted its data" : `; its data remains in ${directory}`}.`,
+      );
   });
 }

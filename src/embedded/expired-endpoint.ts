@@ -12,7 +12,7 @@ export interface ExpiredEndpoint {
 }
 
 /**
- * Opens an `ExpiredEndpoint` on a free port. The brokers cannot present such a certificate
+ * Opens an `ExpiredEndpoint` on a free port. The brokers cannot present an expired certificate
  * themselves, because they replicate through the same listener that clients use.
  */
 export async function openExpiredEndpoint(host: string): Promise<ExpiredEndpoint> {

@@ -121,7 +121,7 @@ test("without --exit-with-parent, a background cluster outlives its shell and ru
   });
   const { clusterId } = JSON.parse(status.stdout);
   const stop = await project.run(`npx holdfast stop --cluster ${clusterId.slice(0, 6)}`, environment);
-  assert.equal(stop.stdout, `Cluster ${clusterId} is stopped; its data is deleted.\n`);
+  assert.equal(stop.stdout, `Stopped cluster ${clusterId} and deleted its data.\n`);
   await shell.untilGone();
   const again = await project.run("npx holdfast stop", environment);
   assert.equal(await again.ended, 2);

@@ -131,7 +131,7 @@ export class TurnWatch {
     this.workStartMs = now;
   }
 
-  /** Ends the turn, which includes everything since the last call. */
+  /** Ends the current event loop turn, which is measured from the previous call. */
   endTurn(): void {
     if (this.state === "off") return;
     const busyMs = this.usage.busyMs();

@@ -243,7 +243,7 @@ test("decimals of any scale are shown", () => {
   assert.deepEqual([shown([0xff], 2 ** 31 - 1), shown([], 3)], ["-1e-2147483647", "0"]);
 });
 
-test("JSON Schema: the JSON after the id is shown", async () => {
+test("JSON Schema: a value is shown as JSON without its schema id prefix", async () => {
   const json = [...new TextEncoder().encode('{"a":1}')];
   assert.deepEqual((await decode(new SchemaRegistry(url), withSchemaId(3, json))).value, { a: 1 });
 });

@@ -8,7 +8,7 @@ import { backend } from "../ui/backend";
 import { clockTime, count } from "../ui/parts";
 import { styleColour } from "../ui/theme";
 
-interface TopicEnds {
+interface TopicEndOffsets {
   readonly name: string;
   readonly isInternal: boolean;
   /** Sum of the end offsets of the topic's partitions. */
@@ -39,10 +39,10 @@ const CHART_PX = 170;
  */
 export function useRates(isEnabled = true): readonly Sample[] {
   const [samples, setSamples] = useState<readonly Sample[]>([]);
-  const before = useRef<{ at: number; ends: readonly TopicEnds[] } | null>(null);
+  const before = useRef<{ at: number; ends: readonly TopicEndOffsets[] } | null>(null);
   const ends = useQuery({
     queryKey: ["ends"],
-    queryFn: async () => ({ at: backend.now() / 1000, ends: await ask<readonly TopicEnds[]>("/api/ends") }),
+    queryFn: async () => ({ at: backend.now() / 1000, ends: await ask<readonly TopicEndOffsets[]>("/api/ends") }),
     refetchInterval: REFRESH_MS,
     gcTime: 0,
     enabled: isEnabled,

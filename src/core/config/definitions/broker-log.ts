@@ -20,14 +20,14 @@ export const brokerLog: readonly ConfigDefinition[] = [
       { min: 1 },
     ),
   ),
-  int("log.segment.bytes", 1073741824, "high", "Size at which a new segment starts.", {
+  int("log.segment.bytes", 1073741824, "high", "Segment size at which a new segment is rolled.", {
     min: 1048576,
     updateMode: "cluster-wide",
   }),
-  long("log.roll.ms", null, "high", "Age at which a new segment starts. Default: log.roll.hours.", {
+  long("log.roll.ms", null, "high", "Age at which a new segment is rolled. Default: log.roll.hours.", {
     updateMode: "cluster-wide",
   }),
-  int("log.roll.hours", 168, "high", "Age at which a new segment starts, in hours, if log.roll.ms is not set.", {
+  int("log.roll.hours", 168, "high", "Age at which a new segment is rolled, in hours, if log.roll.ms is not set.", {
     min: 1,
   }),
   long(
@@ -79,7 +79,7 @@ export const brokerLog: readonly ConfigDefinition[] = [
     min: 0,
     updateMode: "cluster-wide",
   }),
-  int("log.index.size.max.bytes", 10485760, "medium", "Size of an offset index at which a new segment starts.", {
+  int("log.index.size.max.bytes", 10485760, "medium", "Offset index size at which a new segment is rolled.", {
     min: 4,
     updateMode: "cluster-wide",
   }),

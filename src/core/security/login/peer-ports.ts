@@ -8,7 +8,7 @@ import { LoginNetwork } from "./login-network.js";
  * listener.
  */
 export function portsToBrokers(ports: Ports, config: NodeConfig): Ports {
-  return portsTo(config.interBrokerListenerName, "sasl.mechanism.inter.broker.protocol", ports, config);
+  return portsForListener(config.interBrokerListenerName, "sasl.mechanism.inter.broker.protocol", ports, config);
 }
 
 /**
@@ -16,10 +16,10 @@ export function portsToBrokers(ports: Ports, config: NodeConfig): Ports {
  * listener.
  */
 export function portsToControllers(ports: Ports, config: NodeConfig): Ports {
-  return portsTo(config.controllerListenerNames[0], "sasl.mechanism.controller.protocol", ports, config);
+  return portsForListener(config.controllerListenerNames[0], "sasl.mechanism.controller.protocol", ports, config);
 }
 
-function portsTo(listener: string, mechanismConfig: string, ports: Ports, config: NodeConfig): Ports {
+function portsForListener(listener: string, mechanismConfig: string, ports: Ports, config: NodeConfig): Ports {
   const protocol = config.protocols.get(listener) ?? 0;
   if (protocol === 0) return ports;
   const login = usesSasl(protocol) ? peerLogin(config, listener, config.text(mechanismConfig)) : null;

@@ -52,7 +52,7 @@ export function Lanes({ store, story, base, selected, onSelect, onFault, predict
               ? `If broker ${story.leader}, the leader, is killed, which broker becomes leader?`
               : "If the leader is killed, which broker becomes leader?"
           }
-          act={isLed ? `Now kill broker ${story.leader}.` : "There is no leader now."}
+          actionLabel={isLed ? `Now kill broker ${story.leader}.` : "There is no leader now."}
           options={[
             ...lanes
               .filter(({ id }) => id !== story.leader)

@@ -92,7 +92,7 @@ export function Producer(props: ProducerProps) {
         predictions={props.predictions}
         kind="offset"
         question="Which offset will the message get?"
-        act="Now press Run."
+        actionLabel="Now press Run."
         options={offsetsAround(story.hw)}
       />
       <button
@@ -155,7 +155,7 @@ export function Consumer({ store, story, predictions }: ConsumerProps) {
         predictions={predictions}
         kind="read"
         question="Will it be delivered?"
-        act="Now press Read it."
+        actionLabel="Now press Read it."
         options={[
           { guess: "yes", label: "Yes, the same bytes" },
           { guess: "no", label: "No" },

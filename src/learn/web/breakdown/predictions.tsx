@@ -76,7 +76,7 @@ interface GuessProps {
   readonly kind: PredictionKind;
   readonly question: string;
   /** Action that tests the prediction, phrased as an imperative. */
-  readonly act: string;
+  readonly actionLabel: string;
   readonly options: readonly { readonly guess: string; readonly label: string }[];
 }
 
@@ -84,7 +84,7 @@ interface GuessProps {
  * Asks the learner to predict what a button will do, and shows the result after the button has been
  * pressed.
  */
-export function Guess({ predictions, kind, question, act, options }: GuessProps) {
+export function Guess({ predictions, kind, question, actionLabel, options }: GuessProps) {
   if (!predictions.isOn) return null;
   const latest = predictions.of(kind);
   const outcome = predictions.outcome(kind);
@@ -110,7 +110,7 @@ export function Guess({ predictions, kind, question, act, options }: GuessProps)
         ))}
       </div>
       <p className="small" role="status">
-        {isOpen ? act : null}
+        {isOpen ? actionLabel : null}
         {outcome === null ? null : (
           <>
             {latest === null || latest.question === question ? "" : `${latest.question} `}

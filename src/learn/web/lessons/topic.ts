@@ -24,8 +24,7 @@ export function useTopic(topic: string): StoryStore {
   useEffect(() => {
     const endLesson = beginLesson(store);
     let hasLeft = false;
-    // After a reload, the server responds only once it has deleted the topic from the previous
-    // visit.
+    // After a reload, the server responds only once it has deleted the previous visit's topic.
     void reserveTopic(store, topic).then(async () => {
       if (hasLeft) return;
       await store.open({ topic, partition: 0, isScratch: false });
