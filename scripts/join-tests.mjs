@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { root } from "./build.mjs";
 
 /** Matches tests that leave no state in their process, and captures their folder. */
-const JOINABLE = /^dist[\\/](?:src|test)[\\/](core[\\/][a-z]+|admin|console|learn|sim)[\\/]/;
+const JOINABLE = /^dist[\\/]src[\\/](core[\\/][a-z]+|admin|console|learn)[\\/]/;
 
 /** Matches code that would affect the tests of other files in the same process. */
 const PROCESS_WIDE = /^(before|after)(Each)?\(|\bmock\.|process\.env/m;
