@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import { root } from "./source.js";
+import { read, root } from "./source.js";
 
 test("an installation that lacks a package counts as incomplete", async (context) => {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-install-"));
@@ -29,4 +29,13 @@ test("git ignores an archive that an interrupted `npm pack` left behind", () => 
     encoding: "utf8",
   });
   assert.equal(status, 0, stdout + stderr);
+});
+
+// Package managers ignore the lock file of a dependency. With a version range, users would get
+// releases that were never tested, and that may require a newer Node than Holdfast does.
+test("users get the versions of the dependencies that the tests run with", () => {
+  const { dependencies, optionalDependencies } = JSON.parse(read("package.json"));
+  const { packages } = JSON.parse(read("package-lock.json"));
+  for (const [name, version] of Object.entries({ ...dependencies, ...optionalDependencies }))
+    assert.equal(version, packages[`node_modules/${name}`].version, name);
 });
