@@ -3,8 +3,8 @@
 import { join, relative, sep } from "node:path";
 
 /**
- * Browser replacements for modules that work only in Node. The simulated cluster never uses these
- * modules.
+ * Replacements for modules that the simulated cluster never uses. They either work only in Node or
+ * would make the download larger.
  */
 const REPLACEMENTS = {
   // This module provides real sockets and clocks.
@@ -13,6 +13,12 @@ const REPLACEMENTS = {
   "console/server/broker-stream": "export class BrokerStream {}",
   "admin/clock-probe": "export const probeClock = undefined;",
   "cluster/broker-http": "export const serverNameOf = undefined;",
+  // These modules implement SASL and TLS, but the simulated brokers have only plaintext listeners.
+  "core/security/certificate-subject": "export const certificateSubject = undefined;",
+  "core/security/login/login-network": "export const LoginNetwork = undefined;",
+  "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
+  "core/security/sasl/plain": "export const PlainServer = undefined;",
+  "core/security/sasl/scram-server": "export const ScramServer = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };
