@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:net";
 import { test } from "node:test";
 import { ExitCode, Failure } from "../admin/failure.js";
-import { choosePorts, type PortPreferences, releasePorts } from "./port-plan.js";
+import { choosePorts, type PortPreferences } from "./port-plan.js";
 
 const anyPorts: PortPreferences = {
   brokers: 3,
@@ -22,12 +22,21 @@ function occupyPort(port: number): Promise<Server> {
   });
 }
 
-/** Returns a port for the first broker such that all the cluster's ports are free. */
+/** Number of ports, starting at the first broker's, that a test may use. */
+const PORT_RANGE = 12;
+
+/**
+ * Returns a port for the first broker such that all the cluster's ports are free. The next ports
+ * are free too, and stay reserved so that no other test process takes them.
+ */
 async function firstPort(): Promise<number> {
-  const { ports } = await choosePorts(anyPorts);
-  const laidOut = await choosePorts({ ...anyPorts, any: false, port: ports.brokers[0], consolePort: null });
-  releasePorts(laidOut.ports);
-  return laidOut.ports.brokers[0];
+  for (;;) {
+    const { brokers: range } = (await choosePorts({ ...anyPorts, brokers: PORT_RANGE })).ports;
+    const [port] = range;
+    if (range.some((each, index) => each !== port + index)) continue;
+    const { conflictingPort } = await choosePorts({ ...anyPorts, any: false, port, consolePort: null });
+    if (conflictingPort === null) return port;
+  }
 }
 
 test("ports chosen with `any` are distinct", async () => {
