@@ -23,7 +23,7 @@ interface Example {
  */
 const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "git clone <this repository> holdfast && cd holdfast": "test/package/first-hour.test.ts",
-  "cd holdfast && npm pack                                       # writes holdfast-0.1.0.tgz":
+  "cd holdfast && npm pack --silent                              # writes holdfast-0.1.0.tgz":
     "test/package/first-hour.test.ts",
   "mkdir -p your-project/vendor": "test/package/first-hour.test.ts",
   'import { Kafka } from "kafkajs";': "test/e2e/documents.slow.test.ts",
