@@ -19,15 +19,23 @@ export class ConsumerGroupChecker {
   private readonly committed: Set<string>;
   /** Consuming members by group and member id. */
   private readonly consuming: Map<string, Map<string, ConsumingMember>>;
+  /**
+   * Members that were removed from their group and have not received an assignment since, as
+   * "group/member". They keep consuming until they learn of their removal. A classic member may
+   * even be back in the group by then, because JoinGroup accepts its old member id, as in Kafka.
+   */
+  private readonly removed: Set<string>;
 
   constructor(world: World) {
     this.world = world;
     this.committed = new Set();
     this.consuming = new Map();
+    this.removed = new Set();
   }
 
   /** Checks a committed record against the group's state before that record. */
   onCommitted(name: string, before: LoggedConsumerGroup | null, change: ConsumerChange): void {
+    if (change.what === "member" && !change.exists) this.removed.add(`${name}/${change.memberId}`);
     if (before === null) {
       if (change.what === "assignment" && change.value !== null)
         this.recordAssignment(name, change.memberId, change.value);
@@ -99,17 +107,18 @@ export class ConsumerGroupChecker {
     this.checkExclusive(name, group, memberId, partitions);
   }
 
+  /** Checks that no other member still consumes the partitions that a member has just received. */
   checkExclusive(
     name: string,
     group: LoggedConsumerGroup | null,
     memberId: string,
     partitions: readonly string[],
   ): void {
-    // A member that was removed from the group keeps consuming until it learns of its removal.
-    // After a stall, the member may also process an outdated response first.
+    // After a stall, a member that was removed from the group may process an outdated response.
     if (!group?.members.has(memberId)) return;
+    this.removed.delete(`${name}/${memberId}`);
     for (const [id, other] of this.consuming.get(name) ?? []) {
-      if (id === memberId || !group.members.has(id)) continue;
+      if (id === memberId || !group.members.has(id) || this.removed.has(`${name}/${id}`)) continue;
       for (const partition of partitions) {
         if (!other.partitions.has(partition)) continue;
         throw new Violation(22, `group ${name}: ${memberId} was given ${partition}, which ${id} still consumes`);

@@ -87,6 +87,28 @@ test("a partition's epoch must increase with each new owner unless a static memb
   );
 });
 
+test("a removed member that rejoins with its old id may consume until it gets its next assignment", () => {
+  const checker = new ConsumerGroupChecker({ count() {} } as unknown as World);
+  const group = new LoggedConsumerGroup();
+  const commit = (memberId: string, exists: boolean) => {
+    const change: ConsumerChange = { what: "member", memberId, exists, instanceId: null };
+    checker.onCommitted(GROUP, group, change);
+    group.apply(change);
+  };
+  const assignToB = () => checker.checkExclusive(GROUP, group, "b", ["t:0"]);
+  commit("a", true);
+  commit("b", true);
+  checker.onConsuming(GROUP, "a", ["t:0"]);
+  assert.throws(assignToB, /b was given t:0, which a still consumes/);
+
+  commit("a", false);
+  commit("a", true);
+  assignToB();
+
+  checker.checkExclusive(GROUP, group, "a", []);
+  assert.throws(assignToB, /b was given t:0, which a still consumes/);
+});
+
 test("a group has settled only if its epochs are equal and its members share all partitions evenly", () => {
   const all = ["t:0", "t:1", "t:2"];
   const withShares = (ofA: string[], ofB: string[], epoch = 5) =>
