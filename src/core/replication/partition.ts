@@ -2,7 +2,8 @@ import type { Uuid } from "../base/uuid.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERED, RECOVERING } from "../metadata/image.js";
 import type { DiskError } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
-import type { Log, LogDamage, LogListener } from "../storage/log.js";
+import type { Log } from "../storage/log.js";
+import type { LogDamage, LogListener } from "../storage/log-listener.js";
 import { expandIsr, isAboutToJoin } from "./isr-changes.js";
 import { IsrProposal } from "./isr-proposal.js";
 import {
@@ -452,10 +453,7 @@ export class Partition implements LogListener {
     this.fetchState?.fetcher.markStale(this.fetchState);
   }
 
-  /**
-   * Called when `localEndOffset` advances, or when `holdfast.ack.after` or `min.insync.replicas`
-   * changes.
-   */
+  /** Called when `localEndOffset`, `holdfast.ack.after` or `min.insync.replicas` changes. */
   onLocalEndMoved(): void {
     if (this.log === null) return;
     if (this.isLeader) {

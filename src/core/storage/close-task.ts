@@ -1,7 +1,7 @@
 import { DiskError, type Ports, type TimerTask } from "../ports/index.js";
-import type { LogCompletion } from "./log.js";
 import { saveEpochs } from "./log-checkpointer.js";
 import type { CloseCompletion, LogManager } from "./log-manager.js";
+import type { LogCompletion } from "./pending-flushes.js";
 
 const CLOSE_POLL_MS = 2;
 

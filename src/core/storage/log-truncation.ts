@@ -41,7 +41,7 @@ export function truncateLog(log: Log, offset: number): void {
     if (log.highWatermark > point.endOffset) log.highWatermark = point.endOffset;
     refreshNewestTimestamp(log, segment);
     rebuildProducers(log);
-    log.lowerFlushTargets(point.endOffset);
+    log.pendingFlushes.lowerTargets(point.endOffset);
     new Truncation(log, segment, removed).start(lowerCheckpoints(log, point.endOffset));
   });
 }
@@ -66,7 +66,7 @@ export function truncateFully(log: Log, offset: number): void {
     log.epochs.clear();
     log.producers.clear(offset);
     log.snapshots.removeAbove(-1);
-    log.lowerFlushTargets(offset);
+    log.pendingFlushes.lowerTargets(offset);
     new Truncation(log, segment, removed).start(lowerCheckpoints(log, 0));
   });
 }

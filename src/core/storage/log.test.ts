@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../protocol/errors.js";
-import type { Log, LogListener } from "./log.js";
+import type { Log } from "./log.js";
+import type { LogListener } from "./log-listener.js";
 import { batchOf, batchOfBytes, offsetsOf, readNow, TestRead } from "./testing/batches.js";
 import { appendTexts, closeCleanly, openLog, reopenAfterCrash } from "./testing/opened.js";
 

@@ -1,80 +1,29 @@
-import { AssertionError, assert } from "../base/assert.js";
+import { assert } from "../base/assert.js";
 import type { Uuid } from "../base/uuid.js";
-import { DiskError, type TurnTask } from "../ports/index.js";
-import { ErrorCode } from "../protocol/errors.js";
-import {
-  baseOffset,
-  batchBytes,
-  batchFlaw,
-  computeCrc,
-  crc,
-  lastOffset,
-  maxTimestamp,
-  partitionLeaderEpoch,
-  producerId,
-  recordCount,
-  setBaseOffset,
-  setPartitionLeaderEpoch,
-} from "../protocol/records/batch.js";
+import { DiskError } from "../ports/index.js";
 import type { CheckedBatch } from "../protocol/records/validate.js";
 import { AppendResult } from "./append-result.js";
 import { asciiBytes } from "./checkpoint-file.js";
 import { DAMAGE_FILE } from "./file-names.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
+import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
+import type { LogDamage, LogListener } from "./log-listener.js";
 import { offsetForTimestamp, offsetOfMaxTimestamp } from "./log-lookup.js";
 import type { AbortedTransaction, LogRead, OffsetLookup } from "./log-read.js";
 import { readLog } from "./log-reader.js";
 import { LogSyncer } from "./log-syncer.js";
 import { type Truncation, truncateFully, truncateLog } from "./log-truncation.js";
 import { LogWriter } from "./log-writer.js";
-import { LogTail, TailEntry } from "./memory-tail.js";
+import { LogTail } from "./memory-tail.js";
+import { type LogCompletion, PendingFlushes } from "./pending-flushes.js";
 import { ProducerSnapshots } from "./producer-snapshots.js";
 import { ProducerState } from "./producer-state.js";
 import { Segment } from "./segment.js";
 import { removeSegments, rollLog } from "./segment-lifecycle.js";
 import type { BatchGuard } from "./verification-guard.js";
-
-/**
- * Source of a batch that the leader appends. Only batches from clients are fully validated (Kafka:
- * AppendOrigin).
- */
-export type AppendOrigin = "client" | "coordinator" | "raft";
-
-/**
- * A listener for the events of a log, implemented by a partition or by Raft. Unless stated
- * otherwise, each call comes in its own turn of the event loop.
- */
-export interface LogListener {
-  /**
-   * Called when `logEndOffset` has advanced. All records below that offset have been passed to the
-   * operating system.
-   */
-  onLogWritten(log: Log): void;
-  /**
-   * Called when `flushedOffset` has advanced. All records below that offset survive a power
-   * failure.
-   */
-  onLogFlushed(log: Log): void;
-  /** Called immediately when the log start offset has moved. */
-  onLogStartMoved?(log: Log): void;
-  /**
-   * Called when the log can no longer be written or read. The log's directory goes offline, and the
-   * listener is never called again.
-   */
-  onLogFailed(log: Log, error: DiskError): void;
-  /**
-   * Called when durable data is damaged or missing (`log.damage`). The replica must not become
-   * leader with this log, and must fetch the data again.
-   */
-  onLogDamaged(log: Log): void;
-}
-
-export interface LogCompletion {
-  onLogDone(log: Log, error: DiskError | null): void;
-}
 
 /** The part of `Compaction` that the rest of the log uses. */
 export interface RunningCompaction {
@@ -82,19 +31,6 @@ export interface RunningCompaction {
   readonly isSwapping: boolean;
   /** Aborts the cleaning, unless an irreversible swap has begun. */
   abort(): void;
-}
-
-/** Location and cause of a loss of durable data. */
-export interface LogDamage {
-  /** First offset that cannot be trusted. */
-  readonly offset: number;
-  readonly reason: "bad bytes" | "missing bytes";
-  /**
-   * End offset of the data that was durable before the damage. After a restart, this offset is used
-   * to detect the damage again.
-   */
-  readonly expectedEnd: number;
-  readonly detail: string;
 }
 
 /**
@@ -122,10 +58,10 @@ export interface SegmentInfo {
  * The log of a partition. Its offsets are ordered: `logStartOffset` ≤ `lastStableOffset` ≤
  * `highWatermark` ≤ `appendEndOffset`, and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`.
  * Appended records can be read from memory immediately, and are written at the end of the turn.
- * After `failure` is set, the log can no longer be read or written. Longer than 500 lines because
- * it contains the whole state of a log. The logic is in the imported files.
+ * After `failure` is set, the log can no longer be read or written. This class holds the state;
+ * most of the logic is in the files that it imports.
  */
-export class Log implements TurnTask {
+export class Log {
   readonly topic: string;
   readonly partition: number;
   topicId: Uuid;
@@ -205,9 +141,9 @@ export class Log implements TurnTask {
   cleanedOffset: number;
   /** Cleaning in progress; null if there is none. */
   compaction: RunningCompaction | null;
-  private readonly result: AppendResult;
-  private flushes: { readonly target: number; readonly completion: LogCompletion }[];
-  private isNotificationScheduled: boolean;
+  /** Result of the last append. The next append overwrites it. */
+  readonly appendResult: AppendResult;
+  readonly pendingFlushes: PendingFlushes;
 
   constructor(context: LogContext, identity: LogIdentity, config: LogConfig) {
     this.topic = identity.topic;
@@ -250,9 +186,8 @@ export class Log implements TurnTask {
     this.isClosing = false;
     this.cleanedOffset = 0;
     this.compaction = null;
-    this.result = new AppendResult();
-    this.flushes = [];
-    this.isNotificationScheduled = false;
+    this.appendResult = new AppendResult();
+    this.pendingFlushes = new PendingFlushes(this);
   }
 
   get activeSegment(): Segment {
@@ -308,68 +243,7 @@ export class Log implements TurnTask {
     guard?: BatchGuard,
     checked: CheckedBatch | null = null,
   ): AppendResult {
-    const result = this.result;
-    result.reset(this.logStartOffset);
-    if (this.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
-    if (origin === "raft") return this.appendPrepared(records, leaderEpoch);
-    const { validator, ports, cursor, events } = this.context;
-    const isClient = origin === "client";
-    const now = ports.clock.wallMs();
-    const isValid =
-      checked === null
-        ? validator.check(records, this.config, now, isClient, requestVersion, ports.clock.skippedMs())
-        : validator.adopt(checked);
-    if (!isValid) {
-      result.recordErrors = validator.recordErrors;
-      return result.fail(validator.error, validator.message);
-    }
-    validator.complete(this.config, this.appendEndOffset, leaderEpoch, now);
-    const batch = validator.bytes;
-    if (isClient && events?.active) {
-      const { topic, partition } = this;
-      const detail = { records: validator.recordCount, bytes: batch.length };
-      events.emit({ kind: "validated", topic, partition, epoch: leaderEpoch, offset: this.appendEndOffset, detail });
-    }
-    if (batch.length > this.config.segmentBytes) {
-      return result.fail(ErrorCode.RECORD_LIST_TOO_LARGE, "The batch is larger than segment.bytes allows.");
-    }
-    const errorCode = this.producers.check(batch, 0, isClient, cursor, transactionVersion, guard);
-    if (errorCode !== 0) return result.fail(errorCode, this.producers.message);
-    const duplicate = this.producers.duplicate;
-    if (duplicate !== null) {
-      result.isDuplicate = true;
-      result.firstOffset = duplicate.lastOffset - duplicate.offsetDelta;
-      result.lastOffset = duplicate.lastOffset;
-      result.logAppendTime = duplicate.timestamp;
-      this.producers.duplicate = null;
-      return result;
-    }
-    result.firstOffset = this.appendEndOffset;
-    result.logAppendTime = validator.logAppendTime;
-    result.recordCount = validator.recordCount;
-    this.store(batch, validator.maxTimestamp, now);
-    return result;
-  }
-
-  /**
-   * Appends batches that the Raft leader has prepared. They are assigned the next offsets and are
-   * not validated.
-   */
-  private appendPrepared(records: Uint8Array, leaderEpoch: number): AppendResult {
-    const result = this.result;
-    let next = this.appendEndOffset;
-    let newestTimestamp = -1;
-    for (let at = 0; at < records.length; at += batchBytes(records, at)) {
-      assert(batchFlaw(records, at, records.length) === null, "the raft leader must append whole batches");
-      setBaseOffset(records, at, next);
-      setPartitionLeaderEpoch(records, at, leaderEpoch);
-      next = lastOffset(records, at) + 1;
-      newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
-      result.recordCount += recordCount(records, at);
-    }
-    result.firstOffset = this.appendEndOffset;
-    this.store(records, newestTimestamp, this.context.ports.clock.wallMs());
-    return result;
+    return appendAsLeader(this, records, leaderEpoch, origin, requestVersion, transactionVersion, guard, checked);
   }
 
   /**
@@ -380,101 +254,7 @@ export class Log implements TurnTask {
    * appended.
    */
   appendAsFollower(records: Uint8Array, leaderEpoch = 2147483647): AppendResult {
-    const result = this.result;
-    result.reset(this.logStartOffset);
-    if (this.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
-    const digest = this.context.ports.digest;
-    let at = 0;
-    let next = this.appendEndOffset;
-    let newestTimestamp = -1;
-    let count = 0;
-    for (; at < records.length; at += batchBytes(records, at)) {
-      const flaw = batchFlaw(records, at, records.length);
-      if (flaw === "incomplete") break;
-      if (flaw !== null) return result.fail(ErrorCode.CORRUPT_MESSAGE, `A batch has an invalid ${flaw}.`);
-      if (partitionLeaderEpoch(records, at) > leaderEpoch) break;
-      const first = baseOffset(records, at);
-      if (first < next) {
-        result.firstOffset = first;
-        return result.fail(ErrorCode.OFFSET_OUT_OF_RANGE, `A batch starts at ${first}, below the log's end ${next}.`);
-      }
-      if (crc(records, at) !== computeCrc(digest, records, at)) {
-        return result.fail(ErrorCode.CORRUPT_MESSAGE, `The batch at offset ${first} does not match its CRC.`);
-      }
-      if (at === 0) result.firstOffset = first;
-      next = lastOffset(records, at) + 1;
-      newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
-      count += recordCount(records, at);
-    }
-    if (at === 0) return result;
-    result.recordCount = count;
-    this.store(
-      at === records.length ? records : records.subarray(0, at),
-      newestTimestamp,
-      this.context.ports.clock.wallMs(),
-    );
-    return result;
-  }
-
-  /**
-   * Stores whole batches in memory, to be written at the end of the turn. Their offsets must be
-   * final. If this method fails halfway, the log's memory, indexes and producer state are
-   * inconsistent, so the node must stop.
-   */
-  private store(records: Uint8Array, newestTimestamp: number, nowMs: number): void {
-    try {
-      this.storeBatches(records, newestTimestamp, nowMs);
-    } catch (error) {
-      if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
-      throw new AssertionError(`an append was interrupted: ${error.stack}`);
-    }
-  }
-
-  private storeBatches(records: Uint8Array, newestTimestamp: number, nowMs: number): void {
-    const { context, config } = this;
-    this.makeDirectory();
-    const first = baseOffset(records, 0);
-    let segment = this.activeSegment;
-    const end = this.lastOffsetOf(records) + 1;
-    if (segment.shouldRoll(config, records.length, end - 1, newestTimestamp, context.ports.clock))
-      segment = rollLog(this, nowMs, first);
-    const entry = new TailEntry(this, segment, segment.size, records, first, end, context.tail.age);
-    for (let at = 0; at < records.length; at += batchBytes(records, at)) {
-      const epoch = partitionLeaderEpoch(records, at);
-      if (epoch !== this.epochs.latestEpoch && epoch >= 0) this.epochs.assign(epoch, baseOffset(records, at));
-      segment.append(records, at, config);
-      if (producerId(records, at) >= 0) {
-        const completed = this.producers.update(records, at, context.cursor);
-        if (completed?.isAborted) {
-          segment.transactionIndex.append(
-            completed.producerId,
-            completed.firstOffset,
-            completed.lastOffset,
-            completed.lastStableOffset,
-          );
-        }
-      }
-    }
-    this.producers.endOffset = end;
-    this.appendEndOffset = end;
-    this.tail.push(entry);
-    context.tail.add(entry);
-    this.writer.add(entry);
-    const result = this.result;
-    result.lastOffset = end - 1;
-    result.bytes = records.length;
-    result.maxTimestamp = newestTimestamp;
-    // The log may have failed while rolling to a new segment.
-    if (this.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
-  }
-
-  private lastOffsetOf(bytes: Uint8Array): number {
-    let at = 0;
-    for (;;) {
-      const next = at + batchBytes(bytes, at);
-      if (next >= bytes.length) return lastOffset(bytes, at);
-      at = next;
-    }
+    return appendAsFollower(this, records, leaderEpoch);
   }
 
   /**
@@ -573,10 +353,7 @@ export class Log implements TurnTask {
   /** Syncs all records appended so far. `completion` is called in a later turn. */
   flush(completion: LogCompletion | null = null): void {
     const target = this.appendEndOffset;
-    if (completion !== null) {
-      this.flushes.push({ target, completion });
-      if (this.failure !== null || this.flushedOffset >= target) this.scheduleNotification();
-    }
+    if (completion !== null) this.pendingFlushes.add(target, completion);
     this.syncer.request(target);
   }
 
@@ -603,36 +380,7 @@ export class Log implements TurnTask {
   notifyFlushed(): void {
     this.context.earlySyncs.onFlushed(this);
     this.listener?.onLogFlushed(this);
-    this.completeFlushes();
-  }
-
-  private scheduleNotification(): void {
-    if (this.isNotificationScheduled) return;
-    this.isNotificationScheduled = true;
-    this.context.ports.loop.atTurnEnd(this);
-  }
-
-  onTurnEnd(): void {
-    this.isNotificationScheduled = false;
-    this.completeFlushes();
-  }
-
-  private completeFlushes(): void {
-    if (this.flushes.length === 0) return;
-    const done = this.flushes.filter((flush) => this.failure !== null || this.flushedOffset >= flush.target);
-    if (done.length === 0) return;
-    this.flushes = this.flushes.filter((flush) => this.failure === null && this.flushedOffset < flush.target);
-    for (const flush of done) flush.completion.onLogDone(this, this.failure);
-  }
-
-  /**
-   * After a truncation, lowers the target offsets of pending `flush` calls to the new end of the
-   * log.
-   */
-  lowerFlushTargets(end: number): void {
-    if (this.flushes.length === 0) return;
-    this.flushes = this.flushes.map((flush) => ({ target: Math.min(flush.target, end), completion: flush.completion }));
-    this.scheduleNotification();
+    this.pendingFlushes.complete();
   }
 
   /**
@@ -645,7 +393,7 @@ export class Log implements TurnTask {
     this.writer.abandon();
     this.context.onLogFailed?.(this, error, duringSync);
     this.listener?.onLogFailed(this, error);
-    this.scheduleNotification();
+    this.pendingFlushes.completeAtTurnEnd();
   }
 
   /** Records that durable data is damaged. */
@@ -719,7 +467,7 @@ export class Log implements TurnTask {
       segment.closeFile();
     }
     this.dropTail(0);
-    this.scheduleNotification();
+    this.pendingFlushes.completeAtTurnEnd();
   }
 
   /** Drops the entries of the memory tail from `index` onwards. */

@@ -1,6 +1,7 @@
 import type { DiskError, Ports } from "../../core/ports/index.js";
-import { Log, type LogDamage } from "../../core/storage/log.js";
+import { Log } from "../../core/storage/log.js";
 import { LogDirectory } from "../../core/storage/log-directory.js";
+import type { LogDamage } from "../../core/storage/log-listener.js";
 import { LogLoader } from "../../core/storage/log-loader.js";
 import { LogSyncer } from "../../core/storage/log-syncer.js";
 import { MemoryTail } from "../../core/storage/memory-tail.js";

@@ -1,0 +1,203 @@
+import { AssertionError, assert } from "../base/assert.js";
+import { ErrorCode } from "../protocol/errors.js";
+import {
+  baseOffset,
+  batchBytes,
+  batchFlaw,
+  computeCrc,
+  crc,
+  lastOffset,
+  maxTimestamp,
+  partitionLeaderEpoch,
+  producerId,
+  recordCount,
+  setBaseOffset,
+  setPartitionLeaderEpoch,
+} from "../protocol/records/batch.js";
+import type { CheckedBatch } from "../protocol/records/validate.js";
+import type { AppendResult } from "./append-result.js";
+import type { Log } from "./log.js";
+import { TailEntry } from "./memory-tail.js";
+import { rollLog } from "./segment-lifecycle.js";
+import type { BatchGuard } from "./verification-guard.js";
+
+/**
+ * Source of a batch that the leader appends. Only batches from clients are fully validated (Kafka:
+ * AppendOrigin).
+ */
+export type AppendOrigin = "client" | "coordinator" | "raft";
+
+/** Implements `Log.appendAsLeader`. */
+export function appendAsLeader(
+  log: Log,
+  records: Uint8Array,
+  leaderEpoch: number,
+  origin: AppendOrigin,
+  requestVersion: number,
+  transactionVersion: number,
+  guard: BatchGuard | undefined,
+  checked: CheckedBatch | null,
+): AppendResult {
+  const result = log.appendResult;
+  result.reset(log.logStartOffset);
+  if (log.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
+  if (origin === "raft") return appendPrepared(log, records, leaderEpoch);
+  const { validator, ports, cursor, events } = log.context;
+  const isClient = origin === "client";
+  const now = ports.clock.wallMs();
+  const isValid =
+    checked === null
+      ? validator.check(records, log.config, now, isClient, requestVersion, ports.clock.skippedMs())
+      : validator.adopt(checked);
+  if (!isValid) {
+    result.recordErrors = validator.recordErrors;
+    return result.fail(validator.error, validator.message);
+  }
+  validator.complete(log.config, log.appendEndOffset, leaderEpoch, now);
+  const batch = validator.bytes;
+  if (isClient && events?.active) {
+    const { topic, partition } = log;
+    const detail = { records: validator.recordCount, bytes: batch.length };
+    events.emit({ kind: "validated", topic, partition, epoch: leaderEpoch, offset: log.appendEndOffset, detail });
+  }
+  if (batch.length > log.config.segmentBytes) {
+    return result.fail(ErrorCode.RECORD_LIST_TOO_LARGE, "The batch is larger than segment.bytes allows.");
+  }
+  const errorCode = log.producers.check(batch, 0, isClient, cursor, transactionVersion, guard);
+  if (errorCode !== 0) return result.fail(errorCode, log.producers.message);
+  const duplicate = log.producers.duplicate;
+  if (duplicate !== null) {
+    result.isDuplicate = true;
+    result.firstOffset = duplicate.lastOffset - duplicate.offsetDelta;
+    result.lastOffset = duplicate.lastOffset;
+    result.logAppendTime = duplicate.timestamp;
+    log.producers.duplicate = null;
+    return result;
+  }
+  result.firstOffset = log.appendEndOffset;
+  result.logAppendTime = validator.logAppendTime;
+  result.recordCount = validator.recordCount;
+  store(log, batch, validator.maxTimestamp, now);
+  return result;
+}
+
+/**
+ * Appends batches that the Raft leader has prepared. They are assigned the next offsets and are
+ * not validated.
+ */
+function appendPrepared(log: Log, records: Uint8Array, leaderEpoch: number): AppendResult {
+  const result = log.appendResult;
+  let next = log.appendEndOffset;
+  let newestTimestamp = -1;
+  for (let at = 0; at < records.length; at += batchBytes(records, at)) {
+    assert(batchFlaw(records, at, records.length) === null, "the raft leader must append whole batches");
+    setBaseOffset(records, at, next);
+    setPartitionLeaderEpoch(records, at, leaderEpoch);
+    next = lastOffset(records, at) + 1;
+    newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
+    result.recordCount += recordCount(records, at);
+  }
+  result.firstOffset = log.appendEndOffset;
+  store(log, records, newestTimestamp, log.context.ports.clock.wallMs());
+  return result;
+}
+
+/** Implements `Log.appendAsFollower`. */
+export function appendAsFollower(log: Log, records: Uint8Array, leaderEpoch: number): AppendResult {
+  const result = log.appendResult;
+  result.reset(log.logStartOffset);
+  if (log.failure !== null) return result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory is offline.");
+  const digest = log.context.ports.digest;
+  let at = 0;
+  let next = log.appendEndOffset;
+  let newestTimestamp = -1;
+  let count = 0;
+  for (; at < records.length; at += batchBytes(records, at)) {
+    const flaw = batchFlaw(records, at, records.length);
+    if (flaw === "incomplete") break;
+    if (flaw !== null) return result.fail(ErrorCode.CORRUPT_MESSAGE, `A batch has an invalid ${flaw}.`);
+    if (partitionLeaderEpoch(records, at) > leaderEpoch) break;
+    const first = baseOffset(records, at);
+    if (first < next) {
+      result.firstOffset = first;
+      return result.fail(ErrorCode.OFFSET_OUT_OF_RANGE, `A batch starts at ${first}, below the log's end ${next}.`);
+    }
+    if (crc(records, at) !== computeCrc(digest, records, at)) {
+      return result.fail(ErrorCode.CORRUPT_MESSAGE, `The batch at offset ${first} does not match its CRC.`);
+    }
+    if (at === 0) result.firstOffset = first;
+    next = lastOffset(records, at) + 1;
+    newestTimestamp = Math.max(newestTimestamp, maxTimestamp(records, at));
+    count += recordCount(records, at);
+  }
+  if (at === 0) return result;
+  result.recordCount = count;
+  store(
+    log,
+    at === records.length ? records : records.subarray(0, at),
+    newestTimestamp,
+    log.context.ports.clock.wallMs(),
+  );
+  return result;
+}
+
+/**
+ * Stores whole batches in memory, to be written at the end of the turn. Their offsets must be
+ * final. If it fails halfway, the log's memory, indexes and producer state are
+ * inconsistent, so the node must stop.
+ */
+function store(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number): void {
+  try {
+    storeBatches(log, records, newestTimestamp, nowMs);
+  } catch (error) {
+    if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
+    throw new AssertionError(`an append was interrupted: ${error.stack}`);
+  }
+}
+
+function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, nowMs: number): void {
+  const { context, config } = log;
+  log.makeDirectory();
+  const first = baseOffset(records, 0);
+  let segment = log.activeSegment;
+  const end = lastOffsetOf(records) + 1;
+  if (segment.shouldRoll(config, records.length, end - 1, newestTimestamp, context.ports.clock))
+    segment = rollLog(log, nowMs, first);
+  const entry = new TailEntry(log, segment, segment.size, records, first, end, context.tail.age);
+  for (let at = 0; at < records.length; at += batchBytes(records, at)) {
+    const epoch = partitionLeaderEpoch(records, at);
+    if (epoch !== log.epochs.latestEpoch && epoch >= 0) log.epochs.assign(epoch, baseOffset(records, at));
+    segment.append(records, at, config);
+    if (producerId(records, at) >= 0) {
+      const completed = log.producers.update(records, at, context.cursor);
+      if (completed?.isAborted) {
+        segment.transactionIndex.append(
+          completed.producerId,
+          completed.firstOffset,
+          completed.lastOffset,
+          completed.lastStableOffset,
+        );
+      }
+    }
+  }
+  log.producers.endOffset = end;
+  log.appendEndOffset = end;
+  log.tail.push(entry);
+  context.tail.add(entry);
+  log.writer.add(entry);
+  const result = log.appendResult;
+  result.lastOffset = end - 1;
+  result.bytes = records.length;
+  result.maxTimestamp = newestTimestamp;
+  // The log may have failed while rolling to a new segment.
+  if (log.failure !== null) result.fail(ErrorCode.KAFKA_STORAGE_ERROR, "The log's directory went offline.");
+}
+
+function lastOffsetOf(bytes: Uint8Array): number {
+  let at = 0;
+  for (;;) {
+    const next = at + batchBytes(bytes, at);
+    if (next >= bytes.length) return lastOffset(bytes, at);
+    at = next;
+  }
+}

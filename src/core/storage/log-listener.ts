@@ -1,0 +1,44 @@
+import type { DiskError } from "../ports/index.js";
+import type { Log } from "./log.js";
+
+/**
+ * A listener for the events of a log, implemented by a partition or by Raft. Unless stated
+ * otherwise, each call comes in its own turn of the event loop.
+ */
+export interface LogListener {
+  /**
+   * Called when `logEndOffset` has advanced. All records below that offset have been passed to the
+   * operating system.
+   */
+  onLogWritten(log: Log): void;
+  /**
+   * Called when `flushedOffset` has advanced. All records below that offset survive a power
+   * failure.
+   */
+  onLogFlushed(log: Log): void;
+  /** Called immediately when the log start offset has moved. */
+  onLogStartMoved?(log: Log): void;
+  /**
+   * Called when the log can no longer be written or read. The log's directory goes offline, and the
+   * listener is never called again.
+   */
+  onLogFailed(log: Log, error: DiskError): void;
+  /**
+   * Called when durable data is damaged or missing (`log.damage`). The replica must not become
+   * leader with this log, and must fetch the data again.
+   */
+  onLogDamaged(log: Log): void;
+}
+
+/** Location and cause of a loss of durable data. */
+export interface LogDamage {
+  /** First offset that cannot be trusted. */
+  readonly offset: number;
+  readonly reason: "bad bytes" | "missing bytes";
+  /**
+   * End offset of the data that was durable before the damage. After a restart, this offset is used
+   * to detect the damage again.
+   */
+  readonly expectedEnd: number;
+  readonly detail: string;
+}
