@@ -43,6 +43,7 @@ export class Target {
   private ports: Promise<RecordPorts> | null = null;
   private shared: Promise<Admin> | null = null;
   private sharedAddresses = "";
+  private isClosed = false;
 
   constructor(
     bootstrapServers: string,
@@ -105,7 +106,8 @@ export class Target {
 
   close(): void {
     for (const end of this.onClose) end();
-    void this.shared?.then((admin) => admin.close());
+    this.isClosed = true;
+    if (this.shared !== null) closeWhenOpen(this.shared);
     this.shared = null;
   }
 
@@ -114,12 +116,12 @@ export class Target {
    * because requests would otherwise wait for a paused broker.
    */
   private async connection(): Promise<Admin> {
+    if (this.isClosed) throw new Failure("The console is closed.");
     const reachable = this.reachable();
     if (this.shared !== null && this.sharedAddresses === reachable) return this.shared;
     const previous = this.shared;
     // Close the old connections later, so that pending requests can complete.
-    if (previous !== null)
-      this.runtime.later(REQUEST_TIMEOUT_MS, () => void previous.then((admin) => admin.close()), false);
+    if (previous !== null) this.runtime.later(REQUEST_TIMEOUT_MS, () => closeWhenOpen(previous), false);
     const opening = Admin.connect(reachable, undefined, PAGE_RETRY_LIMIT_MS, this.runtime);
     this.shared = opening;
     this.sharedAddresses = reachable;
@@ -138,6 +140,14 @@ export class Target {
     if (up.length === 0) throw new Failure("No broker is running.", "Start a broker.");
     return up.map(({ plan }) => `${plan.host ?? local.plan.host}:${plan.port}`).join(",");
   }
+}
+
+/** Closes a client once it has connected. If connecting fails, `connection` reports the error. */
+function closeWhenOpen(opening: Promise<Admin>): void {
+  opening.then(
+    (admin) => admin.close(),
+    () => undefined,
+  );
 }
 
 export function brokerAddresses({ plan, brokers }: RunningCluster): string {
