@@ -67,6 +67,7 @@ function worker(): (request: MockRequest) => Reply {
     if (line === "GET /connectors/copy/status") return ok({ ...status, name: "copy" });
     if (line === "GET /connectors/copy/config") return ok({});
     if (line === "GET /connectors/files/status") return ok(status);
+    if (line === "GET /connectors/files/topics") return ok({ files: { topics: ["orders"] } });
     if (line === "GET /connectors/files/config") return ok(config);
     if (line === "PUT /connectors/files/config") {
       savedConfig = body;
@@ -283,7 +284,13 @@ test("Messages: a record is sent with a partition, a header and the topic's sche
 test("Connect: connectors can be restarted, reconfigured, paused and created", async () => {
   const page = await stage.page("topics?topic=orders", { server, width: 390 });
   const clicks = await Clicks.on(page);
-  await page.getByRole("link", { name: "Connect" }).click();
+  const ofTopic = page.getByRole("region", { name: "Connectors of this topic" });
+  await ofTopic.getByText("✕ 1 of 1 failed").waitFor();
+  assert.equal(await axe(page), "");
+  await ofTopic.scrollIntoViewIfNeeded();
+  await stage.shot(page, "topic-connectors");
+  await page.getByRole("link", { name: "Connect", exact: true }).click();
+  await page.getByRole("heading", { name: "1 connector" }).waitFor();
   await page.getByText("✕ 1 of 1 failed").waitFor();
   await page.getByRole("link", { name: "files" }).click();
   await page.getByText("IOException: gone").waitFor();
@@ -299,9 +306,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   await page.getByText("Equivalent commands").click();
   await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
 
-  // A connector's config is not tied to a topic or group, so this task begins on the connector's
-  // page.
-  await clicks.begin();
+  await openFromTopic(page, clicks, "files");
   await page.getByRole("button", { name: "Change …" }).click();
   const config = page.getByLabel("Config (one NAME=VALUE per line)");
   await config.fill((await config.inputValue()).replace("/tmp/a", "/tmp/c"));

@@ -68,14 +68,15 @@ test("each line of a growing file arrives once and in order, even if the worker 
 
   const read = async () => (await allRecords(cluster, topic, "read_committed")).map(({ value }) => value);
   await until("all lines have arrived", WAIT_MS, async () => (await read()).length >= count);
-  await manageConnector(new ConnectClient(new URL(`http://127.0.0.1:${port}`)));
-  await second.leave();
+  await manageConnector(new ConnectClient(new URL(`http://127.0.0.1:${port}`)), topic);
+  // Kill the worker, because its HTTP server may take a minute to shut down, or hang.
+  second.stop();
   assert.deepEqual([...first.complaints, ...second.complaints], []);
   assert.deepEqual(await read(), (await readFile(file, "utf8")).trimEnd().split("\n"));
 });
 
 /** Manages the connector through the same functions that the console's page uses. */
-async function manageConnector(client: ConnectClient): Promise<void> {
+async function manageConnector(client: ConnectClient, topic: string): Promise<void> {
   const stateOf = async () => (await client.describe("file")).state;
   assert.deepEqual(
     (await client.list()).map(({ name, type }) => [name, type]),
@@ -89,9 +90,11 @@ async function manageConnector(client: ConnectClient): Promise<void> {
   await client.act("file", "resume");
   await until("the connector is running", WAIT_MS, async () => (await stateOf()) === "RUNNING");
   const plugin = (await client.plugins()).find(({ name }) => name.endsWith("FileStreamSinkConnector"));
-  const config = { "connector.class": plugin?.name ?? "", topics: "lines", file: join(directory, "copy.txt") };
+  const config = { "connector.class": plugin?.name ?? "", topics: topic, file: join(directory, "copy.txt") };
   assert.deepEqual(await client.create("copy", config), []);
   await until("the new connector is listed", WAIT_MS, async () => (await client.list()).length === 2);
+  await until("both connectors use the topic", WAIT_MS, async () => (await client.listForTopic(topic)).length === 2);
+  assert.deepEqual(await client.listForTopic("connect-status"), []);
   await client.delete("copy");
 }
 

@@ -16,6 +16,9 @@ export function addConnectRoutes(app: Hono, { connect, feed }: ServedCluster): v
   };
   const path = "/api/connectors/:name";
   app.get("/api/connectors", async (context) => context.json(await client().list()));
+  app.get("/api/topics/:name/connectors", async (context) =>
+    context.json(await client().listForTopic(context.req.param("name"))),
+  );
   app.get("/api/connector-plugins", async (context) => context.json(await client().plugins()));
   app.get(path, async (context) => context.json(await client().describe(context.req.param("name"))));
   app.post("/api/connectors", async (context) => {

@@ -6,6 +6,9 @@ import { HIDDEN, hideEmbeddedSecrets, shownConfigValue } from "./secrets.js";
 /** Timeout of a request, in ms. It is long because a worker may have to wait for its cluster. */
 const REQUEST_TIMEOUT_MS = 10_000;
 
+/** Maximum number of parallel requests for the topics of connectors. */
+const MAX_PARALLEL_REQUESTS = 8;
+
 type Config = Readonly<Record<string, string>>;
 
 interface ConnectorStatus {
@@ -46,6 +49,26 @@ export class ConnectClient {
     return Object.entries(found)
       .map(([name, { status }]) => toConnector(name, status))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /**
+   * Returns the connectors that have read or written a topic, by name. Kafka Connect tracks this
+   * unless `topic.tracking.enable` is false.
+   */
+  async listForTopic(topic: string): Promise<Connector[]> {
+    const all = await this.list();
+    const found: Connector[] = [];
+    for (let first = 0; first < all.length; first += MAX_PARALLEL_REQUESTS) {
+      const some = all.slice(first, first + MAX_PARALLEL_REQUESTS);
+      const topics = await Promise.all(some.map(({ name }) => this.activeTopics(name)));
+      found.push(...some.filter((_, index) => topics[index].includes(topic)));
+    }
+    return found;
+  }
+
+  private async activeTopics(name: string): Promise<readonly string[]> {
+    const found = await this.request<Record<string, { topics: string[] }>>(`${connectorPath(name)}/topics`);
+    return found[name].topics;
   }
 
   /** Returns a connector with its config, in which secrets are hidden. */

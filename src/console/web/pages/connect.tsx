@@ -3,11 +3,11 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import { type Config, diffConfigs, formatConfig, parseConfig } from "../../config-text";
 import type { ConfigProblem, Connector, ConnectorDetail, ConnectorPlugin } from "../../shapes";
+import { ConnectorTable, stateClass, stateText } from "../connect/connector-table";
 import { ask, command } from "../ui/api";
 import { EquivalentRequest } from "../ui/equivalent";
-import { count, counted, DialogForm, Empty, ErrorNote, Loading } from "../ui/parts";
+import { counted, DialogForm, Empty, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
-import { type Column, Table } from "../ui/table";
 
 export function Page() {
   const { connector } = useSearch({ from: "/connect" });
@@ -28,36 +28,6 @@ export function Page() {
   ) : (
     <Detail key={connector} name={connector} readOnly={readOnly} />
   );
-}
-
-const COLUMNS: readonly Column<Connector>[] = [
-  {
-    title: "Connector",
-    className: "name",
-    cell: ({ name }) => (
-      <Link to="/connect" search={{ connector: name }}>
-        {name}
-      </Link>
-    ),
-  },
-  { title: "Type", isWideOnly: true, cell: ({ type }) => type },
-  { title: "State", className: ({ state }) => stateClass(state), cell: ({ state }) => stateText(state) },
-  {
-    title: "Tasks",
-    className: ({ tasks }) => (tasks.some(({ state }) => state === "FAILED") ? "bad" : ""),
-    cell: ({ tasks }) => {
-      const failed = tasks.filter(({ state }) => state === "FAILED").length;
-      return failed === 0 ? count(tasks.length) : `✕ ${failed} of ${tasks.length} failed`;
-    },
-  },
-];
-
-function stateClass(state: string): string {
-  return state === "FAILED" ? "bad" : state === "RUNNING" ? "good" : "warn";
-}
-
-function stateText(state: string): string {
-  return `${state === "FAILED" ? "✕ " : state === "RUNNING" ? "✓ " : "! "}${state.toLowerCase()}`;
 }
 
 function List({ readOnly }: { readOnly: boolean }) {
@@ -86,7 +56,7 @@ function List({ readOnly }: { readOnly: boolean }) {
         <Empty title="No connectors yet" />
       ) : (
         <div className="card list">
-          <Table label="Connectors" columns={COLUMNS} rows={connectors.data} rowKey={({ name }) => name} />
+          <ConnectorTable connectors={connectors.data} />
         </div>
       )}
       {creating ? <CreateDialog onClose={() => setCreating(false)} /> : null}

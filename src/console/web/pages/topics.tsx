@@ -3,6 +3,7 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useState } from "react";
 import type { ElectionKind, TopicDetail } from "../../shapes";
 import { ResourceAccess } from "../access/resource-access";
+import { TopicConnectors } from "../connect/topic-connectors";
 import { DeleteRecordsDialog } from "../topics/delete-records-dialog";
 import { availableElections, ElectButton, ElectDialog } from "../topics/elect-dialog";
 import { TopicList } from "../topics/list";
@@ -135,6 +136,7 @@ function Detail({ name, readOnly }: { name: string; readOnly: boolean }) {
           <TopicGroups topic={name} />
           <ResourceAccess type="topic" name={name} />
           <TopicSchemas topic={name} />
+          <TopicConnectors topic={name} />
           <section className="card">
             <header>
               <h2>Configs</h2>
