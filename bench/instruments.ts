@@ -11,6 +11,7 @@ import { untilInSync, withAdmin } from "../test/support/cluster.js";
 import { kafkaTool } from "../test/support/java.js";
 import { noteTurnsOf } from "./longest-turns.js";
 
+export const PARTITIONS = 12;
 export const RECORD_BYTES = 1000;
 const LATENCY_RATE = 500;
 const LATENCY_WARM_SECONDS = 5;

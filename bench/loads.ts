@@ -2,9 +2,16 @@ import type { EngineName } from "../src/cluster/engine.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { leaderOf } from "../test/support/cluster.js";
 import { openGreedyReaders } from "../test/support/greedy-readers.js";
-import { ackLatency, cpuSeconds, makeTopic, onCluster, RECORD_BYTES, runPerformanceTest } from "./instruments.js";
+import {
+  ackLatency,
+  cpuSeconds,
+  makeTopic,
+  onCluster,
+  PARTITIONS,
+  RECORD_BYTES,
+  runPerformanceTest,
+} from "./instruments.js";
 
-const PARTITIONS = 12;
 const MANY_PARTITIONS = 1000;
 const IDLE_READERS = 60;
 const LARGE_RECORDS = 60;

@@ -1,23 +1,11 @@
-import { spawn, spawnSync } from "node:child_process";
-import { fileURLToPath } from "node:url";
 import { pause } from "../src/admin/readiness.js";
-import { clusterStatus } from "../src/admin/status.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { untilInSync, withAdmin } from "../test/support/cluster.js";
-import { Workload } from "../test/support/workload.js";
 import type { BenchArguments } from "./arguments.js";
-import {
-  ackLatency,
-  cpuSeconds,
-  makeTopic,
-  onCluster,
-  RECORD_BYTES,
-  residentMegabytes,
-  runPerformanceTest,
-  runToolAtFullSpeed,
-} from "./instruments.js";
-import { noteTurnsAt } from "./longest-turns.js";
+import { failoverFigures, restartSeconds, silenceFigures } from "./failover.js";
+import { ackLatency, makeTopic, onCluster, PARTITIONS, RECORD_BYTES, residentMegabytes } from "./instruments.js";
+import { consumerRate, producerRate } from "./rates.js";
+import { startupFigures } from "./startup.js";
 import { median } from "./statistics.js";
 
 /**
@@ -31,27 +19,19 @@ export interface Row {
   measure(engine: EngineName, settings: BenchArguments): Promise<Record<string, number>>;
 }
 
-const PARTITIONS = 12;
 const SMALL_RECORD_BYTES = 100;
 const SMALL_RECORDS_FACTOR = 4;
 const IDLE_MS = 5_000;
-/** Records per second during the failover test: one record per partition every 10 ms. */
-const FAILOVER_RATE = 1200;
 
 export const ROWS: Readonly<Record<string, Row>> = {
   startup: {
     figures: {
       "up --json from an empty directory to its line": { unit: "s", better: "lower", bound: "≤ 1.5" },
       "the same, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
+      "CPU of up until then, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
+      "CPU of a broker until then, as a multiple of `node -e 0`": { unit: "×", better: "lower", bound: "" },
     },
-    measure: async (engine) => {
-      const before = bareNodeSeconds();
-      const seconds = await startupSeconds(engine);
-      return {
-        "up --json from an empty directory to its line": seconds,
-        "the same, as a multiple of `node -e 0`": (2 * seconds) / (before + bareNodeSeconds()),
-      };
-    },
+    measure: startupFigures,
   },
   "in-process": {
     figures: {
@@ -116,12 +96,9 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "leader killed: longest gap between acks": { unit: "ms", better: "lower", bound: "≤ 500" },
       "leader and controller killed: longest gap": { unit: "ms", better: "lower", bound: "≤ 1000" },
+      "leader killed: until its process has exited": { unit: "ms", better: "lower", bound: "" },
     },
-    measure: (engine) =>
-      onCluster(engine, {}, async (cluster) => ({
-        "leader killed: longest gap between acks": await failoverGapMs(cluster, "gap-1", false),
-        "leader and controller killed: longest gap": await failoverGapMs(cluster, "gap-2", true),
-      })),
+    measure: (engine) => onCluster(engine, {}, failoverFigures),
   },
   silence: {
     isOnDemand: true,
@@ -158,13 +135,19 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "producer-perf-test, 1 KB, acks=all": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
       "CPU of all brokers per GB sent": { unit: "s", better: "lower", bound: "" },
+      "Produce and Fetch requests per GB sent": { unit: "", better: "lower", bound: "" },
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => {
-        const { rate, cpuSecondsPerGigabyte } = await producerRate(cluster, settings.records, RECORD_BYTES);
+        const { rate, cpuSecondsPerGigabyte, requestsPerGigabyte } = await producerRate(
+          cluster,
+          settings.records,
+          RECORD_BYTES,
+        );
         return {
           "producer-perf-test, 1 KB, acks=all": rate,
           "CPU of all brokers per GB sent": cpuSecondsPerGigabyte,
+          ...(requestsPerGigabyte === null ? {} : { "Produce and Fetch requests per GB sent": requestsPerGigabyte }),
         };
       }),
   },
@@ -191,15 +174,23 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "producer-perf-test, 100 B, acks=all": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
       "CPU of all brokers per GB of 100 B records": { unit: "s", better: "lower", bound: "" },
+      "Produce and Fetch requests per GB of 100 B records": { unit: "", better: "lower", bound: "" },
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => {
         // Small records are sent faster, so a run of similar length needs more records.
         const records = settings.records * SMALL_RECORDS_FACTOR;
-        const { rate, cpuSecondsPerGigabyte } = await producerRate(cluster, records, SMALL_RECORD_BYTES);
+        const { rate, cpuSecondsPerGigabyte, requestsPerGigabyte } = await producerRate(
+          cluster,
+          records,
+          SMALL_RECORD_BYTES,
+        );
         return {
           "producer-perf-test, 100 B, acks=all": rate,
           "CPU of all brokers per GB of 100 B records": cpuSecondsPerGigabyte,
+          ...(requestsPerGigabyte === null
+            ? {}
+            : { "Produce and Fetch requests per GB of 100 B records": requestsPerGigabyte }),
         };
       }),
   },
@@ -441,151 +432,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
-/**
- * Environment of the processes whose startup is timed. Extra CA certificates would make `node -e 0`
- * several times slower, so the cluster's startup would look short by comparison.
- */
-const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
-
-/** Returns the time that Node takes to start and exit with an empty program, in s. */
-function bareNodeSeconds(): number {
-  const begin = performance.now();
-  spawnSync(process.execPath, ["-e", "0"], { env: START_ENVIRONMENT });
-  return (performance.now() - begin) / 1000;
-}
-
-/** Returns the time from starting the command until it prints its ready line, in s. */
-async function startupSeconds(engine: EngineName): Promise<number> {
-  const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
-  const begin = performance.now();
-  const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine], {
-    env: START_ENVIRONMENT,
-    stdio: ["ignore", "pipe", "ignore"],
-  });
-  const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
-  let line = "";
-  try {
-    const readyMs = await new Promise<number>((resolve, reject) => {
-      child.stdout.setEncoding("utf8").on("data", (text: string) => {
-        line += text;
-        if (line.includes("\n")) resolve(performance.now() - begin);
-      });
-      child.once("close", (code) => reject(new Error(`up exited with code ${code}`)));
-    });
-    await noteTurnsAt(JSON.parse(line).brokers);
-    return readyMs / 1000;
-  } finally {
-    child.kill("SIGTERM");
-    await ended;
-  }
-}
-
 async function idleMegabytes(cluster: LocalCluster): Promise<number> {
   await pause(IDLE_MS);
   return median(cluster.brokers.map((broker) => residentMegabytes(broker.pid as number)));
-}
-
-/**
- * Kills a broker, and returns the longest time without an acknowledgement in any partition, in ms.
- * If `controller` is true, kills the active controller. Throws if records are lost or duplicated.
- */
-async function failoverGapMs(cluster: LocalCluster, topic: string, controller: boolean): Promise<number> {
-  await makeTopic(cluster, topic, PARTITIONS);
-  const workload = await Workload.start(cluster, topic, PARTITIONS, FAILOVER_RATE);
-  await workload.progress(10);
-  const { controller: active } = await withAdmin(cluster, clusterStatus);
-  const victim = cluster.brokers.find((broker) => (broker.plan.id === active) === controller) ?? cluster.brokers[0];
-  await victim.kill();
-  await workload.progress(20);
-  await workload.stop();
-  await workload.verify();
-  await victim.start();
-  await untilInSync(cluster, topic);
-  return workload.longestGapMs;
-}
-
-async function silenceFigures(engine: EngineName, cluster: LocalCluster): Promise<Record<string, number>> {
-  const { silenceGapMs } = await import("./silence.js");
-  const gap = async (topic: string, silence: "paused" | "cut off", isController: boolean): Promise<number> => {
-    await makeTopic(cluster, topic, PARTITIONS);
-    const ms = await silenceGapMs(cluster, topic, silence, isController);
-    await untilInSync(cluster, topic);
-    return ms;
-  };
-  const figures = {
-    "leader paused: longest time without a record": await gap("silent-1", "paused", false),
-    "active controller paused: longest time without a record": await gap("silent-2", "paused", true),
-  };
-  // Apache Kafka's brokers do not support network faults.
-  if (engine === "kafka") return figures;
-  return {
-    ...figures,
-    "leader cut from the others: longest time without a record": await gap("silent-3", "cut off", false),
-    "active controller cut from the others: longest time without a record": await gap("silent-4", "cut off", true),
-  };
-}
-
-async function restartSeconds(cluster: LocalCluster, gigabytes: number): Promise<number> {
-  const topic = "filled";
-  await makeTopic(cluster, topic, PARTITIONS);
-  await runPerformanceTest(cluster, topic, Math.ceil((gigabytes * 1e9) / 3 / RECORD_BYTES));
-  await Promise.all(cluster.brokers.map((broker) => broker.kill()));
-  const begin = performance.now();
-  await Promise.all(cluster.brokers.map((broker) => broker.start()));
-  await cluster.waitUntilReady({ topics: [], readyTimeoutMs: 120_000 });
-  const workload = await Workload.start(cluster, topic, PARTITIONS, 1000);
-  await workload.progress(1);
-  const seconds = (performance.now() - begin) / 1000;
-  await workload.stop();
-  return seconds;
-}
-
-async function producerRate(
-  cluster: LocalCluster,
-  records: number,
-  recordBytes: number,
-): Promise<{ rate: number; cpuSecondsPerGigabyte: number }> {
-  const topic = "rate";
-  await makeTopic(cluster, topic, PARTITIONS);
-  // Warm up the brokers and the client, to match a cluster that has been running for a while.
-  await runPerformanceTest(cluster, topic, Math.ceil(records / 4), { recordBytes });
-  const before = cpuSeconds(cluster);
-  const { rate } = await runPerformanceTest(cluster, topic, records, { recordBytes });
-  return { rate, cpuSecondsPerGigabyte: (cpuSeconds(cluster) - before) / ((records * recordBytes) / 1e9) };
-}
-
-/**
- * Measures one consumer that reads all partitions from the beginning. The data is in the page cache
- * and in the brokers' memory.
- */
-async function consumerRate(cluster: LocalCluster, records: number): Promise<Record<string, number>> {
-  const topic = "read";
-  await makeTopic(cluster, topic, PARTITIONS);
-  await runPerformanceTest(cluster, topic, records);
-  const consume = () =>
-    runToolAtFullSpeed("org.apache.kafka.tools.ConsumerPerformance", [
-      ...["--bootstrap-server", cluster.bootstrapServers, "--topic", topic],
-      ...["--num-records", String(records), "--timeout", "60000"],
-    ]);
-  await consume();
-  const before = cpuSeconds(cluster);
-  const output = await consume();
-  const cpu = cpuSeconds(cluster) - before;
-  return {
-    "consumer-perf-test, 1 KB, from the start": fetchedMegabytesPerSecond(output),
-    "CPU of all brokers per GB read": cpu / ((records * RECORD_BYTES) / 1e9),
-  };
-}
-
-/**
- * Returns the fetch rate that the tool prints, in MB/s. The rate excludes the time spent joining
- * the group.
- */
-function fetchedMegabytesPerSecond(output: string): number {
-  const lines = output.trim().split("\n");
-  const at = lines.findIndex((line) => line.startsWith("start.time"));
-  const column = at < 0 ? -1 : lines[at].split(", ").indexOf("fetch.MB.sec");
-  const value = column < 0 ? Number.NaN : Number(lines[at + 1]?.split(", ")[column]);
-  if (!Number.isFinite(value)) throw new Error(`ConsumerPerformance printed no rate: ${output}`);
-  return value;
 }

@@ -4,8 +4,8 @@ import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { createNodePorts } from "../src/runtime/process/ports.js";
 import { leaderOf, withAdmin } from "../test/support/cluster.js";
 import { SteadyLoad } from "../test/support/steady-load.js";
+import { PARTITIONS } from "./instruments.js";
 
-const PARTITIONS = 12;
 const WARM_MS = 3000;
 /** Duration of the fault, in ms. It exceeds the default `broker.session.timeout.ms`. */
 const FAULT_MS = 16_000;

@@ -1,8 +1,7 @@
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
-import { cpuSeconds, makeTopic, runToolAtFullSpeed } from "./instruments.js";
+import { cpuSeconds, makeTopic, PARTITIONS, runToolAtFullSpeed } from "./instruments.js";
 
 const TOPIC = "transactions";
-const PARTITIONS = 12;
 /**
  * Warm-up time before measuring, in s, during which code is compiled in the client and the brokers.
  */

@@ -1,0 +1,83 @@
+import type { LocalCluster } from "../src/cluster/local-cluster.js";
+import {
+  cpuSeconds,
+  makeTopic,
+  PARTITIONS,
+  RECORD_BYTES,
+  runPerformanceTest,
+  runToolAtFullSpeed,
+} from "./instruments.js";
+
+export async function producerRate(
+  cluster: LocalCluster,
+  records: number,
+  recordBytes: number,
+): Promise<{ rate: number; cpuSecondsPerGigabyte: number; requestsPerGigabyte: number | null }> {
+  const topic = "rate";
+  await makeTopic(cluster, topic, PARTITIONS);
+  // Warm up the brokers and the client, to match a cluster that has been running for a while.
+  await runPerformanceTest(cluster, topic, Math.ceil(records / 4), { recordBytes });
+  const requestsBefore = await countDataRequests(cluster);
+  const cpuBefore = cpuSeconds(cluster);
+  const { rate } = await runPerformanceTest(cluster, topic, records, { recordBytes });
+  const cpu = cpuSeconds(cluster) - cpuBefore;
+  const requests = (await countDataRequests(cluster)) - requestsBefore;
+  const gigabytes = (records * recordBytes) / 1e9;
+  return {
+    rate,
+    cpuSecondsPerGigabyte: cpu / gigabytes,
+    requestsPerGigabyte: requests === 0 ? null : requests / gigabytes,
+  };
+}
+
+const DATA_REQUESTS = /^kafka_network_requestmetrics_requests_total\{request="(?:Produce|Fetch)"\} (\d+)$/gm;
+
+/**
+ * Returns the number of Produce and Fetch requests that the brokers have received; 0 for Apache
+ * Kafka, which serves no metrics over HTTP.
+ */
+async function countDataRequests({ plan: { host }, brokers }: LocalCluster): Promise<number> {
+  let sum = 0;
+  for (const { plan } of brokers) {
+    if (plan.httpPort === null) continue;
+    const metrics = await (await fetch(`http://${host}:${plan.httpPort}/metrics`)).text();
+    for (const [, count] of metrics.matchAll(DATA_REQUESTS)) sum += Number(count);
+  }
+  return sum;
+}
+
+/**
+ * Measures one consumer that reads all partitions from the beginning. The data is in the page cache
+ * and in the brokers' memory.
+ */
+export async function consumerRate(cluster: LocalCluster, records: number): Promise<Record<string, number>> {
+  const topic = "read";
+  await makeTopic(cluster, topic, PARTITIONS);
+  await runPerformanceTest(cluster, topic, records);
+  const consume = () =>
+    runToolAtFullSpeed("org.apache.kafka.tools.ConsumerPerformance", [
+      ...["--bootstrap-server", cluster.bootstrapServers, "--topic", topic],
+      ...["--num-records", String(records), "--timeout", "60000"],
+    ]);
+  await consume();
+  const before = cpuSeconds(cluster);
+  const output = await consume();
+  const cpu = cpuSeconds(cluster) - before;
+  return {
+    "consumer-perf-test, 1 KB, from the start": fetchedMegabytesPerSecond(output),
+    "CPU of all brokers per GB read": cpu / ((records * RECORD_BYTES) / 1e9),
+  };
+}
+
+/**
+ * Returns the fetch rate that the tool prints, in MB/s. The rate excludes the time spent joining
+ * the group.
+ */
+function fetchedMegabytesPerSecond(output: string): number {
+  const lines = output.trim().split("\n");
+  const at = lines.findIndex((line) => line.startsWith("start.time"));
+  const column = at < 0 ? -1 : lines[at].split(", ").indexOf("fetch.MB.sec");
+  const value = column < 0 ? Number.NaN : Number(lines[at + 1]?.split(", ")[column]);
+  if (!Number.isFinite(value)) throw new Error(`ConsumerPerformance printed no rate: ${output}`);
+  return value;
+}

@@ -1,0 +1,66 @@
+import { spawn, spawnSync } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import type { EngineName } from "../src/cluster/engine.js";
+import { cpuSeconds } from "./instruments.js";
+import { noteTurnsAt } from "./longest-turns.js";
+
+/**
+ * Environment of the processes whose startup is timed. Extra CA certificates would make `node -e 0`
+ * several times slower, so the cluster's startup would look short by comparison.
+ */
+const START_ENVIRONMENT = { ...process.env, NODE_EXTRA_CA_CERTS: "" };
+
+export async function startupFigures(engine: EngineName): Promise<Record<string, number>> {
+  const before = bareNodeSeconds();
+  const { seconds, commandCpuSeconds, brokerCpuSeconds } = await timeStartup(engine);
+  const bare = (before + bareNodeSeconds()) / 2;
+  return {
+    "up --json from an empty directory to its line": seconds,
+    "the same, as a multiple of `node -e 0`": seconds / bare,
+    "CPU of up until then, as a multiple of `node -e 0`": commandCpuSeconds / bare,
+    "CPU of a broker until then, as a multiple of `node -e 0`": brokerCpuSeconds / bare,
+  };
+}
+
+/** Returns the time that Node takes to start and exit with an empty program, in s. */
+function bareNodeSeconds(): number {
+  const begin = performance.now();
+  spawnSync(process.execPath, ["-e", "0"], { env: START_ENVIRONMENT });
+  return (performance.now() - begin) / 1000;
+}
+
+/** Times of a start, from running the command until it prints its ready line, in s. */
+interface Startup {
+  readonly seconds: number;
+  readonly commandCpuSeconds: number;
+  /** Mean of the brokers. */
+  readonly brokerCpuSeconds: number;
+}
+
+async function timeStartup(engine: EngineName): Promise<Startup> {
+  const main = fileURLToPath(new URL("../../bin/holdfast.js", import.meta.url));
+  const begin = performance.now();
+  const child = spawn(process.execPath, [main, "up", "--json", "--any-port", "--engine", engine], {
+    env: START_ENVIRONMENT,
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
+  let line = "";
+  try {
+    const readyMs = await new Promise<number>((resolve, reject) => {
+      child.stdout.setEncoding("utf8").on("data", (text: string) => {
+        line += text;
+        if (line.includes("\n")) resolve(performance.now() - begin);
+      });
+      child.once("close", (code) => reject(new Error(`up exited with code ${code}`)));
+    });
+    const { brokers } = JSON.parse(line);
+    const commandCpuSeconds = cpuSeconds({ brokers: [child] });
+    const brokerCpuSeconds = cpuSeconds({ brokers }) / brokers.length;
+    await noteTurnsAt(brokers);
+    return { seconds: readyMs / 1000, commandCpuSeconds, brokerCpuSeconds };
+  } finally {
+    child.kill("SIGTERM");
+    await ended;
+  }
+}
