@@ -1,7 +1,12 @@
 // Prints each test result as one line of JSON, so that results can be counted without parsing the
 // runner's text output.
 export default async function* lines(source) {
+  // If an error is thrown after its test has ended, the file fails with just "test failed". The
+  // error itself arrives earlier, as a diagnostic.
+  let lateError = null;
   for await (const event of source) {
+    if (event.type === "test:diagnostic" && event.data.message.includes("asynchronous activity"))
+      lateError = event.data.message;
     if (event.type !== "test:pass" && event.type !== "test:fail") continue;
     const { name, file, skip, todo, details, nesting } = event.data;
     if (nesting === 0) yield line("time", testName(file), details?.duration_ms ?? 0);
@@ -11,8 +16,11 @@ export default async function* lines(source) {
       yield line("skip", where, skip === true ? "no reason given" : String(skip));
     else if (todo !== undefined && todo !== false) yield line("fail", where, "marked as todo");
     else if (event.type === "test:pass") yield line("pass", where, "");
-    else
-      yield line("fail", where, String(details?.error?.cause?.message ?? details?.error?.message ?? "").split("\n")[0]);
+    else {
+      const message = String(details?.error?.cause?.message ?? details?.error?.message ?? "");
+      yield line("fail", where, (message === "test failed" ? (lateError ?? message) : message).split("\n")[0]);
+      lateError = null;
+    }
   }
 }
 

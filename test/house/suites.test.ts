@@ -12,34 +12,42 @@ import { root } from "./source.js";
 
 const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
 
-test("a run with hanging test files ends and reports each of them by name", () => {
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-hang-"));
+/** Runs test files with the given names and contents, and returns the failures that are reported. */
+function failuresOf(contents: Readonly<Record<string, string>>, fileTimeoutMs: number): string[] {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
   try {
-    // Both files hang. A passing second file would be unreliable, because it could exceed the time
-    // limit on a slow machine.
-    const files = ["first.test.mjs", "second.test.mjs"].map((name) => join(folder, name));
-    for (const file of files) {
-      writeFileSync(
-        file,
-        'import { test } from "node:test"; test("hangs", () => new Promise((done) => setTimeout(done, 60000)));',
-      );
-    }
+    const files = Object.entries(contents).map(([name, code]) => {
+      writeFileSync(join(folder, name), `import { test } from "node:test"; ${code}`);
+      return join(folder, name);
+    });
     const suites = pathToFileURL(join(root, "scripts", "suites.mjs")).href;
     const program = `
       import { runFiles } from ${JSON.stringify(suites)};
       const result = { name: "x", passed: 0, failed: 0, skips: [], failures: [], fileMs: new Map() };
-      await runFiles(${JSON.stringify(files)}, { name: "x" }, result, 1000);
+      await runFiles(${JSON.stringify(files)}, { name: "x" }, result, ${fileTimeoutMs});
       process.stdout.write("\\n" + JSON.stringify(result));`;
     const output = execFileSync(process.execPath, ["--input-type=module", "-e", program], { encoding: "utf8" });
-    const { failures } = JSON.parse(output.slice(output.lastIndexOf("\n"))) as { failures: string[] };
-    // Node 24 also names the test within the file.
-    const reported = failures.map((failure) => failure.replace(" › hangs", "")).sort();
-    assert.equal(reported.length, 2, output);
-    assert.match(reported[0], /first\.test\.mjs: test timed out after 1000ms$/);
-    assert.match(reported[1], /second\.test\.mjs: test timed out after 1000ms$/);
+    return JSON.parse(output.slice(output.lastIndexOf("\n"))).failures;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+test("a run with hanging test files ends and reports each of them by name", () => {
+  // Both files hang. A passing second file would be unreliable, because it could exceed the time
+  // limit on a slow machine.
+  const hangs = 'test("hangs", () => new Promise((done) => setTimeout(done, 60000)));';
+  const failures = failuresOf({ "first.test.mjs": hangs, "second.test.mjs": hangs }, 1000);
+  // Node 24 also names the test within the file.
+  const reported = failures.map((failure) => failure.replace(" › hangs", "")).sort();
+  assert.equal(reported.length, 2, failures.join("\n"));
+  assert.match(reported[0], /first\.test\.mjs: test timed out after 1000ms$/);
+  assert.match(reported[1], /second\.test\.mjs: test timed out after 1000ms$/);
+});
+
+test("an error that is thrown after its test has ended is reported with its message", () => {
+  const code = 'test("passes", () => void setTimeout(() => Promise.reject(new Error("too late"))));';
+  assert.match(failuresOf({ "late.test.mjs": code }, 60_000).join("\n"), /^\S*late\.test\.mjs: .*too late.*$/);
 });
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -124,5 +124,6 @@ test("the error for a rejected change includes the registry's reason", async (t)
   await assert.rejects(subjects.delete("line", null), /references exist to the schema/);
   mock.isReadOnly = true;
   await assert.rejects(subjects.delete("orders", null), /Subject orders is in read-only mode/);
+  // A request may omit fields that the type requires.
   assert.throws(() => parseNewSchema({ ...NUMERIC_ID, references: [{ name: "Line" } as never] }), /Invalid reference/);
 });
