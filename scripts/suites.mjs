@@ -39,15 +39,13 @@ const LONG_SIMULATIONS =
  * requires. If a tool is missing, the suite fails in CI (CI=true). Elsewhere, the suite is reported
  * as skipped with the reason, or runs without the tool if `optionalNeeds` is set. `concurrency` is
  * the number of test files that run in parallel, and `fileTimeoutMs` is the time limit for each
- * file. `environment` is added to the environment of this process. With `joinsFiles`, the test
- * files of a folder share a process.
+ * file. `environment` is added to the environment of this process.
  */
 const SUITES = [
   { name: "house", quick: true, files: (path) => path.startsWith("test/house/") },
   {
     name: "unit",
     quick: true,
-    joinsFiles: true,
     files: (path) => /^(src|test\/(sim|unit))\//.test(path) && !LONG_SIMULATIONS.test(path),
   },
   {
@@ -104,7 +102,7 @@ const SUITES = [
       (path.startsWith("test/platform/") || COMMAND_LINE.test(path) || EMULATED.test(path)),
   })),
   {
-    name: "interop",
+    name: "interop-java",
     quick: false,
     concurrency: 1,
     needs: ["java", "kafka"],
@@ -197,7 +195,7 @@ function hasJars(folder) {
 export async function runSuites(words) {
   const all = words.includes("--all");
   const named = words.filter((word) => !word.startsWith("--"));
-  const unknown = named.filter((name) => !SUITES.some((suite) => suite.name === name));
+  const unknown = named.filter((name) => !SUITES.some((suite) => isNamed(suite, [name])));
   if (unknown.length > 0) {
     process.stderr.write(
       `Unknown suite: ${unknown.join(", ")}. Available: ${SUITES.map((suite) => suite.name).join(", ")}.\n`,
@@ -231,8 +229,8 @@ export async function runSuites(words) {
 }
 
 /**
- * Returns whether a suite is selected by name. "interop" also selects "interop-…", and "platform"
- * also selects "platform-…".
+ * Returns whether a suite is selected by name. "interop" selects all "interop-…" suites, and
+ * "platform" also selects "platform-…".
  */
 function isNamed({ name }, named) {
   return named.includes(name) || (/^(interop|platform)-/.test(name) && named.includes(name.split("-")[0]));
@@ -282,7 +280,7 @@ export async function runFiles(files, suite, result, fileTimeoutMs = FILE_TIMEOU
     // Node mistakes the drive letter of a Windows path for a URL scheme.
     `--test-reporter=${new URL("reporter.mjs", import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    ...(suite.joinsFiles ? joinTestFiles(files, scratch) : files),
+    ...joinTestFiles(files, scratch),
   ];
   const code = await new Promise((resolve) => {
     // When a test calls this function, NODE_TEST_CONTEXT would make the test files report to the
