@@ -81,8 +81,8 @@ async function acknowledgementTimes(cluster: LocalCluster, leaders: readonly Bro
     }));
     return buildBatch({ timestamp: Date.now() }, records, ports);
   };
-  // The brokers share the CPU with this client, so build the batches in advance to leave them more
-  // of it.
+  // The brokers share the CPU with this client, so build the batches in advance to leave more CPU
+  // time for the brokers.
   const batches = Array.from({ length: KEYS }, (_, at) => batchOf(at * RECORDS_PER_BATCH));
   const tookMs: number[] = [];
   let problem: unknown = null;

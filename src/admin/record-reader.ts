@@ -252,7 +252,7 @@ export class RecordReader {
   }
 
   /**
-   * Calls `onRecord` for the fetched records and advances the positions. Offsets without records
+   * Calls `onRecord` for the fetched records and advances `positions`. Offsets without records
    * are skipped. Returns false if `onRecord` returned false.
    */
   private deliver(result: readonly FetchedBatches[], onRecord: (record: ReadRecord) => boolean): boolean {

@@ -2,7 +2,7 @@ import type { Message, Shown } from "./shapes.js";
 
 // The search for text in records, which the server and the page share.
 
-/** Returns whether a record's key, value or headers contain a text, in upper or lower case. */
+/** Returns whether a record's key, value or headers contain `text`, ignoring case. */
 export function containsText(record: Message, text: string): boolean {
   const wanted = text.toLowerCase();
   const has = (shown: Shown | null): boolean =>

@@ -7,8 +7,8 @@ import type { ControllerDecision, ControllerOptions } from "./options.js";
 import type { ControllerState } from "./state.js";
 
 /**
- * Input to a request handler. A handler must not change any of it except the heartbeat data in
- * `sessions`.
+ * Input to a request handler. A handler must treat it as read-only, except for the heartbeat data
+ * in `sessions`.
  */
 export interface HandlerScope {
   readonly ports: Ports;
