@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics.js";
 import { serveConsole } from "../../src/console/server/serve.js";
-import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
+import { leaderOf, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
 import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js";
@@ -127,7 +127,7 @@ test("a run saved from real brokers can be replayed on either a real or a simula
     await slider.fill("0");
     await other.waitForSelector(row(5, "dark"));
     await other.getByRole("button", { name: "One event forward" }).click();
-    assert.equal(await slider.inputValue(), "1");
+    await until("the slider is at the second event", 30_000, async () => (await slider.inputValue()) === "1");
     await slider.fill((await slider.getAttribute("max")) ?? "");
     await other.waitForSelector(row(5));
     await other.context().close();

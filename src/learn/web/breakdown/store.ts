@@ -197,10 +197,16 @@ export class StoryStore {
     this.notifyListeners();
   }
 
+  /** The events that the timeline shows: those of the topic and of the brokers' states. */
+  get timelineEvents(): ConsoleEvent[] {
+    return this.events.filter(({ topic, kind }) => topic === this.topic || /^(process|fenced|unfenced)$/.test(kind));
+  }
+
+  /** Moves the cursor by `by` events of the timeline. */
   step(by: number): void {
-    const at =
-      this.cursor === null ? this.events.length - 1 : this.events.findIndex((each) => each.seq === this.cursor);
-    const next = this.events[Math.max(0, at + by)];
+    const { timelineEvents: events, cursor } = this;
+    const at = cursor === null ? events.length - 1 : events.findLastIndex(({ seq }) => seq <= cursor);
+    const next = events[Math.max(0, at + by)];
     if (next !== undefined) this.scrub(next.seq);
     else if (by > 0) this.scrub(null);
   }

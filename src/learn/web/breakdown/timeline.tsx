@@ -13,7 +13,7 @@ const WIDTH = 1000;
  */
 export function Timeline({ store, story }: { store: StoryStore; story: Story }) {
   const from = story.run?.seq ?? 0;
-  const events = store.events.filter((each) => each.seq >= from && isShown(each, store.topic)).slice(-MAX_EVENTS_SHOWN);
+  const events = store.timelineEvents.filter((each) => each.seq >= from).slice(-MAX_EVENTS_SHOWN);
   const at =
     store.cursor === null ? events.length - 1 : events.findLastIndex((each) => each.seq <= (store.cursor ?? 0));
   const current = events[at];
@@ -108,10 +108,6 @@ export function Timeline({ store, story }: { store: StoryStore; story: Story }) 
       )}
     </section>
   );
-}
-
-function isShown(event: ConsoleEvent, topic: string): boolean {
-  return event.topic === topic || event.kind === "process" || event.kind === "fenced" || event.kind === "unfenced";
 }
 
 function isMajor(event: ConsoleEvent): boolean {
