@@ -36,7 +36,8 @@ async function abort(transaction: ProducerTransaction, error: unknown): Promise<
   process.stdin.destroy();
   const { transactionalId } = transaction;
   const result = await transaction.end(false).then(
-    () => `Transaction ${transactionalId} was aborted, so consumers with read_committed skip all records of this run.`,
+    () =>
+      `Transaction ${transactionalId} was aborted, so read_committed consumers will skip all records from this run.`,
     (problem) => `The coordinator will abort transaction ${transactionalId} when it times out. ${messageOf(problem)}`,
   );
   if (!(error instanceof Failure)) throw error;

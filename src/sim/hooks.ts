@@ -25,9 +25,8 @@ let currentChecker: ClusterChecker | null = null;
 /** Segment size of the current world, in bytes. It may be below Kafka's minimum for topics. */
 let segmentBytes = Number.MAX_SAFE_INTEGER;
 /**
- * If the segment size is at least this many bytes, brokers keep only a small part of each log in
- * memory. They then reuse that memory often, which exposes code that reads memory after its
- * release.
+ * Minimum segment size at which brokers keep only a small part of each log in memory, in bytes.
+ * They then reuse that memory often, which exposes code that reads memory after its release.
  */
 const SMALL_SLABS_MIN_SEGMENT_BYTES = 1 << 20;
 const SMALL_SLAB_BYTES = 2048;

@@ -164,7 +164,7 @@ test("`produce --transactional-id` commits either all records of a run or none",
   assert.equal(rejected.code, 1);
   assert.match(
     rejected.stderr,
-    /line 2: .*\n.*Transaction ledger was aborted, so consumers with read_committed skip all records of this run/,
+    /line 2: .*\n.*Transaction ledger was aborted, so read_committed consumers will skip all records from this run/,
   );
   assert.deepEqual(await read(), ["1", "2", "3", "4"]);
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Hono } from "hono";
 import { addPages } from "./built-files.js";
 
-test("the page for simulated brokers shows build instructions if they have not been built", async () => {
+test("the page for simulated brokers shows build instructions if its files have not been built", async () => {
   const app = new Hono();
   addPages(app, "/nowhere/");
   const response = await app.request("/tab/");

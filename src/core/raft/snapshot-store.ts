@@ -23,7 +23,7 @@ function sameSnapshot(a: SnapshotId, b: SnapshotId): boolean {
 
 /**
  * Returns whether this is the snapshot that was written when a dynamic quorum was formatted. It
- * contains the first voters and is never replicated.
+ * contains the initial voters and is never replicated.
  */
 export function isBootstrapSnapshot(id: SnapshotId): boolean {
   return id.offset === 0 && id.epoch === 0;

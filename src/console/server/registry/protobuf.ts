@@ -20,7 +20,7 @@ export interface ProtobufSchema {
   decode(bytes: Uint8Array): { readonly name: string; readonly value: ShownValue };
 }
 
-type Scalar = (source: ByteSource) => ShownValue;
+type ScalarDecoder = (source: ByteSource) => ShownValue;
 
 const VARINT = 0;
 const FIXED64 = 1;
@@ -30,7 +30,7 @@ const GROUP_END = 4;
 const FIXED32 = 5;
 
 const SCALARS: Readonly<
-  Record<string, { readonly wire: number; readonly defaultValue: ShownValue; readonly read: Scalar }>
+  Record<string, { readonly wire: number; readonly defaultValue: ShownValue; readonly read: ScalarDecoder }>
 > = {
   int32: { wire: VARINT, defaultValue: 0, read: (source) => Number(BigInt.asIntN(32, source.varint())) },
   int64: { wire: VARINT, defaultValue: 0, read: (source) => toShownInteger(BigInt.asIntN(64, source.varint())) },

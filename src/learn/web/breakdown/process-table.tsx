@@ -32,7 +32,7 @@ export function ProcessTable({ story, highlighted }: { story: Story; highlighted
       <p className="small muted process-note">
         {story.rows[4].light === "lit" && story.rows[3].light === "lit"
           ? "The message was stored and delivered despite a broker failure."
-          : "Complete once the message is stored and delivered despite a broker failure."}
+          : "The table is complete once the message is stored and delivered despite a broker failure."}
       </p>
     </section>
   );

@@ -20,7 +20,7 @@ const QUESTIONS: readonly Question[] = [
     row: 3,
     why: (story) =>
       story.rows[2].light === "dark"
-        ? "One broker fails at that step. Kill one, and the table shows it."
+        ? "One broker fails at that step. Kill one to see it in the table."
         : `In your run: ${story.rows[2].brokers}.`,
   },
   {
@@ -31,7 +31,7 @@ const QUESTIONS: readonly Question[] = [
     row: 4,
     why: (story) =>
       story.rows[3].light === "dark"
-        ? "Read your message back, and the table shows it."
+        ? "Read your message back to see it in the table."
         : `In your run it was served by ${story.rows[3].evidence[0]?.value ?? "the new leader"}.`,
   },
   {
