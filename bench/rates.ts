@@ -12,38 +12,35 @@ export async function producerRate(
   cluster: LocalCluster,
   records: number,
   recordBytes: number,
-): Promise<{ rate: number; cpuSecondsPerGigabyte: number; requestsPerGigabyte: number | null }> {
+): Promise<{ rate: number; cpuSecondsPerGigabyte: number }> {
   const topic = "rate";
   await makeTopic(cluster, topic, PARTITIONS);
   // Warm up the brokers and the client, to match a cluster that has been running for a while.
   await runPerformanceTest(cluster, topic, Math.ceil(records / 4), { recordBytes });
-  const requestsBefore = await countDataRequests(cluster);
-  const cpuBefore = cpuSeconds(cluster);
+  const before = cpuSeconds(cluster);
   const { rate } = await runPerformanceTest(cluster, topic, records, { recordBytes });
-  const cpu = cpuSeconds(cluster) - cpuBefore;
-  const requests = (await countDataRequests(cluster)) - requestsBefore;
-  const gigabytes = (records * recordBytes) / 1e9;
-  return {
-    rate,
-    cpuSecondsPerGigabyte: cpu / gigabytes,
-    requestsPerGigabyte: requests === 0 ? null : requests / gigabytes,
-  };
+  return { rate, cpuSecondsPerGigabyte: (cpuSeconds(cluster) - before) / ((records * recordBytes) / 1e9) };
 }
 
 const DATA_REQUESTS = /^kafka_network_requestmetrics_requests_total\{request="(?:Produce|Fetch)"\} (\d+)$/gm;
 
 /**
- * Returns the number of Produce and Fetch requests that the brokers have received; 0 for Apache
- * Kafka, which serves no metrics over HTTP.
+ * Returns the number of Produce and Fetch requests that a new cluster receives per GB. This is not
+ * part of `producerRate`, because reading the metrics would affect the brokers' other figures.
  */
-async function countDataRequests({ plan: { host }, brokers }: LocalCluster): Promise<number> {
-  let sum = 0;
-  for (const { plan } of brokers) {
-    if (plan.httpPort === null) continue;
-    const metrics = await (await fetch(`http://${host}:${plan.httpPort}/metrics`)).text();
-    for (const [, count] of metrics.matchAll(DATA_REQUESTS)) sum += Number(count);
+export async function requestsPerGigabyte(
+  cluster: LocalCluster,
+  records: number,
+  recordBytes: number,
+): Promise<number> {
+  await makeTopic(cluster, "requests", PARTITIONS);
+  await runPerformanceTest(cluster, "requests", records, { recordBytes });
+  let requests = 0;
+  for (const { plan } of cluster.brokers) {
+    const metrics = await (await fetch(`http://${cluster.plan.host}:${plan.httpPort}/metrics`)).text();
+    for (const [, count] of metrics.matchAll(DATA_REQUESTS)) requests += Number(count);
   }
-  return sum;
+  return requests / ((records * recordBytes) / 1e9);
 }
 
 /**

@@ -4,7 +4,7 @@ import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import type { BenchArguments } from "./arguments.js";
 import { failoverFigures, restartSeconds, silenceFigures } from "./failover.js";
 import { ackLatency, makeTopic, onCluster, PARTITIONS, RECORD_BYTES, residentMegabytes } from "./instruments.js";
-import { consumerRate, producerRate } from "./rates.js";
+import { consumerRate, producerRate, requestsPerGigabyte } from "./rates.js";
 import { startupFigures } from "./startup.js";
 import { median } from "./statistics.js";
 
@@ -135,19 +135,13 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "producer-perf-test, 1 KB, acks=all": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
       "CPU of all brokers per GB sent": { unit: "s", better: "lower", bound: "" },
-      "Produce and Fetch requests per GB sent": { unit: "", better: "lower", bound: "" },
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => {
-        const { rate, cpuSecondsPerGigabyte, requestsPerGigabyte } = await producerRate(
-          cluster,
-          settings.records,
-          RECORD_BYTES,
-        );
+        const { rate, cpuSecondsPerGigabyte } = await producerRate(cluster, settings.records, RECORD_BYTES);
         return {
           "producer-perf-test, 1 KB, acks=all": rate,
           "CPU of all brokers per GB sent": cpuSecondsPerGigabyte,
-          ...(requestsPerGigabyte === null ? {} : { "Produce and Fetch requests per GB sent": requestsPerGigabyte }),
         };
       }),
   },
@@ -174,25 +168,36 @@ export const ROWS: Readonly<Record<string, Row>> = {
     figures: {
       "producer-perf-test, 100 B, acks=all": { unit: "records/s", better: "higher", bound: "≥ 1.5 × kafka" },
       "CPU of all brokers per GB of 100 B records": { unit: "s", better: "lower", bound: "" },
-      "Produce and Fetch requests per GB of 100 B records": { unit: "", better: "lower", bound: "" },
     },
     measure: (engine, settings) =>
       onCluster(engine, {}, async (cluster) => {
         // Small records are sent faster, so a run of similar length needs more records.
         const records = settings.records * SMALL_RECORDS_FACTOR;
-        const { rate, cpuSecondsPerGigabyte, requestsPerGigabyte } = await producerRate(
-          cluster,
-          records,
-          SMALL_RECORD_BYTES,
-        );
+        const { rate, cpuSecondsPerGigabyte } = await producerRate(cluster, records, SMALL_RECORD_BYTES);
         return {
           "producer-perf-test, 100 B, acks=all": rate,
           "CPU of all brokers per GB of 100 B records": cpuSecondsPerGigabyte,
-          ...(requestsPerGigabyte === null
-            ? {}
-            : { "Produce and Fetch requests per GB of 100 B records": requestsPerGigabyte }),
         };
       }),
+  },
+  requests: {
+    isOnDemand: true,
+    figures: {
+      "Produce and Fetch requests per GB of 1 KB records": { unit: "", better: "lower", bound: "" },
+      "Produce and Fetch requests per GB of 100 B records": { unit: "", better: "lower", bound: "" },
+    },
+    measure: async (engine, { records }): Promise<Record<string, number>> => {
+      if (engine === "kafka") return {};
+      const count = (howMany: number, bytes: number) =>
+        onCluster(engine, {}, (cluster) => requestsPerGigabyte(cluster, howMany, bytes));
+      return {
+        "Produce and Fetch requests per GB of 1 KB records": await count(records, RECORD_BYTES),
+        "Produce and Fetch requests per GB of 100 B records": await count(
+          records * SMALL_RECORDS_FACTOR,
+          SMALL_RECORD_BYTES,
+        ),
+      };
+    },
   },
   tls: {
     isOnDemand: true,
