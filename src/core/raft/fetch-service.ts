@@ -49,12 +49,18 @@ export interface FetchServiceOwner {
   onHighWatermark(offset: number): void;
 }
 
+export interface HighWatermarkListener {
+  /** Called for each fetch, with the high watermark that the fetching node knows. */
+  onHighWatermarkReported(nodeId: number, highWatermark: number): void;
+}
+
 /**
  * Handles metadata log fetches from followers and observers (Kafka: handleFetchRequest). Only a
  * leader returns records.
  */
 export class FetchService {
   readonly contacts: FetchContacts;
+  listener: HighWatermarkListener | null;
   private readonly node: FetchServiceOwner;
   private waiting: DelayedFetch[];
   /**
@@ -65,6 +71,7 @@ export class FetchService {
 
   constructor(node: FetchServiceOwner, contacts: FetchContacts) {
     this.contacts = contacts;
+    this.listener = null;
     this.node = node;
     this.waiting = [];
     this.hasLogAdvanced = false;
@@ -89,6 +96,7 @@ export class FetchService {
       return;
     }
     this.contacts.onFetch(fetchingReplicaId(request));
+    this.listener?.onHighWatermarkReported(fetchingReplicaId(request), partition.highWatermark);
     this.respondOrWait(
       { request, partition, deadlineMs: node.clock.nowMs() + Math.min(body.maxWaitMs, FETCH_WAIT_MS) },
       true,

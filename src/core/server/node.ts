@@ -387,6 +387,7 @@ export class HoldfastNode
       appends: broker === null ? null : new TransactionalAppends(config, broker.replicas, broker.transactions.verifier),
       controller: controllerService?.controller ?? null,
       failureDetector: controllerService?.failureDetector ?? null,
+      propagation: controllerService?.propagation ?? null,
       channel,
       services: new FrontServices(ports, config, channel, this.loggers, producerIds),
     };

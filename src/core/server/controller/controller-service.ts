@@ -17,6 +17,7 @@ import type { RaftNode } from "../../raft/raft-node.js";
 import { portsToBrokers } from "../../security/login/peer-ports.js";
 import { META_PROPERTIES } from "../../storage/meta-properties.js";
 import { FailureDetector } from "./failure-detector.js";
+import { MetadataPropagation } from "./metadata-propagation.js";
 import { SilenceDetector } from "./silence-detector.js";
 
 /**
@@ -45,6 +46,7 @@ export interface ControllerServiceOptions {
 export class ControllerService implements MetadataPublisher, TimerTask, TurnTask {
   readonly controller: Controller;
   readonly failureDetector: FailureDetector;
+  readonly propagation: MetadataPropagation;
   private readonly silenceDetector: SilenceDetector;
   private readonly ports: Ports;
   private readonly options: ControllerServiceOptions;
@@ -93,6 +95,8 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     );
     this.failureDetector = new FailureDetector(ports, this.controller, config.interBrokerListenerName);
     this.silenceDetector = new SilenceDetector(portsToBrokers(ports, config), config, this.controller, raft);
+    this.propagation = new MetadataPropagation(ports.timers, config.nodeId);
+    raft.fetches.listener = this.propagation;
     this.timer = null;
     this.isStopped = false;
     this.canRegister = false;
@@ -118,6 +122,7 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
     this.controller.resign();
     this.failureDetector.onResigned();
     this.silenceDetector.onResigned();
+    this.propagation.onResigned();
     this.timer?.cancel();
     this.timer = null;
   }
@@ -153,7 +158,10 @@ export class ControllerService implements MetadataPublisher, TimerTask, TurnTask
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
-    if (delta.brokersChanged.size > 0) this.silenceDetector.onMetadata(image);
+    if (delta.brokersChanged.size > 0) {
+      this.silenceDetector.onMetadata(image);
+      this.propagation.onBrokersChanged(image);
+    }
     this.registerIfNeeded(image);
   }
 

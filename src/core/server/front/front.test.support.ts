@@ -300,6 +300,7 @@ export class FrontBench {
       },
       controller,
       failureDetector: null,
+      propagation: null,
       channel,
       services: this.services,
     } as unknown as ServerScope;

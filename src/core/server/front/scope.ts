@@ -11,6 +11,7 @@ import type { StandardAuthorizer } from "../../security/authorizer.js";
 import type { Transactions } from "../../transactions/transactions.js";
 import type { TransactionalAppends } from "../broker/transactional-appends.js";
 import type { FailureDetector } from "../controller/failure-detector.js";
+import type { MetadataPropagation } from "../controller/metadata-propagation.js";
 import type { FrontServices } from "../front-services.js";
 
 /** The parts of one node that handlers use. */
@@ -43,6 +44,8 @@ export interface ServerScope {
   readonly controller: Controller | null;
   /** The controller's failure detector; null if the node is only a broker. */
   readonly failureDetector: FailureDetector | null;
+  /** Waits until the brokers have applied a change; null if the node is only a broker. */
+  readonly propagation: MetadataPropagation | null;
   /** Channel for this broker's requests to the active controller. */
   readonly channel: ControllerChannel;
   /** Shared services: metrics, topic creation, producer ids. */

@@ -6,6 +6,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { type DecodedRequestHeader, decodeRequestHeader, encodeResponse } from "../../protocol/frames.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Input, Value } from "../../protocol/schema.js";
+import { PROPAGATION_WAIT_MS } from "../controller/metadata-propagation.js";
 import { type Handler, handler } from "../front/handler.js";
 import { decodePrincipal } from "../front/principal.js";
 import { Request, type Responder } from "../front/request.js";
@@ -62,7 +63,7 @@ function unpack(
     header,
     innerBody,
     { connection, caller, receivedMs, size },
-    new EnvelopeResponder(request, scope, innerHandler.isQuorumApi === true ? NOT_LEADING : NOT_ACTIVE),
+    new EnvelopeResponder(request, scope, innerHandler.isQuorumApi === true),
   );
   return { handler: innerHandler, request: inner };
 }
@@ -87,26 +88,32 @@ function decodeOrNull<T>(decodeValue: () => T): T | null {
 class EnvelopeResponder implements Responder {
   private readonly envelope: Request<EnvelopeApi>;
   private readonly scope: ServerScope;
-  /** Error codes indicating that this controller is not active. */
-  private readonly inactiveErrors: readonly number[];
+  private readonly isQuorumApi: boolean;
 
-  constructor(envelopeRequest: Request<EnvelopeApi>, scope: ServerScope, inactiveErrors: readonly number[]) {
+  constructor(envelopeRequest: Request<EnvelopeApi>, scope: ServerScope, isQuorumApi: boolean) {
     this.envelope = envelopeRequest;
     this.scope = scope;
-    this.inactiveErrors = inactiveErrors;
+    this.isQuorumApi = isQuorumApi;
   }
 
   respond(request: Request, response: unknown): void {
     // The forwarding broker must find the active controller and retry, so return the error in the
     // envelope itself.
-    if (hasError(response, this.inactiveErrors)) {
+    if (hasError(response, this.isQuorumApi ? NOT_LEADING : NOT_ACTIVE)) {
       this.envelope.respond({ errorCode: ErrorCode.NOT_CONTROLLER });
       return;
     }
     const body = response as Input<Api["response"]>;
     const chunks = decodeOrNull(() => encodeResponse(request.api, request.version, request.correlationId, body));
-    if (chunks === null) this.envelope.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
-    else this.envelope.respond({ responseData: concatBytes(chunks).subarray(4) });
+    if (chunks === null) {
+      this.envelope.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
+      return;
+    }
+    const responseData = concatBytes(chunks).subarray(4);
+    const send = this.envelope.wrapCallback(() => this.envelope.respond({ responseData }));
+    const { propagation, image } = this.scope;
+    if (propagation === null || this.isQuorumApi) send();
+    else propagation.wait(image.offset, propagationLimitMs(request.body as { timeoutMs?: number }), send);
   }
 
   finish(_request: Request): void {
@@ -120,6 +127,11 @@ class EnvelopeResponder implements Responder {
   onThrown(request: Request, error: unknown): void {
     this.scope.services.dispatcher?.onThrown(request, error);
   }
+}
+
+/** Returns how long the response may wait for the brokers, so that its request does not time out. */
+function propagationLimitMs({ timeoutMs = 0 }: { readonly timeoutMs?: number }): number {
+  return timeoutMs > 0 ? Math.min(PROPAGATION_WAIT_MS, timeoutMs / 2) : PROPAGATION_WAIT_MS;
 }
 
 /** Returns whether the response contains any of these error codes. */
