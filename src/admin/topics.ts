@@ -1,6 +1,7 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
+import { isDeleted, waitOnEveryBroker } from "./every-broker.js";
 import { Failure } from "./failure.js";
 import type { TopicReport } from "./reports.js";
 import type { TopicSpec } from "./topic-spec.js";
@@ -117,31 +118,14 @@ export async function deleteTopics(admin: Admin, names: readonly string[]): Prom
 }
 
 const STOP_SERVING_TIMEOUT_MS = 5000;
-const POLL_MS = 5;
 
 /**
- * Deletes a topic and waits until its former leaders have stopped serving it. Until then, they
- * could still return deleted records.
+ * Deletes a topic and waits until the brokers have stopped serving it. Until then, they could still
+ * return deleted records.
  */
 export async function deleteTopicAndWait(admin: Admin, name: string): Promise<void> {
-  const { topics } = await admin.metadata([name]);
-  const leaders = topics.flatMap(({ partitions }) => partitions.map(({ leaderId }) => leaderId));
   await deleteTopics(admin, [name]);
-  const { runtime } = admin;
-  const deadline = runtime.wallMs() + STOP_SERVING_TIMEOUT_MS;
-  const request = { topics: [{ name }], allowAutoTopicCreation: false };
-  for (const id of new Set(leaders.filter((leader) => leader >= 0))) {
-    try {
-      const link = await admin.broker(id);
-      while ((await link.call(Apis.Metadata, request)).topics[0].errorCode === ErrorCode.NONE) {
-        if (runtime.wallMs() >= deadline) return;
-        await runtime.pause(POLL_MS);
-      }
-    } catch (error) {
-      // A broker that does not respond cannot return deleted records either.
-      if (!(error instanceof Failure)) throw error;
-    }
-  }
+  await waitOnEveryBroker(admin, [name], isDeleted, STOP_SERVING_TIMEOUT_MS);
 }
 
 /** Adds partitions to a topic. `count` is the new total. */

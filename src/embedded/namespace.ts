@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Admin } from "../admin/admin.js";
 import type { BrokerLink } from "../admin/broker-link.js";
+import { isDeleted, waitOnEveryBroker } from "../admin/every-broker.js";
 import { listGroups, requestDeletion } from "../admin/groups.js";
 import { pause } from "../admin/readiness.js";
 import { createTopic, deleteTopics } from "../admin/topics.js";
@@ -80,19 +81,13 @@ export class Namespace implements AsyncDisposable {
   }
 
   private async deleteTopics(admin: Admin): Promise<void> {
-    const ownNames = async (): Promise<string[]> => {
-      const { topics } = await admin.metadata(null);
-      return topics.map(({ name }) => name ?? "").filter((name) => name.startsWith(this.prefix));
-    };
-    const names = await ownNames();
+    const { topics } = await admin.metadata(null);
+    const names = topics.map(({ name }) => name ?? "").filter((name) => name.startsWith(this.prefix));
     if (names.length === 0) return;
     await deleteTopics(admin, names);
-    const deadline = wallMs() + RESET_TIMEOUT_MS;
-    for (let left = await ownNames(); left.length > 0; left = await ownNames()) {
-      if (wallMs() > deadline)
-        throw new HoldfastError("TIMEOUT", `Timed out waiting for these topics to be deleted: ${left.join(", ")}.`);
-      await pause(POLL_MS);
-    }
+    const left = await waitOnEveryBroker(admin, names, isDeleted, RESET_TIMEOUT_MS);
+    if (left.length > 0)
+      throw new HoldfastError("TIMEOUT", `Timed out waiting for these topics to be deleted: ${left.join(", ")}.`);
   }
 
   private async deleteGroups(admin: Admin): Promise<void> {

@@ -1,7 +1,6 @@
 import { Admin } from "../admin/admin.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
-import { pause } from "../admin/readiness.js";
-import { wallMs } from "../runtime/time/real-time.js";
+import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
 import { HoldfastError, withHoldfastErrors } from "./error.js";
 import { Holdfast } from "./holdfast.js";
 import { Namespace } from "./namespace.js";
@@ -109,21 +108,8 @@ async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undef
 }
 
 const IN_SYNC_TIMEOUT_MS = 15_000;
-const POLL_MS = 10;
 
 async function waitUntilInSync(admin: Admin, topic: string): Promise<void> {
-  const deadline = wallMs() + IN_SYNC_TIMEOUT_MS;
-  for (;;) {
-    const { topics } = await admin.metadata([topic]);
-    const [found] = topics;
-    const isInSync =
-      found?.errorCode === 0 &&
-      found.partitions.every(({ leaderId, isrNodes, replicaNodes }) => {
-        return leaderId >= 0 && isrNodes.length === replicaNodes.length;
-      });
-    if (isInSync) return;
-    if (wallMs() > deadline)
-      throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
-    await pause(POLL_MS);
-  }
+  const left = await waitOnEveryBroker(admin, [topic], isInSync, IN_SYNC_TIMEOUT_MS);
+  if (left.length > 0) throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
 }

@@ -1,4 +1,5 @@
 import { Admin } from "../../src/admin/admin.js";
+import { isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
 import { pause } from "../../src/admin/readiness.js";
 import { clusterStatus } from "../../src/admin/status.js";
 import { parseTopicSpec } from "../../src/admin/topic-spec.js";
@@ -66,14 +67,11 @@ export function untilServing(cluster: RunningCluster, limitMs = 30_000): Promise
   });
 }
 
-/** Waits until every partition of a topic has a leader and a full ISR. */
+/** Waits until every partition of a topic has a leader and a full ISR, on every broker. */
 export async function untilInSync(cluster: RunningCluster, topic: string, limitMs = 60_000): Promise<void> {
   await until(`${topic} in sync`, limitMs, async () => {
-    const [found] = await withAdmin(cluster, (admin) => describeTopics(admin, [topic]));
-    return (
-      found.partitions.length > 0 &&
-      found.partitions.every((each) => each.leader !== null && each.isr.length === each.replicas.length)
-    );
+    const left = await withAdmin(cluster, (admin) => waitOnEveryBroker(admin, [topic], isInSync, 0));
+    return left.length === 0;
   });
 }
 
