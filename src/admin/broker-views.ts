@@ -90,23 +90,20 @@ export class BrokerViews {
 
   /**
    * Returns the state of a partition as reported with the highest leader epoch; null if no broker
-   * knows the partition.
+   * knows the partition. The leader is −1 if the brokers name different leaders for that epoch.
+   * This happens when followers serve reads for a dead leader, or an isolated leader steps down.
    */
   async partition(topic: string, partition: number): Promise<PartitionView | null> {
-    let best: PartitionView | null = null;
-    for (const { id, response } of await this.metadata(topic)) {
+    const reports = (await this.metadata(topic)).flatMap(({ id, response }) => {
       const found = response.topics[0]?.partitions.find((each) => each.partitionIndex === partition);
-      if (found === undefined) continue;
-      if (best !== null && (found.leaderEpoch < best.epoch || (found.leaderEpoch === best.epoch && id !== best.leader)))
-        continue;
-      best = {
-        leader: found.leaderId,
-        epoch: found.leaderEpoch,
-        isr: found.isrNodes,
-        replicas: found.replicaNodes,
-      };
-    }
-    return best;
+      return found === undefined ? [] : [{ id, ...found }];
+    });
+    if (reports.length === 0) return null;
+    const epoch = Math.max(...reports.map(({ leaderEpoch }) => leaderEpoch));
+    const newest = reports.filter(({ leaderEpoch }) => leaderEpoch === epoch);
+    const { leaderId, isrNodes, replicaNodes } = newest.find(({ id, leaderId }) => id === leaderId) ?? newest[0];
+    const isAgreed = newest.every((each) => each.leaderId === leaderId);
+    return { leader: isAgreed ? leaderId : -1, epoch, isr: isrNodes, replicas: replicaNodes };
   }
 
   /** Returns whether all brokers that respond report that the topic does not exist. */

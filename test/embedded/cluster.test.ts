@@ -3,7 +3,10 @@ import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
+import { until } from "../support/cluster.js";
 import { clusterTests, consume, produce } from "../support/embedded-cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
@@ -35,6 +38,26 @@ describe("a cluster's data", () => {
     await third.stop({ keepData: false });
     assert.deepEqual(await readdir(directory), []);
   });
+});
+
+test("`waitFor` does not mistake a follower that serves reads for a newly elected leader", async () => {
+  await using cluster = await Holdfast.start({ brokers: 4, topics: ["orders:1:4"] });
+  await cluster.produce("orders", ["kept"]);
+  const leader = await cluster.leader("orders");
+  // With two of four voters dead, there is no controller that could elect a leader.
+  const follower = cluster.broker((leader.id % 4) + 1);
+  await follower.kill();
+  await leader.kill();
+  const admin = await Admin.connect(cluster.bootstrapServers);
+  await until("a follower stands in for the leader", 30_000, async () => {
+    const responses = await admin.queryBrokers(Apis.Metadata, { topics: [{ name: "orders" }] });
+    return responses.every(({ response }) => response.topics[0].partitions[0].leaderId !== leader.id);
+  }).finally(() => admin.close());
+  const elected = { topic: "orders", not: leader.id };
+  await assert.rejects(cluster.waitFor("leader", elected, 100), { code: "TIMEOUT", message: /orders-0 has no leader/ });
+  await follower.restart();
+  const { epoch } = await cluster.waitFor("leader", elected);
+  assert.ok((epoch ?? 0) > 0);
 });
 
 test("the console of an in-process cluster receives events and can inject and heal faults", async () => {

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { describeTopics } from "../../src/admin/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { read } from "../house/source.js";
-import { leaderOf, makeTopic, startCluster, until, untilInSync } from "../support/cluster.js";
+import { leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { KafkaTools, kafkaTool } from "../support/java.js";
 
 // Runs Apache Kafka's command-line tools. Their output must be the same as when they run against
@@ -139,7 +140,12 @@ test("LeaderElectionCommand elects a partition's preferred leader", async () => 
   const topic = await makeTopic(cluster, "elected:1:3");
   const preferred = await leaderOf(cluster, topic);
   await cluster.broker(preferred).kill();
-  await until("another broker leads", 60_000, async () => (await leaderOf(cluster, topic)) !== preferred);
+  // The leader in the metadata is no proof of an election, because a follower stands in for a dead
+  // leader while there is no controller.
+  await until("the killed broker has left the ISR", 60_000, async () => {
+    const [{ partitions }] = await withAdmin(cluster, (admin) => describeTopics(admin, [topic]));
+    return !partitions[0].isr.includes(preferred);
+  });
   await cluster.restart(preferred);
   await untilInSync(cluster, topic);
   const elect = () =>

@@ -5,6 +5,7 @@ import { clusterStatus } from "../../src/admin/status.js";
 import { parseTopicSpec } from "../../src/admin/topic-spec.js";
 import { createTopic, describeTopics } from "../../src/admin/topics.js";
 import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../../src/cluster/local-cluster.js";
+import { Apis } from "../../src/core/protocol/apis.js";
 import { chooseKafkaJvm } from "./kafka-jvm.js";
 
 /**
@@ -69,10 +70,16 @@ export function untilServing(cluster: RunningCluster, limitMs = 30_000): Promise
 
 /** Waits until every partition of a topic has a leader and a full ISR, on every broker. */
 export async function untilInSync(cluster: RunningCluster, topic: string, limitMs = 60_000): Promise<void> {
-  await until(`${topic} in sync`, limitMs, async () => {
-    const left = await withAdmin(cluster, (admin) => waitOnEveryBroker(admin, [topic], isInSync, 0));
-    return left.length === 0;
-  });
+  await until(`${topic} in sync`, limitMs, () =>
+    withAdmin(cluster, async (admin) => {
+      // A broker that was just killed stays in the ISR until the controller notices, so first check
+      // that each replica's broker responds.
+      const [{ partitions }] = await describeTopics(admin, [topic]);
+      for (const id of new Set(partitions.flatMap(({ replicas }) => replicas)))
+        await (await admin.broker(id)).call(Apis.Metadata, { topics: [] });
+      return (await waitOnEveryBroker(admin, [topic], isInSync, 0)).length === 0;
+    }),
+  );
 }
 
 export async function leaderOf(cluster: RunningCluster, topic: string, partition = 0): Promise<number> {
