@@ -89,6 +89,8 @@ export async function requireTopic(admin: Admin, name: string) {
  * topic if the topic is deleted and recreated.
  */
 export class RecordReader {
+  /** Whether the first fetch from each leader has ended. */
+  hasFetched = false;
   private readonly admin: Admin;
   private readonly topic: string;
   private readonly cursor: RecordCursor;
@@ -140,6 +142,7 @@ export class RecordReader {
           ),
         ),
       );
+      this.hasFetched = true;
       let hasFailed = false;
       for (const result of results) {
         if (result === null) hasFailed = true;

@@ -181,7 +181,13 @@ export async function readRecords(admin: Admin, topic: string, options: RecordsO
   return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
-/** Waits for a matching record. The topic need not exist yet. */
+/** Time allowed for the first fetch of `waitForRecord` if its timeout is shorter, in ms. */
+const FIRST_FETCH_MS = 5_000;
+
+/**
+ * Waits for a matching record. The topic need not exist yet. Fetches at least once, so that even a
+ * short timeout finds a record that is already there.
+ */
 export async function waitForRecord(
   admin: Admin,
   match: RecordMatch,
@@ -191,16 +197,17 @@ export async function waitForRecord(
   const { topic, partition, where = () => true } = match;
   const partitions = partition === undefined ? null : [partition];
   const deadline = performance.now() + timeoutMs;
-  const shouldStop = (): boolean => isStopped() || performance.now() >= deadline;
+  const firstFetchDeadline = Math.max(deadline, performance.now() + FIRST_FETCH_MS);
+  const isOver = (limit: number): boolean => isStopped() || performance.now() >= limit;
   const ports = await recordPorts();
   let seen = 0;
   let last = "";
-  while (!shouldStop()) {
+  do {
     const options = {
       partitions,
       fromBeginning: true,
       follow: true,
-      stop: shouldStop,
+      stop: (): boolean => isOver(reader.hasFetched ? deadline : firstFetchDeadline),
       isolation: "read_committed" as const,
     };
     const reader = new RecordReader(admin, topic, ports, options);
@@ -221,7 +228,7 @@ export async function waitForRecord(
       await pause(POLL_MS);
     }
     if (found !== null) return found;
-  }
+  } while (!isOver(deadline));
   if (isStopped()) throw new HoldfastError("STOPPED", "The cluster was stopped.");
   throw new HoldfastError(
     "TIMEOUT",

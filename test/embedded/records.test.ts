@@ -38,6 +38,8 @@ test("records can be produced and read without a client", async () => {
 test("records of an aborted transaction are returned only with read_uncommitted", async () => {
   await cluster.produce("ledger", ["yes"], { transaction: "commit" });
   await cluster.produce("ledger", ["no"], { transaction: "abort" });
+  // The coordinator writes the markers after it has responded.
+  await cluster.waitFor("hw", { topic: "ledger", hw: 4 });
   const texts = async (isolation: "read_committed" | "read_uncommitted") =>
     (await cluster.records("ledger", { isolation })).map((each) => each.text());
   assert.deepEqual(await texts("read_committed"), ["yes"]);
@@ -52,6 +54,7 @@ test("`waitFor` resolves with the matching record, even if the topic is created 
   await cluster.createTopic("invoices");
   await cluster.produce("invoices", [{ value: { id: 1 } }, { value: { id: 2 } }]);
   assert.equal((await waiting).offset, 1);
+  assert.equal((await cluster.waitFor("record", { topic: "invoices" }, 1)).offset, 0);
   await assert.rejects(cluster.waitFor("record", { topic: "invoices", where: () => false }, 50), {
     code: "TIMEOUT",
     message: /No matching record arrived in invoices within 50 ms; 2 others did/,
