@@ -109,7 +109,7 @@ test("in a topic with hundreds of partitions, a partition can be chosen by typin
   await send("wide", 30, [{ value: "in another" }]);
   const page = await stage.page("messages?topic=wide&partition=0");
   await page.getByText("The partition is empty.").waitFor();
-  await page.getByLabel(/^Partition/).focus();
+  await page.getByLabel("Partition, or all 301").focus();
   await page.keyboard.press("ControlOrMeta+A");
   await page.keyboard.type("300");
   await page.keyboard.press("Enter");
@@ -118,4 +118,19 @@ test("in a topic with hundreds of partitions, a partition can be chosen by typin
   assert.equal(await axe(page), "");
   await page.context().close();
   assert.deepEqual(stage.pageErrors, []);
+});
+
+test("a JavaScript filter works even if its worker takes longer to load than a filter may run", async () => {
+  await makeTopic(stage.cluster, "filtered:1:1");
+  await send("filtered", 0, [{ value: "tea" }, { value: "coffee" }]);
+  const page = await stage.page("messages?topic=filtered&partition=0");
+  await page.clock.install();
+  await page.route("**/filter-worker*", async (route) => {
+    await page.clock.fastForward(10_000);
+    await route.continue();
+  });
+  await page.getByLabel("Filter by").selectOption("javascript");
+  await page.getByLabel("Expression").fill("value === 'tea'");
+  await page.getByText("1 of 2 loaded records match").waitFor();
+  await page.context().close();
 });

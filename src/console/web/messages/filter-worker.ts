@@ -10,9 +10,12 @@ export interface FilterTask {
   readonly records: readonly Message[];
 }
 
-export type FilterResult =
+type FilterResult =
   | { readonly id: number; readonly matches: readonly boolean[] }
   | { readonly id: number; readonly error: string };
+
+/** The worker sends "loaded" once, and then a result for each task. */
+export type FilterMessage = "loaded" | FilterResult;
 
 type Predicate = (record: object) => unknown;
 
@@ -20,6 +23,7 @@ addEventListener("message", (message: MessageEvent<FilterTask>) => {
   const { id, expression, records } = message.data;
   postMessage(applyFilter(id, expression, records));
 });
+postMessage("loaded" satisfies FilterMessage);
 
 function applyFilter(id: number, expression: string, records: readonly Message[]): FilterResult {
   let predicate: Predicate;

@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import { containsText } from "../../record-search";
 import type { Message } from "../../shapes";
-import type { FilterResult, FilterTask } from "./filter-worker";
+import type { FilterMessage, FilterTask } from "./filter-worker";
 
 export interface Filter {
   readonly mode: "contains" | "javascript";
@@ -18,6 +18,7 @@ const TYPING_MS = 250;
  */
 export class FilterRunner {
   private worker: Worker | null = null;
+  private isWorkerLoaded = false;
   private lastId = 0;
 
   /**
@@ -33,6 +34,7 @@ export class FilterRunner {
   close(): void {
     this.worker?.terminate();
     this.worker = null;
+    this.isWorkerLoaded = false;
   }
 
   private run(expression: string, records: readonly Message[]): Promise<readonly boolean[]> {
@@ -40,9 +42,10 @@ export class FilterRunner {
     const { worker } = this;
     const id = ++this.lastId;
     return new Promise((resolve, reject) => {
+      let timer: ReturnType<typeof setTimeout> | undefined;
       const end = (): void => {
         clearTimeout(timer);
-        worker.removeEventListener("message", onResult);
+        worker.removeEventListener("message", onMessage);
         worker.removeEventListener("error", onError);
       };
       const fail = (reason: string): void => {
@@ -50,18 +53,24 @@ export class FilterRunner {
         this.close();
         reject(new Error(reason));
       };
-      const onResult = ({ data }: MessageEvent<FilterResult>): void => {
-        if (data.id !== id) return;
-        end();
-        if ("error" in data) reject(new Error(data.error));
-        else resolve(data.matches);
+      // The time that the browser needs to download and start the worker does not count.
+      const startTimer = (): void => {
+        const reason = `The filter did not finish within ${FILTER_TIMEOUT_MS / 1000} s and was stopped.`;
+        timer = setTimeout(() => fail(reason), FILTER_TIMEOUT_MS);
+      };
+      const onMessage = ({ data }: MessageEvent<FilterMessage>): void => {
+        if (data === "loaded") {
+          this.isWorkerLoaded = true;
+          startTimer();
+        } else if (data.id === id) {
+          end();
+          if ("error" in data) reject(new Error(data.error));
+          else resolve(data.matches);
+        }
       };
       const onError = (event: ErrorEvent): void => fail(`The filter could not run: ${event.message}`);
-      const timer = setTimeout(
-        () => fail(`The filter did not finish within ${FILTER_TIMEOUT_MS / 1000} s and was stopped.`),
-        FILTER_TIMEOUT_MS,
-      );
-      worker.addEventListener("message", onResult);
+      if (this.isWorkerLoaded) startTimer();
+      worker.addEventListener("message", onMessage);
       worker.addEventListener("error", onError);
       worker.postMessage({ id, expression, records } satisfies FilterTask);
     });
