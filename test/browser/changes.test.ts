@@ -218,6 +218,23 @@ test("Messages: several copies of a record can be sent with headers and compress
   await page.context().close();
 });
 
+test("Messages: a record is sent again from its line in the list", async () => {
+  const name = await makeTopic(stage.cluster, "repeated:1:3");
+  await produce(name, [Date.now()]);
+  const page = await stage.page(`topics?topic=${name}`);
+  const clicks = await Clicks.on(page);
+  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
+  await page.getByRole("button", { name: "Send offset 0 of partition 0 again" }).click();
+  await page.getByRole("button", { name: "Send it" }).click();
+  await page.getByText("Acknowledged at offset 1.").waitFor();
+  await clicks.end("Sending a record again");
+  assert.deepEqual(
+    (await sliceOf(name)).records.map(({ value }) => value?.text),
+    ["a", "a"],
+  );
+  await page.context().close();
+});
+
 test("Messages: the produce form and the command that it shows send identical records", async (t) => {
   const name = await makeTopic(stage.cluster, "files:1:3", { "retention.ms": "-1" });
   const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));

@@ -1,4 +1,3 @@
-import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useVirtualizer } from "@tanstack/react-virtual";
 import { useMemo, useRef, useState } from "react";
@@ -6,13 +5,12 @@ import { indentJson, isJson } from "../../json-text";
 import { formatTimestamp, formatTimestampIso } from "../../moment";
 import type { Decoded, Message, Shown, Topic } from "../../shapes";
 import { useAction } from "../ui/act";
-import { ApiError, command } from "../ui/api";
+import { ApiError } from "../ui/api";
 import { backend } from "../ui/backend";
 import { CLUSTER_PATH } from "../ui/chosen-cluster";
-import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { dumpLines, type Lines, LongText, textLines } from "../ui/long-text";
-import { Copy, count, DialogForm, ErrorNote, formatBytes } from "../ui/parts";
-import { TopicField } from "./topic-field";
+import { Copy, ErrorNote, formatBytes } from "../ui/parts";
+import { ResendButton, ResendDialog } from "./resend";
 
 const FORMATS = ["text", "json", "hex", "number"] as const;
 type ValueFormat = (typeof FORMATS)[number] | "decoded";
@@ -78,6 +76,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
                   isOpen={opened.has(name)}
                   onToggle={() => toggle(name)}
                 />
+                {readOnly ? null : <ResendButton record={record} onClick={() => setResent(record)} />}
                 {opened.has(name) ? (
                   <ExpandedRecord record={record} topic={topic} onResend={readOnly ? null : () => setResent(record)} />
                 ) : null}
@@ -283,52 +282,6 @@ function SchemaNote({ what, decoded }: { what: "key" | "value"; decoded: Decoded
 }
 
 const SCHEMA_TYPES: Readonly<Record<string, string>> = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
-
-/** Renders a dialog that resends the record's key, value and headers to any topic. */
-function ResendDialog(props: { record: Message; topic: string; topics: readonly Topic[]; onClose(): void }) {
-  const { record, topic, topics, onClose } = props;
-  const [to, setTo] = useState(topic);
-  const [partition, setPartition] = useState(record.partition);
-  const holdfast = useHoldfastCommand();
-  const place = ["--partition", String(record.partition), "--offset", String(record.offset)];
-  const consume = holdfast(["consume", topic, ...place, "--max-messages", "1", "--json"]);
-  const produce = holdfast(["produce", to, "--input", "json", "--partition", String(partition)]);
-  const work = useMutation({
-    mutationFn: () =>
-      command<{ offset: number }>("/api/messages/resend", {
-        from: { topic, partition: record.partition, offset: record.offset },
-        to: { topic: to, partition },
-      }),
-  });
-  return (
-    <DialogForm
-      title={`Send ${topic}-${record.partition}@${record.offset} again`}
-      action="Send it"
-      work={work}
-      onClose={onClose}
-    >
-      <p className="small muted">
-        Sends a new record with the same key, value and headers
-        {(record.value?.decoded?.id ?? record.key?.decoded?.id ?? null) === null ? "" : ", and so with the same schema"}
-        .
-      </p>
-      <div className="field-row">
-        <TopicField label="To topic" value={to} topics={topics} onChange={setTo} />
-        <label className="field">
-          <span>To partition</span>
-          <input
-            type="number"
-            min={0}
-            value={partition}
-            onChange={(event) => setPartition(Number(event.target.value))}
-          />
-        </label>
-      </div>
-      <EquivalentLine title="Equivalent command, which also keeps the timestamp" line={`${consume} | ${produce}`} />
-      <p role="status">{work.data === undefined ? "" : `Acknowledged at offset ${count(work.data.offset)}.`}</p>
-    </DialogForm>
-  );
-}
 
 /**
  * Converts records to text for a spreadsheet, with one line per record and the same fields as in
