@@ -44,6 +44,9 @@ export async function send(store: StoryStore, value: string, acks: Acks): Promis
   if (store.feed === "file") {
     await store.open(store.place);
     await store.waitUntilLive();
+  } else if (store.feed === "connecting") {
+    // The store may still have the state of the previous topic.
+    await store.waitUntilLive();
   }
   if (store.base === null || store.base.view === null || store.story?.isClusterWiped === true) {
     await store.command("/api/story/topic", { topic, replicas: topic === SINGLE_REPLICA_TOPIC ? 1 : 3 });

@@ -20,7 +20,7 @@ export type FeedState = "connecting" | "live" | "lost" | "file";
  * Maximum time to wait for the end of a scene, in ms. A scene whose end is unknown cannot be slowed
  * down, so it is shown live.
  */
-const UNTIL_LIVE_MS = 300;
+const UNTIL_LIVE_MS = 600;
 const RETRY_MS = 20;
 const MAX_EVENTS = 6000;
 /** Commands whose effects the server undoes when their lesson ends. */
