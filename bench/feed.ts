@@ -9,11 +9,11 @@ import { RecordSender } from "../src/admin/record-sender.js";
 import { createTopic } from "../src/admin/topics.js";
 import { DEFAULT_OPTIONS, type LocalCluster } from "../src/cluster/local-cluster.js";
 import { untilInSync, withAdmin } from "../test/support/cluster.js";
+import { PARTITIONS } from "./instruments.js";
 import { noteTurnsOf } from "./longest-turns.js";
 import { meanWithConfidence } from "./statistics.js";
 
 const ROUNDS = 20;
-const PARTITIONS = 12;
 const RECORD_BYTES = 1000;
 /**
  * Number of records per batch. Kafka's producer sends about as many by default, so the cost per
