@@ -6,6 +6,7 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics.js";
 import { serveConsole } from "../../src/console/server/serve.js";
+import type { SavedRun } from "../../src/learn/story/run-file.js";
 import { leaderOf, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
@@ -112,6 +113,30 @@ test("a saved run can be reopened unless its file is damaged", async () => {
   await writeFile(damaged, (await readFile(path, "utf8")).replace('"events":[', '"events":[{"seq":"x"},'));
   await other.getByLabel("A saved run").setInputFiles(damaged);
   await other.getByText("This saved run is damaged").waitFor();
+  await other.context().close();
+});
+
+test("the timeline's buttons skip the events that it does not show", async () => {
+  const saved: SavedRun = JSON.parse(await readFile(join(tmpdir(), "run.json"), "utf8"));
+  const events = saved.events.flatMap((event) => [
+    { ...event, seq: 2 * event.seq },
+    { kind: "topic", topic: "another", broker: 1, tNs: event.tNs, seq: 2 * event.seq + 1 },
+  ]);
+  const other = await stage.breakdown();
+  const buffer = Buffer.from(JSON.stringify({ ...saved, events }));
+  await other.getByLabel("A saved run").setInputFiles({ name: "run.json", mimeType: "application/json", buffer });
+  await other.getByRole("button", { name: /back to LIVE/ }).waitFor();
+  const slider = other.getByRole("slider", { name: "Scrub through the events" });
+  await slider.fill("0");
+  await other.waitForSelector(row(5, "dark"));
+  for (const [name, position] of [
+    ["One event forward", "1"],
+    ["One event forward", "2"],
+    ["One event back", "1"],
+  ]) {
+    await other.getByRole("button", { name }).click();
+    await until(`the slider is at ${position}`, 30_000, async () => (await slider.inputValue()) === position);
+  }
   await other.context().close();
 });
 

@@ -66,6 +66,7 @@ test("the chapter about acks=1 says that only the leader must have the message",
 
 test("leaving the console mid-chapter restarts the killed broker and deletes the chapter's topic", async () => {
   const page = await stage.page("?chapter=alone");
+  await page.getByRole("heading", { name: "Only one replica", level: 1 }).waitFor();
   await page.getByRole("button", { name: "Send" }).click();
   await page.getByRole("button", { name: "Kill broker" }).click();
   await page.locator("[data-is=dead]").waitFor();

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
+import { until } from "../support/cluster.js";
 import { axe, row, Stage, station } from "./browser.js";
 
 // Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
@@ -128,7 +129,9 @@ test("when all brokers are killed and wiped, the predicted loss is shown in red"
   await page.getByRole("button", { name: "Run", exact: true }).first().click();
   await page.waitForSelector(row(2));
   const directories = await directoriesOfScratch();
-  for (const each of directories) assert.ok(existsSync(join(each, "breakdown-0")), each);
+  await until("every broker has a replica", 60_000, async () =>
+    directories.every((each) => existsSync(join(each, "breakdown-0"))),
+  );
   await press("It is lost");
   await press("Kill all and wipe");
   await page.waitForSelector("[data-quorum-lost]");

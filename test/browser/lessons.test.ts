@@ -98,6 +98,8 @@ test("the “Look inside” lesson shows that all replicas of a message have the
   await go().focus();
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Follow another" }).waitFor();
+  await go().filter({ hasText: "Next" }).waitFor();
+  await page.locator(".stops li").nth(11).waitFor();
   assert.equal(await page.locator(".stops li").count(), 12);
   await checkPage("inside");
   for (const name of ["Open the files", "Next"]) {

@@ -69,13 +69,16 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
   await stage.cluster.broker(3).start();
   await untilInSync(stage.cluster, "orders");
   await page.getByText(/All 3 brokers are up/).waitFor();
+  let busiest: string[] = [];
   await withAdmin(stage.cluster, async (admin) => {
     const sender = new RecordSender(admin, "counted", await recordPorts(), 0);
     await sender.open();
-    while ((await page.locator(".busiest").count()) === 0)
+    while (busiest.length === 0) {
       await sender.sendTo(0, [{ key: null, value: new Uint8Array(10) }]);
+      busiest = await page.locator(".busiest a").allTextContents();
+    }
   });
-  assert.equal(await page.locator(".busiest a").first().textContent(), "counted");
+  assert.equal(busiest[0], "counted");
   await page.route("**/api/status", (route) => route.abort());
   await page.getByRole("alert").getByText("The console's server is not responding.").waitFor();
   await page.getByText(/The data below is from/).waitFor();
@@ -684,6 +687,7 @@ test("Events: the page marks the gap in its events after reconnecting to the con
 
 test("a topic and its records can be browsed with the keyboard alone", async () => {
   const page = await stage.page("overview");
+  await page.getByRole("heading", { name: "Quorum" }).waitFor();
   const { keyboard } = page;
   const reach = async (holds: () => Promise<boolean>): Promise<void> => {
     for (let steps = 0; steps < 60 && !(await holds()); steps++) await keyboard.press("Tab");

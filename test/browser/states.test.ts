@@ -110,6 +110,7 @@ test("the page shows a broker as paused until it is resumed", async () => {
 test("the page flags a record that differs from the one it sent, even if the CRC is valid", async () => {
   await page.getByRole("combobox", { name: "topic", exact: true }).selectOption("breakdown-single");
   await page.waitForURL(/breakdown-single/);
+  await lanes(page).getByRole("heading", { name: "breakdown-single-0" }).waitFor();
   await page.waitForSelector("[data-feed=live]");
   await run("forged");
   await page.waitForSelector(row(2, "amber"));

@@ -4,7 +4,7 @@ import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { engine } from "../support/cluster.js";
+import { engine, until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import type { Outcome, Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
@@ -277,13 +277,13 @@ test("`events` prints the events of all brokers that match the filters", {
 }, async () => {
   await cli.out("topic", "create", "watched:1:3");
   const events = cli.start(["events", "--json", "--topic", "watched", "--kind", "replica-appended"]);
-  // Repeat until events from both followers have arrived, because some connections may not be open
-  // yet.
+  // The command prints only the events that happen after it has connected to a broker.
   let received: { kind: string; topic: string; broker: number }[] = [];
-  while (new Set(received.map(({ broker }) => broker)).size < 2) {
+  await until("both followers have reported a record", 60_000, async () => {
     await cli.out("produce", "watched", "x");
-    received = (await events.lines(1)).map((each) => JSON.parse(each));
-  }
+    received = (await events.lines(0)).map((each) => JSON.parse(each));
+    return new Set(received.map(({ broker }) => broker)).size >= 2;
+  });
   assert.ok(received.every(({ kind, topic }) => kind === "replica-appended" && topic === "watched"));
   events.child.kill("SIGTERM");
   await events.ended;

@@ -87,7 +87,8 @@ function votersOnDisk(): string[] {
  */
 function tryCreateTopic(name: string): Promise<boolean> {
   return withAdmin(group, async (admin) => {
-    const request = { topics: [{ name, numPartitions: 1, replicationFactor: 3 }], timeoutMs: 1000 };
+    // The broker's timeout is much longer, so that the client's always expires first.
+    const request = { topics: [{ name, numPartitions: 1, replicationFactor: 3 }], timeoutMs: 10_000 };
     const { topics } = await (await admin.any()).call(Apis.CreateTopics, request, 1000);
     const { errorCode } = topics[0];
     return errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;

@@ -177,7 +177,11 @@ test("a group's total lag includes partitions on other brokers and is omitted if
   }
   const coordinator = await commit("spread-readers", topic, 3, 0);
   const label = `{consumergroup="spread-readers",topic="${topic}"`;
-  const samples = await scrape(coordinator);
+  let samples = new Map<string, number>();
+  await until("all leaders respond in time for a scrape", 15_000, async () => {
+    samples = await scrape(coordinator);
+    return samples.has(`kafka_consumergroup_lag_sum${label}}`);
+  });
   for (const partition of [0, 1, 2])
     assert.equal(samples.get(`kafka_consumergroup_lag${label},partition="${partition}"}`), 2);
   assert.equal(samples.get(`kafka_consumergroup_lag_sum${label}}`), 6);
@@ -213,7 +217,7 @@ test("the event stream reports a record's journey and can be resumed from the la
   };
   const produce = () => produceOnce(leader.plan.port, topic, 0, { acks: -1, timeoutMs: 5000 });
   const appended = (offset: number) =>
-    new RegExp(`"topic":"${topic}","partition":0,"epoch":\\d+,"offset":${offset}\\b`);
+    new RegExp(`"kind":"appended",.*"topic":"${topic}","partition":0,"epoch":\\d+,"offset":${offset}\\b`);
   const first = await watch(null, (text) => appended(0).test(text) && text.endsWith("\n\n"), produce);
   const [, id] = /id: (\d+)\nevent: appended/.exec(first) ?? assert.fail(first);
   assert.equal(await produce(), "NONE");

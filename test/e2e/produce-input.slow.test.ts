@@ -113,10 +113,12 @@ test("neither an input without records nor a dry run creates a topic", async () 
 });
 
 test("`produce` reports that it created a topic, in case the name is misspelled", async () => {
-  const first = await cli.run(["produce", "payment", "hello"]);
-  assert.match(first.stderr, /^Created topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
-  assert.match((await cli.run(["produce", "payment", "hello"])).stderr, /^1 record acknowledged/);
-  assert.equal((await cli.run(["produce", "payments", "hello", "--json"])).stderr, "");
+  // On a busy machine, the command also reports that it is waiting.
+  const notes = async (topic: string, ...options: string[]): Promise<string> =>
+    (await cli.run(["produce", topic, "hello", ...options])).stderr.replace(/^Retrying\. Still waiting .*\n/gm, "");
+  assert.match(await notes("payment"), /^Created topic payment \(1 partition, 1 replica\)\.\n1 record acknowledged/);
+  assert.match(await notes("payment"), /^1 record acknowledged/);
+  assert.equal(await notes("payments", "--json"), "");
 });
 
 test("with all brokers down, `produce` first reports that it is waiting and then reports how many records were acknowledged", {

@@ -81,6 +81,8 @@ test("each order results in exactly one invoice, even if the leader is killed", 
   await service.start(cluster);
   await cluster.produce("orders", [{ value: { customer: "alice", cents: 250 } }]);
   await invoiceTo("1 Main Street");
+  // Until its offset is committed, the service could read the first order again.
+  await cluster.waitFor("caught-up", { group: "invoices" });
   await (await cluster.leader("orders")).kill();
   await cluster.produce("orders", [{ value: { customer: "bob", cents: 100 } }]);
   await invoiceTo("2 Side Street");

@@ -123,7 +123,9 @@ test("`why` recognizes a record that compaction removed", async () => {
   const own = await Admin.connect(compacting.bootstrapServers);
   try {
     // Each append starts a new segment, because the previous one is older than `segment.ms`.
-    for (const value of ["1", "2", "3"]) await compacting.produce("prices", [{ key: "tea", value }]);
+    const begin = Date.now() - 1000;
+    for (const n of [1, 2, 3])
+      await compacting.produce("prices", [{ key: "tea", value: String(n), timestamp: begin + 10 * n }]);
     const query = { topic: "prices", partition: 0, offset: 0, group: "g" };
     await until("the first record is compacted", 60_000, async () => {
       return (await why(own, await recordPorts(), query, 0)).reason === "compacted";

@@ -309,6 +309,13 @@ class Side {
     });
   }
 
+  untilAclExists(filter: ReturnType<typeof filterOf>): Promise<void> {
+    return until("the broker knows the entry", 30_000, async () => {
+      const { resources } = (await this.admin.call(Apis.DescribeAcls, 3, filter)) as { resources: unknown[] };
+      return resources.length > 0;
+    });
+  }
+
   /**
    * Returns the fields of the response that depend on permissions, in a form that can be compared.
    */
@@ -415,7 +422,10 @@ test("responses to unusual or invalid ACLs and filters match Apache Kafka's", as
     [Apis.DescribeAcls, 3, filter],
   ];
   const differences: string[] = [];
+  const lastCreated = filterOf({ principal: "User:temporary", resourceType: cluster, resourceName: "kafka-cluster" });
   for (const request of requests) {
+    // Apache Kafka responds before its broker has applied an entry.
+    if (request === requests[changes.length]) for (const side of sides) await side.untilAclExists(lastCreated);
     const responses = await Promise.all(
       sides.map(async (side) => {
         const client = await HostClient.open(side.port, ADMIN_HOST);

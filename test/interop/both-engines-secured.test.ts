@@ -122,8 +122,6 @@ function kafkajsWith(mechanism: string, changes: Partial<kafkajs.KafkaConfig> = 
 for (const mechanism of MECHANISMS) {
   test(`kafkajs produces to both engines with ${mechanism}`, async () => {
     const kafka = kafkajsWith(mechanism);
-    // While a broker is still opening a partition of the new topic, kafkajs also resends the
-    // records for the other partitions. An idempotent producer avoids duplicates.
     const [producer, admin] = [kafka.producer({ idempotent: true }), kafka.admin()];
     await Promise.all([producer.connect(), admin.connect()]);
     // The records use the format that the test programs expect when they read them later.
@@ -132,7 +130,9 @@ for (const mechanism of MECHANISMS) {
       value: `${partition} x`,
       headers: { sequence: String(partition) },
     }));
-    await producer.send({ topic, acks: -1, messages });
+    // Each request has one partition, because kafkajs duplicates records if one of several leaders
+    // is not ready yet.
+    for (const message of messages) await producer.send({ topic, acks: -1, messages: [message] });
     await assertOneMoreRecord(admin);
     await Promise.all([producer.disconnect(), admin.disconnect()]);
   });

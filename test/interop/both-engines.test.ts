@@ -144,6 +144,9 @@ test("a cluster in which one of three nodes switches to Apache Kafka under load 
   const seen = await Promise.all([1, 2, 3].map((id) => describeTopicBy(nodes, id, topic)));
   assert.deepEqual(seen[1], seen[0]);
   assert.deepEqual(seen[2], seen[0]);
+  // Records that all three nodes have are committed. Later ones may be replaced by the next leader.
+  const before = await Promise.all([1, 2, 3].map((id) => metadataLog(nodes, id)));
+  const shared = Math.min(...before.map((log) => log.length));
   await nodes.node(3).kill();
   await producer.ended;
   assert.deepEqual(producer.complaints, []);
@@ -151,11 +154,8 @@ test("a cluster in which one of three nodes switches to Apache Kafka under load 
   await reader.ended;
   assert.deepEqual(reader.complaints, []);
   assertExactlyOnceInOrder(producer.acknowledged, reader.read, count, 3);
-  // A node that was killed earlier may have fewer metadata records, but the records that it has
-  // must match.
   await Promise.all([nodes.node(1).kill(), nodes.node(2).kill()]);
   const logs = await Promise.all([1, 2, 3].map((id) => metadataLog(nodes, id)));
-  const shared = Math.min(...logs.map((log) => log.length));
   assert.ok(shared > 5000, `${shared} bytes of the metadata log are on all nodes`);
   for (const log of logs)
     assert.ok(log.subarray(0, shared).equals(logs[0].subarray(0, shared)), "metadata logs are identical");

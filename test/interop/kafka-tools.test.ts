@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { isDeleted, isInSync, waitOnEveryBroker } from "../../src/admin/every-broker.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { makeTopic, startCluster } from "../support/cluster.js";
+import { makeTopic, startCluster, withAdmin } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";
 
 let cluster: LocalCluster;
@@ -48,6 +49,9 @@ test("GetOffsetShell counts the records that ProducerPerformance sends with acks
 test("TopicCommand creates, lists, describes, alters and deletes topics", async () => {
   const run = (...args: string[]): Promise<string> =>
     tools.run("org.apache.kafka.tools.TopicCommand", ["--bootstrap-server", cluster.bootstrapServers, ...args]);
+  // Apache Kafka responds before its brokers have applied a change.
+  const untilEveryBroker = async (isMet: typeof isInSync): Promise<void> =>
+    assert.deepEqual(await withAdmin(cluster, (admin) => waitOnEveryBroker(admin, ["made"], isMet, 60_000)), []);
   const created = await run(
     "--create",
     "--topic",
@@ -60,6 +64,7 @@ test("TopicCommand creates, lists, describes, alters and deletes topics", async 
     "retention.ms=3600000",
   );
   assert.match(created, /Created topic made\./);
+  await untilEveryBroker(isInSync);
   assert.match(await run("--list"), /^made$/m);
   const described = await run("--describe", "--topic", "made");
   assert.match(described, /PartitionCount: 4\s+ReplicationFactor: 3\s+Configs:.*retention\.ms=3600000/);
@@ -68,9 +73,11 @@ test("TopicCommand creates, lists, describes, alters and deletes topics", async 
     4,
   );
   await run("--alter", "--topic", "made", "--partitions", "6");
+  await untilEveryBroker(({ partitions }) => partitions.length === 6);
   assert.match(await run("--describe", "--topic", "made"), /PartitionCount: 6/);
   await assert.rejects(run("--create", "--topic", "made"), /TopicExistsException|already exists/);
   await run("--delete", "--topic", "made");
+  await untilEveryBroker(isDeleted);
   assert.doesNotMatch(await run("--list"), /^made$/m);
 });
 

@@ -79,7 +79,12 @@ async function produce(topic: string, from: number, count: number): Promise<void
     partition: (from + i) % PARTITIONS,
     value: String(from + i),
   }));
-  await producer.send({ topic, acks: -1, messages });
+  // Each request has one partition, because kafkajs duplicates records if one of several leaders is
+  // not ready yet.
+  for (let partition = 0; partition < PARTITIONS; partition++) {
+    const own = messages.filter((message) => message.partition === partition);
+    if (own.length > 0) await producer.send({ topic, acks: -1, messages: own });
+  }
   await producer.disconnect();
 }
 

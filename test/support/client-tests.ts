@@ -140,6 +140,7 @@ export function testClients(
       await first.leave();
       await untilShared(second);
       await until("all records are read", 60_000, async () => new Set(sequences(first, second)).size === 3000);
+      await untilReadOrCommitted(second, group, topic);
       await second.leave();
       if (client.commitsInTime) assert.equal(sequences(first, second).length, 3000, "every record is read once");
       for (const member of [first, second]) {
@@ -183,10 +184,21 @@ export function testClients(
       assert.equal(await typeOfGroup(), "classic");
       await producer.ended;
       await until("all records are read", 60_000, async () => new Set(sequences(...members)).size === 3000);
+      await untilReadOrCommitted(survivor, group, topic);
       await survivor.leave();
       for (const { complaints } of [producer, ...members]) assert.deepEqual(complaints, []);
       assert.deepEqual(await committed(group, topic), new Array(GROUP_PARTITIONS).fill(3000 / GROUP_PARTITIONS));
     });
+  }
+
+  /** Waits until the last member of a group has read the records that the others did not commit. */
+  function untilReadOrCommitted(member: ExchangeClient, group: string, topic: string): Promise<void> {
+    const end = 3000 / GROUP_PARTITIONS;
+    const hasRead = (partition: number) =>
+      member.read.some((each) => each.partition === partition && each.offset === end - 1);
+    return until("the last member has read the uncommitted records", 60_000, async () =>
+      (await committed(group, topic)).every((offset, partition) => offset === end || hasRead(partition)),
+    );
   }
 
   async function withCoordinator<R>(

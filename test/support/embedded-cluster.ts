@@ -163,11 +163,14 @@ export function clusterTests(mode: "in-process" | "processes"): void {
 
     test("a record's events arrive in order until the abort signal ends the stream", async () => {
       await cluster.createTopic("told:1:3");
+      const leader = await cluster.leader("told");
       const end = new AbortController();
       const events = cluster.events({ signal: end.signal });
       const seen: HoldfastEvent[] = [];
       const watching = (async () => {
         for await (const event of events) {
+          // Only the events of one broker have a defined order.
+          if (event.kind === "high-watermark" && event.broker !== leader.id) continue;
           seen.push(event);
           if (event.kind === "high-watermark" && event.topic === "told" && event.hw >= 1) end.abort();
         }

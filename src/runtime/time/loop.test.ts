@@ -55,11 +55,17 @@ test("a stall is counted immediately and only once", async () => {
   assert.equal(loop.stalledMs(), stalled);
 });
 
-test("`longStallsMs` counts a long stall, but not many short ones", async () => {
+test("`longStallsMs` counts a long stall, but not many short ones", async (context) => {
   let now = 1000;
   const loop = new NodeLoop({ monotonicMs: () => now });
   loop.startProbe();
-  const probed = () => new Promise((resolve) => setTimeout(resolve, 60));
+  // The probe's own timer does not keep the process running.
+  const keepAlive = setInterval(() => undefined, 1000);
+  context.after(() => clearInterval(keepAlive));
+  const probed = () =>
+    new Promise<void>((resolve) => {
+      loop.watch.onProbe = () => resolve();
+    });
   for (let i = 0; i < 4; i++) {
     now += 400;
     await probed();

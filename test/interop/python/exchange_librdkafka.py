@@ -145,6 +145,9 @@ def transact(bootstrap, topic, partitions, count, name):
     for number in range(int(count)):
         if number % 3 == 0:
             send_round(producer, topic, int(partitions), number)
+            # Without a flush, librdkafka may send EndTxn before AddPartitionsToTxn has succeeded,
+            # which is a fatal error.
+            producer.flush()
             retry(producer.abort_transaction)
         while True:
             offsets = send_round(producer, topic, int(partitions), number)
