@@ -224,7 +224,7 @@ test("Messages: a record is sent again from its line in the list", async () => {
   const page = await stage.page(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
   await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
-  await page.getByRole("button", { name: "Send offset 0 of partition 0 again" }).click();
+  await page.getByRole("button", { name: "Repeat this record" }).click();
   await page.getByRole("button", { name: "Send it" }).click();
   await page.getByText("Acknowledged at offset 1.").waitFor();
   await clicks.end("Sending a record again");

@@ -76,7 +76,7 @@ export function RecordList({ records, topic, topics, readOnly, registry, isMerge
                   isOpen={opened.has(name)}
                   onToggle={() => toggle(name)}
                 />
-                {readOnly ? null : <ResendButton record={record} onClick={() => setResent(record)} />}
+                {readOnly ? null : <ResendButton onClick={() => setResent(record)} />}
                 {opened.has(name) ? (
                   <ExpandedRecord record={record} topic={topic} onResend={readOnly ? null : () => setResent(record)} />
                 ) : null}

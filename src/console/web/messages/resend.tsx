@@ -7,10 +7,10 @@ import { count, DialogForm } from "../ui/parts";
 import { TopicField } from "./topic-field";
 
 /** Renders the button at the end of a record's line that opens `ResendDialog`. */
-export function ResendButton({ record, onClick }: { record: Message; onClick(): void }) {
-  const label = `Send offset ${record.offset} of partition ${record.partition} again`;
+export function ResendButton({ onClick }: { onClick(): void }) {
+  const label = "Repeat this record";
   return (
-    <button type="button" className="record-resend" aria-label={label} title="Send again …" onClick={onClick}>
+    <button type="button" className="record-resend" aria-label={label} title={label} onClick={onClick}>
       <svg viewBox="0 0 16 16" aria-hidden="true">
         <path d="M13.5 8a5.5 5.5 0 1 1-1.9-4.2M12.2 1.2v3.2H9" />
       </svg>
