@@ -47,6 +47,8 @@ export class EventStream implements EventSubscriber {
    */
   private kept: KeptEvent[];
   private sequence: number;
+  /** Sequence number of the first event since recording last started. */
+  private firstRecorded: number;
   private isSubscribed: boolean;
   private idleTimer: Timer | null;
 
@@ -57,6 +59,7 @@ export class EventStream implements EventSubscriber {
     this.watchers = new Set();
     this.kept = [];
     this.sequence = 0;
+    this.firstRecorded = 1;
     // Clients that were connected before a restart reconnect quickly and need the startup events.
     this.isSubscribed = true;
     feed.subscribe(this);
@@ -106,7 +109,7 @@ export class EventStream implements EventSubscriber {
 
   /** Sends the kept events that follow `last`, preceded by a `gap` event if some are missing. */
   private replay(response: ServerResponse, last: number): void {
-    const oldest = Math.max(1, this.sequence - MAX_KEPT_EVENTS + 1);
+    const oldest = Math.max(this.firstRecorded, this.sequence - MAX_KEPT_EVENTS + 1);
     // An id above the current sequence number predates a restart, so replay all kept events.
     const from = last >= 0 && last <= this.sequence ? last + 1 : oldest;
     if (from < oldest || last > this.sequence) {
@@ -128,6 +131,9 @@ export class EventStream implements EventSubscriber {
     this.isSubscribed = false;
     this.feed.unsubscribe(this);
     this.kept = [];
+    // One number stands for the events that are not recorded, so that watchers notice the gap.
+    this.sequence++;
+    this.firstRecorded = this.sequence + 1;
   }
 }
 

@@ -133,3 +133,15 @@ test("a watcher receives events live and gets missed events when it reconnects",
   const [gap] = await events(1, 999, () => {});
   assert.match(gap, /event: gap\n/);
 });
+
+test("an exception while a request is handled closes only its connection", async (context) => {
+  const ports = createNodePorts({ logLevel: "error", logFormat: "json", logDescriptor: 2 });
+  const logged: string[] = [];
+  context.mock.method(ports.logger, "error", (message: string) => logged.push(message));
+  const broken = new HttpServer(ports, {} as HoldfastNode, new EventFeed(), "127.0.0.1");
+  await new Promise<void>((resolve, reject) => broken.listen(0, reject, resolve));
+  context.after(() => broken.close());
+  await assert.rejects(fetch(`http://127.0.0.1:${broken.port}/readyz`), { message: "fetch failed" });
+  assert.match(logged.join(), /An HTTP request failed/);
+  assert.equal((await fetch(`http://127.0.0.1:${broken.port}/healthz`)).status, 200);
+});

@@ -33,7 +33,17 @@ export class HttpServer {
     this.host = host;
     this.faults = null;
     this.metrics = null;
-    this.server = createServer((request, response) => this.handle(request, response));
+    this.server = createServer((request, response) => {
+      try {
+        this.handle(request, response);
+      } catch (error) {
+        ports.logger.error("An HTTP request failed, which is a bug in Holdfast. Closing the connection.", {
+          component: "http",
+          error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+        });
+        response.destroy();
+      }
+    });
   }
 
   /** The bound port; 0 before listening. */
