@@ -33,13 +33,15 @@ test("choosing another topic on the page shows its messages", async () => {
   await send("parts", 2, [{ value: "of parts" }]);
   const page = await stage.page("overview");
   await page.getByRole("link", { name: "Messages" }).click();
-  await page.getByLabel("Topic").selectOption("letters");
+  // The overview stays until the next page has loaded, and it also has a label with "topic".
+  const topic = page.getByRole("combobox", { name: /^Topic/ });
+  await topic.selectOption("letters");
   await page.locator(".record .value", { hasText: "of letters" }).waitFor();
-  await page.getByLabel("Topic").selectOption("parts");
+  await topic.selectOption("parts");
   await page.locator(".record .value", { hasText: "of parts" }).waitFor();
   await page.getByLabel(/^Partition/).selectOption("0");
   await page.getByText("The partition is empty.").waitFor();
-  await page.getByLabel("Topic").selectOption("letters");
+  await topic.selectOption("letters");
   await page.locator(".record .value", { hasText: "of letters" }).waitFor();
   await page.context().close();
   assert.deepEqual(stage.pageErrors, []);
