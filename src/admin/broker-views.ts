@@ -3,6 +3,7 @@ import { ErrorCode } from "../core/protocol/errors.js";
 import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
 import { BrokerLink } from "./broker-link.js";
 import type { ClientRuntime } from "./client-runtime.js";
+import { isDeleted } from "./every-broker.js";
 import { Failure } from "./failure.js";
 
 const RESPONSE_TIMEOUT_MS = 2_000;
@@ -109,7 +110,7 @@ export class BrokerViews {
   /** Returns whether all brokers that respond report that the topic does not exist. */
   async isUnknown(topic: string): Promise<boolean> {
     const views = await this.metadata(topic);
-    return views.every(({ response }) => response.topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    return views.every(({ response }) => response.topics.some(isDeleted));
   }
 
   /**
