@@ -49,7 +49,7 @@ test("`waitFor` does not mistake a follower that serves reads for a newly electe
   await follower.kill();
   await leader.kill();
   const admin = await Admin.connect(cluster.bootstrapServers);
-  await until("a follower stands in for the leader", 30_000, async () => {
+  await until("the followers serve reads instead of the leader", 30_000, async () => {
     const responses = await admin.queryBrokers(Apis.Metadata, { topics: [{ name: "orders" }] });
     return responses.every(({ response }) => response.topics[0].partitions[0].leaderId !== leader.id);
   }).finally(() => admin.close());

@@ -140,8 +140,8 @@ test("LeaderElectionCommand elects a partition's preferred leader", async () => 
   const topic = await makeTopic(cluster, "elected:1:3");
   const preferred = await leaderOf(cluster, topic);
   await cluster.broker(preferred).kill();
-  // The leader in the metadata is no proof of an election, because a follower stands in for a dead
-  // leader while there is no controller.
+  // A different leader in the metadata does not prove an election, because followers name
+  // themselves as the leader while there is no controller.
   await until("the killed broker has left the ISR", 60_000, async () => {
     const [{ partitions }] = await withAdmin(cluster, (admin) => describeTopics(admin, [topic]));
     return !partitions[0].isr.includes(preferred);

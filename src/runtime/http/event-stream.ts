@@ -131,7 +131,7 @@ export class EventStream implements EventSubscriber {
     this.isSubscribed = false;
     this.feed.unsubscribe(this);
     this.kept = [];
-    // One number stands for the events that are not recorded, so that watchers notice the gap.
+    // Skip a sequence number, so that a watcher that resumes is told of the gap.
     this.sequence++;
     this.firstRecorded = this.sequence + 1;
   }
