@@ -32,7 +32,7 @@ const COMMAND_LINE = /^test\/e2e\/(command-line|data-directory|serve|up)\.test\.
 /** Other tests that CI runs on Linux while emulating macOS and Windows. */
 const EMULATED = /^(src\/runtime\/disk\/disk|test\/embedded\/(cluster|options|secure))\.test\.js$/;
 const LONG_SIMULATIONS =
-  /^(test\/sim\/(planted|production|raft|raft-voters|silence|skipped-time|tab-[a-z]+)|src\/learn\/tab\/moments)\.test\.js$/;
+  /^(test\/sim\/(damage-[a-z]+|planted|production|raft|raft-voters|silence|skipped-time|tab-[a-z]+)|src\/learn\/tab\/moments)\.test\.js$/;
 
 /**
  * The test suites. `npm test` runs those that are `quick`. `needs` names the tools that a suite

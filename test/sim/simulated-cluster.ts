@@ -30,6 +30,8 @@ export interface SimulatedClusterOptions {
    */
   readonly controllers?: number;
   readonly properties?: Readonly<Record<string, string>>;
+  /** Whether the transcript includes debug lines and keeps all lines. */
+  readonly verbose?: boolean;
 }
 
 interface Host {
@@ -59,7 +61,7 @@ export class SimulatedCluster {
     this.simulation = new Simulation(options.seed ?? 1);
     const behaviour = { latencyMinUs: 50, latencySpreadUs: 50, splitOneOf: 0, spikeOneOf: 0, spikeUs: 0 };
     this.network = new SimNetwork(this.simulation, behaviour);
-    this.ring = new LogRing(this.simulation, 2000, false);
+    this.ring = new LogRing(this.simulation, options.verbose === true ? 100_000 : 2000, options.verbose === true);
     this.properties = options.properties ?? {};
     this.controllers = options.controllers ?? null;
     this.hosts = [];
@@ -112,6 +114,15 @@ export class SimulatedCluster {
     const { node } = this.hosts[id - 1];
     if (node === null) throw new Error(`node ${id} is not running`);
     return node;
+  }
+
+  disk(id: number): SimDisk {
+    return this.hosts[id - 1].disk;
+  }
+
+  /** Returns the reason why the node stopped by itself; null if it runs or was killed. */
+  stopReason(id: number): string | null {
+    return this.hosts[id - 1].stopReason;
   }
 
   running(): number[] {
@@ -231,11 +242,17 @@ export class SimulatedCluster {
   shutdown(id: number): string {
     const host = this.hosts[id - 1];
     const process = host.process as SimProcess;
-    this.simulation.runAs(process, () => host.node?.shutdown());
+    this.beginShutdown(id);
     this.until(() => host.stopReason !== null, 15_000, `node ${id} stops`);
     this.simulation.killProcess(process, false);
     host.process = null;
     return host.stopReason as string;
+  }
+
+  /** Starts a controlled shutdown of a node, without waiting for it. */
+  beginShutdown(id: number): void {
+    const host = this.hosts[id - 1];
+    this.simulation.runAs(host.process as SimProcess, () => host.node?.shutdown());
   }
 
   /** Skips time on the nodes' wall clocks, and waits until the work that became due is done. */
@@ -298,6 +315,19 @@ export class SimulatedCluster {
     body: Input<A["request"]>,
     timeoutMs = 10_000,
   ): ResponseOf<A> {
+    const result = this.tryRequest(id, api, version, body, timeoutMs);
+    if (typeof result === "string") throw new Error(`${api.name} to broker ${id}: ${result}\n${this.transcript()}`);
+    return result;
+  }
+
+  /** Like `request`, but returns the reason instead of throwing if there is no response. */
+  tryRequest<A extends Api>(
+    id: number,
+    api: A,
+    version: number,
+    body: Input<A["request"]>,
+    timeoutMs: number,
+  ): ResponseOf<A> | NoResponse {
     const outcome: { response: ResponseOf<A> | null; why: NoResponse | null } = { response: null, why: null };
     const handler: CallHandler<A> = {
       onResponse: (response) => {
@@ -313,8 +343,7 @@ export class SimulatedCluster {
       timeoutMs + 1000,
       `broker ${id} responds to ${api.name}`,
     );
-    if (outcome.response === null) throw new Error(`${api.name} to broker ${id}: ${outcome.why}\n${this.transcript()}`);
-    return outcome.response;
+    return outcome.response ?? (outcome.why as NoResponse);
   }
 
   /**

@@ -2,7 +2,7 @@ import type { SeededRandom } from "../../core/base/random.js";
 import { FileDirectory } from "../../core/storage/file-tree.js";
 import type { Inode } from "./inode.js";
 
-type DiskNode = Inode | Directory;
+export type DiskNode = Inode | Directory;
 
 /**
  * A change to a directory that has not reached the medium yet. `node` is null if the name was
@@ -51,6 +51,14 @@ export class Directory extends FileDirectory<Inode, Directory> {
     for (const [name, node] of this.live) copy.set(name, node.copy());
     copy.sync();
     return copy;
+  }
+
+  /** Returns a deep, durable copy in which all files keep their identity. */
+  clone(): Directory {
+    const clone = new Directory();
+    for (const [name, node] of this.live) clone.set(name, node.clone());
+    clone.sync();
+    return clone;
   }
 
   sync(): void {

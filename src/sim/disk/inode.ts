@@ -80,6 +80,29 @@ export class Inode {
     if (position < this.medium.length) this.medium[position] = value;
   }
 
+  /** Returns a durable copy that keeps the file's identity, as a block-level snapshot does. */
+  clone(): Inode {
+    const clone = Object.assign(new Inode(0), this, { syncing: [] });
+    clone.overwrite(this.contents());
+    return clone;
+  }
+
+  contents(): Uint8Array {
+    const bytes = new Uint8Array(this.size);
+    this.read(0, bytes, 0, bytes.length);
+    return bytes;
+  }
+
+  /** Replaces the contents on the medium and in the page cache. Takes ownership of `bytes`. */
+  overwrite(bytes: Uint8Array): void {
+    this.live = bytes;
+    this.medium = bytes.slice();
+    this.size = bytes.length;
+    this.mediumSize = bytes.length;
+    this.dirtyFrom = Number.POSITIVE_INFINITY;
+    this.dirtyTo = 0;
+  }
+
   truncate(length: number, nowMs: number): void {
     if (length < this.size) {
       // Fill the truncated part with zeros, because it must read as zeros if the file is extended

@@ -1,0 +1,208 @@
+import assert from "node:assert/strict";
+import { crc32c } from "../../../src/core/base/crc32c.js";
+import { SeededRandom } from "../../../src/core/base/random.js";
+import { Dispatcher } from "../../../src/core/server/front/dispatcher.js";
+import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
+import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.js";
+import type { Directory } from "../../../src/sim/disk/directory.js";
+import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
+import { replaceMethod } from "../../../src/sim/planted/plant.js";
+import { splitBatches } from "../../../src/sim/workload/records.js";
+import { BAD_BATCH_EVERYWHERE, type DamageCase, ORDERS_OF_RESTART, type Order } from "./cases.js";
+import { awaitFullIsr, requestLeadership } from "./leadership.js";
+import { preparedCluster, type Setup } from "./prepared-cluster.js";
+import { Reader } from "./reader.js";
+import type { StopKind, SupervisedCluster } from "./supervised-cluster.js";
+import { DAMAGE_KINDS, filesOf, LOGS, TARGETS, withAny } from "./targets.js";
+import { type Acknowledged, DATA_TOPICS, ORDERS, Writer } from "./writer.js";
+
+/** How long clients try to write while a majority runs. This is longer than a broker's session. */
+const MAJORITY_WRITE_MS = 12_000;
+const MINORITY_WRITE_MS = 1000;
+
+export interface CaseResult {
+  /** Description of the damage; null if the victim had no file that the damage would change. */
+  readonly damage: string | null;
+  /** What went wrong; null if nothing did. */
+  readonly failure: string | null;
+  transcript(): string;
+}
+
+/** Runs one case of the matrix. The same case always runs in the same way. */
+export function runCase(damageCase: DamageCase, verbose = false): CaseResult {
+  // A broker would only close the connection, which would hide the bug behind a retry.
+  const restore = replaceMethod(Dispatcher, "onHandlerFailed", () => (_request: unknown, error: unknown) => {
+    throw error;
+  });
+  try {
+    const story = new Story(damageCase, verbose);
+    let failure: string | null = null;
+    try {
+      story.run();
+    } catch (error) {
+      failure = verbose ? `${(error as Error).stack}` : (error as Error).message;
+    }
+    return { damage: story.damage, failure, transcript: () => story.cluster.transcript(Number.MAX_SAFE_INTEGER) };
+  } finally {
+    restore();
+  }
+}
+
+/** Writes to a cluster, stops its nodes, damages one, starts them again and reads everything. */
+class Story {
+  readonly cluster: SupervisedCluster;
+  damage: string | null = null;
+  private readonly case: DamageCase;
+  private readonly order: Order;
+  private readonly random: SeededRandom;
+  private readonly stopKind: StopKind;
+  private readonly acknowledged: Acknowledged;
+  private readonly writer: Writer;
+  private readonly backups: readonly Directory[];
+  /** Node ids by the letters that `Order` uses. */
+  private cast: Readonly<Record<string, number>> = {};
+
+  constructor(damageCase: DamageCase, verbose: boolean) {
+    const name = Buffer.from(damageCase.name);
+    const seed = crc32c(name, 0, name.length);
+    const random = new SeededRandom(seed).fork();
+    const { stop, target, damage } = damageCase;
+    const needs = TARGETS[target]?.needs;
+    this.case = damageCase;
+    this.order = ORDERS_OF_RESTART[damageCase.order];
+    this.random = random;
+    this.stopKind = stop === "running" ? random.pick(["clean", "kill"] as const) : stop;
+    const setup: Setup = {
+      syncs: random.chance(0.25) || stop === "power-loss",
+      hasSnapshots: random.chance(0.4) || needs === "snapshots",
+      hasTwoDirectories:
+        random.chance(0.3) || needs === "two-directories" || `${target}/${damage}` === "directory/swap",
+    };
+    const prepared = preparedCluster(setup, seed, verbose);
+    this.cluster = prepared.cluster;
+    this.acknowledged = prepared.acknowledged;
+    this.backups = prepared.disks;
+    this.writer = new Writer(this.cluster, this.acknowledged);
+    this.cluster.note(`${damageCase.name} ${JSON.stringify(setup)}`);
+  }
+
+  run(): void {
+    const { cluster, writer, order } = this;
+    cluster.startAll();
+    awaitFullIsr(cluster);
+    this.assignRoles();
+    const endTransaction = writer.beginTransaction();
+    const recent = [cluster.disk(this.cast.V).root.clone()];
+    if (order.lags) cluster.stop([this.cast.B], this.stopKind);
+    writer.writeEverything();
+    recent.push(cluster.disk(this.cast.V).root.clone());
+    this.tryToWrite();
+    // In some cases, the checkpoints have time to catch up with the logs.
+    cluster.run(this.random.pick([0, 0, 600, 5500]));
+
+    if (this.case.stop === "running") {
+      if (!this.applyDamage(recent)) return;
+      writer.tryToWrite(MAJORITY_WRITE_MS);
+    }
+    for (const step of order.stops) {
+      cluster.stop(this.nodesOf(step), this.stopKind);
+      this.tryToWrite();
+    }
+    if (this.case.stop !== "running" && !this.applyDamage(recent)) return;
+    const witnessed = this.isUndetectable() ? storedBatches(cluster.disk(this.cast.A)) : null;
+    for (const step of order.starts) {
+      for (const id of this.nodesOf(step)) cluster.start(id);
+      this.tryToWrite();
+    }
+
+    if (witnessed !== null) {
+      const kept = storedBatches(cluster.disk(this.cast.A));
+      const lost = [...witnessed].filter((batch) => !kept.has(batch));
+      assert.equal(lost.length, 0, `node ${this.cast.A} destroyed ${lost.length} batches when it returned`);
+      return;
+    }
+    awaitFullIsr(cluster);
+    endTransaction(this.random.chance(0.5));
+    // The victim is first, so that it has had the least time to repair itself.
+    for (const id of this.nodesOf("VAB")) new Reader(cluster, this.acknowledged, id).checkEverything();
+    awaitFullIsr(cluster);
+  }
+
+  private assignRoles(): void {
+    const { cluster, random } = this;
+    const { role } = this.case;
+    const controller = cluster.eventually("a controller is active", () => {
+      return cluster.running().find((id) => cluster.node(id).status.isActiveController) ?? null;
+    });
+    const V = role === "controller" ? controller : random.pick(cluster.ids.filter((id) => id !== controller));
+    const [A, B] = random.shuffle(cluster.ids.filter((id) => id !== V));
+    const leader = random.pick({ leader: [V], follower: [A, B], controller: [V, A] }[role]);
+    this.cast = { V, A, B };
+    cluster.note(`the victim is node ${V}, A is ${A}, B is ${B}; controller ${controller}, leader ${leader}`);
+    cluster.eventually(`node ${leader} leads`, () => requestLeadership(cluster, leader, DATA_TOPICS) || null);
+  }
+
+  private nodesOf(letters: string): number[] {
+    return [...letters].map((letter) => this.cast[letter]);
+  }
+
+  private tryToWrite(): void {
+    const count = this.cluster.running().length;
+    if (count > 0) this.writer.tryToWrite(count > 1 ? MAJORITY_WRITE_MS : MINORITY_WRITE_MS);
+  }
+
+  /** Returns whether anything was damaged. */
+  private applyDamage(recent: readonly Directory[]): boolean {
+    this.damage = this.case.damage === BAD_BATCH_EVERYWHERE ? this.damageEveryReplica() : this.damageVictim(recent);
+    this.cluster.note(`DAMAGE: ${this.damage}`);
+    return this.damage !== null;
+  }
+
+  private damageVictim(recent: readonly Directory[]): string | null {
+    const { random } = this;
+    const disk = this.cluster.disk(this.cast.V);
+    const tools = { disk, random, damage: new DiskDamage(disk, random), backup: this.backups[this.cast.V - 1], recent };
+    const paths = TARGETS[this.case.target].find(disk);
+    const description = withAny(paths, random, (path) => DAMAGE_KINDS[this.case.damage].apply(path, tools));
+    return description === null ? null : `node ${this.cast.V}: ${description}`;
+  }
+
+  private damageEveryReplica(): string {
+    const { cluster, random } = this;
+    const damagedOffsets = new Set<number>();
+    const descriptions = cluster.ids.map((id) => {
+      const disk = cluster.disk(id);
+      const batches = filesOf(disk, LOGS[this.case.target], ".log").flatMap((path) => {
+        return batchPlaces(disk.requireFile(path).contents()).map((place) => ({ path, ...place }));
+      });
+      const { path, position, size, baseOffset } = random.pick(
+        batches.filter((b) => !damagedOffsets.has(b.baseOffset)),
+      );
+      damagedOffsets.add(baseOffset);
+      const description = new DiskDamage(disk, random).flip(path, position + random.below(size));
+      return `node ${id}: ${description} (the batch at offset ${baseOffset} and byte ${position})`;
+    });
+    return descriptions.join("; ");
+  }
+
+  /**
+   * Returns whether this is the one case that no design can detect. The directory with the metadata
+   * log is rolled back at block level, so it is a state that the victim really had. The victim then
+   * forms a quorum with `B`, which missed the newer metadata, while `A`, its only other holder, is
+   * down. To those two nodes, the newer metadata never existed.
+   */
+  private isUndetectable(): boolean {
+    const { target, damage, order } = this.case;
+    return target === "directory" && damage.endsWith("rollback") && order === "lag-healthy-last";
+  }
+}
+
+/** Returns the batches of the metadata log and of `ORDERS` on a disk, including set-aside ones. */
+function storedBatches(disk: SimDisk): Set<string> {
+  const batches = new Set<string>();
+  for (const [path, file] of disk.filesBelow("/")) {
+    if (!path.endsWith(".log") || !(path.includes(`/${ORDERS}-0`) || path.includes(`/${METADATA_TOPIC}-0`))) continue;
+    for (const batch of splitBatches(file.contents())) batches.add(Buffer.from(batch).toString("latin1"));
+  }
+  return batches;
+}

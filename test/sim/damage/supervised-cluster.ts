@@ -1,0 +1,115 @@
+import type { Api, ResponseOf } from "../../../src/core/protocol/apis.js";
+import { errorName } from "../../../src/core/protocol/errors.js";
+import type { Input } from "../../../src/core/protocol/schema.js";
+import { StorageError } from "../../../src/core/storage/storage-error.js";
+import { SimulatedCluster } from "../simulated-cluster.js";
+
+export type StopKind = "clean" | "kill" | "power-loss";
+
+const RESTART_DELAY_MS = 1000;
+const SHUTDOWN_LIMIT_MS = 30_000;
+const MAX_RETRY_DELAY_MS = 400;
+const RESPONSE_TIMEOUT_MS = 1500;
+/** Simulated time within which a cluster must recover without an operator. */
+const PATIENCE_MS = 60_000;
+
+/** A request, with the function that finds the error code in its response. */
+export interface Call<A extends Api> {
+  readonly api: A;
+  readonly version: number;
+  readonly body: Input<A["request"]>;
+  readonly errorOf: (response: ResponseOf<A>) => number;
+}
+
+/** A simulated cluster with a supervisor, which restarts each node that stops by itself. */
+export class SupervisedCluster extends SimulatedCluster {
+  /** The most recent reason why a request or a check did not succeed. */
+  obstacle = "";
+  /** The last reason why each node stopped by itself. */
+  readonly exits = new Map<number, string>();
+  /** Nodes that should be running, each with the time of its next start; null while it runs. */
+  private readonly supervised = new Map<number, number | null>();
+
+  note(text: string): void {
+    this.ring.add("story", "note", text, null);
+  }
+
+  override start(id: number): void {
+    this.note(`start node ${id}`);
+    this.supervised.set(id, null);
+    try {
+      super.start(id);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      this.onExit(id, error.message);
+    }
+  }
+
+  /** Stops the nodes at the same time. */
+  stop(ids: readonly number[], how: StopKind): void {
+    this.note(`stop node ${ids.join(", ")}: ${how}`);
+    for (const id of ids) this.supervised.delete(id);
+    if (how === "clean") {
+      const isRunning = (id: number): boolean => this.running().includes(id);
+      for (const id of ids.filter(isRunning)) this.beginShutdown(id);
+      const deadlineMs = this.nowMs + SHUTDOWN_LIMIT_MS;
+      while (ids.some(isRunning) && this.nowMs < deadlineMs) {
+        this.run(5);
+        for (const id of ids) if (!isRunning(id)) this.kill(id);
+      }
+    }
+    for (const id of ids) this.kill(id, how === "power-loss");
+  }
+
+  override run(ms: number): void {
+    super.run(ms);
+    for (const [id, startMs] of this.supervised) {
+      const reason = this.stopReason(id);
+      if (startMs === null && reason !== null) this.onExit(id, reason);
+      else if (startMs !== null && this.nowMs >= startMs) this.start(id);
+    }
+  }
+
+  private onExit(id: number, reason: string): void {
+    this.note(`node ${id} exited: ${reason}`);
+    this.exits.set(id, reason);
+    this.kill(id);
+    this.supervised.set(id, this.nowMs + RESTART_DELAY_MS);
+  }
+
+  /** Repeats `attempt` until it returns a result. Returns null if `limitMs` passes first. */
+  within<T>(limitMs: number, attempt: () => T | null): T | null {
+    const deadlineMs = this.nowMs + limitMs;
+    for (let delayMs = 10; ; delayMs = Math.min(2 * delayMs, MAX_RETRY_DELAY_MS)) {
+      const result = attempt();
+      if (result !== null || this.nowMs >= deadlineMs) return result;
+      this.run(delayMs);
+    }
+  }
+
+  /** Repeats `attempt` until it returns a result. Throws if that takes too long. */
+  eventually<T>(what: string, attempt: () => T | null): T {
+    const result = this.within(PATIENCE_MS, attempt);
+    if (result !== null) return result;
+    const down = [...this.exits].filter(([id]) => !this.running().includes(id));
+    const exits = down.map(([id, reason]) => `; node ${id} exited: ${reason}`).join("");
+    throw new Error(`timed out waiting until ${what} (${this.obstacle})${exits}`);
+  }
+
+  /** Sends a request to each of the nodes in turn. Returns the first successful response, or null. */
+  send<A extends Api>({ api, version, body, errorOf }: Call<A>, ids = this.running()): ResponseOf<A> | null {
+    const errors: string[] = [];
+    for (const id of ids) {
+      const response = this.tryRequest(id, api, version, body, RESPONSE_TIMEOUT_MS);
+      if (typeof response !== "string" && errorOf(response) === 0) return response;
+      errors.push(`node ${id}: ${typeof response === "string" ? response : errorName(errorOf(response))}`);
+    }
+    this.obstacle = `${api.name} to ${errors.join(", ")}`;
+    return null;
+  }
+
+  /** Repeats a request until one of the running nodes accepts it. */
+  insist<A extends Api>(call: Call<A>): ResponseOf<A> {
+    return this.eventually(`${call.api.name} succeeds`, () => this.send(call));
+  }
+}
