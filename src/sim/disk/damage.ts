@@ -1,7 +1,7 @@
 import { readInt32, readInt64 } from "../../core/base/bytes.js";
 import type { SeededRandom } from "../../core/base/random.js";
 import { Directory, type DiskNode } from "./directory.js";
-import type { Inode } from "./inode.js";
+import { Inode } from "./inode.js";
 import type { SimDisk } from "./sim-disk.js";
 
 const BATCH_HEADER_BYTES = 61;
@@ -58,6 +58,13 @@ export class DiskDamage {
       node.sync();
     } else node.overwrite(new Uint8Array(0));
     return this.done(`emptied ${path}`);
+  }
+
+  /** Makes a folder unusable by putting an empty file in its place. */
+  obstruct(path: string): string | null {
+    if (this.disk.find(path)?.isDirectory !== true) return null;
+    this.put(path, new Inode(this.disk.nowMs()));
+    return this.done(`replaced ${path} with a file`);
   }
 
   /** Truncates a file at a random position. */

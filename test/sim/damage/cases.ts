@@ -29,9 +29,11 @@ export const ORDERS_OF_RESTART: Readonly<Record<string, Order>> = {
 /** The victim leads all partitions, or leads nothing, or leads the quorum. */
 const ROLES = ["leader", "follower", "controller"] as const;
 /** How the nodes stop. With `running`, the damage comes first, and they stop in a random way. */
-const STOPS = ["clean", "kill", "power-loss", "running"] as const;
+const STOPS = ["clean", "kill", "power-loss", "reboot", "running"] as const;
 /** Damage that gives each of the three replicas of a log a different bad batch. */
 export const BAD_BATCH_EVERYWHERE = "bad-batch-everywhere";
+/** Damage that sets the victim's clock ahead by more than the retention time. */
+export const CLOCK_AHEAD = "eight-days-ahead";
 
 /** One cell of the matrix. Its name determines everything that happens in it. */
 export interface DamageCase {
@@ -64,6 +66,7 @@ export function allCases(): DamageCase[] {
   for (const log of Object.keys(LOGS).filter((name) => name !== "metadata")) {
     add(log, BAD_BATCH_EVERYWHERE, ["no-restart", "together", "together-healthy-last"]);
   }
+  add("clock", CLOCK_AHEAD, ["no-restart", "alone", "together", "last-down-first-up"]);
   return cases;
 }
 

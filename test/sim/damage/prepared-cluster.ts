@@ -1,7 +1,7 @@
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";
 import { awaitFullIsr, requestLeadership } from "./leadership.js";
 import { SupervisedCluster } from "./supervised-cluster.js";
-import { DIRECTORIES } from "./targets.js";
 import { Acknowledged, DATA_TOPICS, Writer } from "./writer.js";
 
 export interface Setup {
@@ -32,6 +32,9 @@ const PROPERTIES = {
   "log.index.interval.bytes": "100",
   "log.cleaner.backoff.ms": "2000",
   "log.cleaner.min.cleanable.ratio": "0.2",
+  "log.retention.check.interval.ms": "2000",
+  "offsets.retention.check.interval.ms": "2000",
+  "transaction.remove.expired.transaction.cleanup.interval.ms": "2000",
   "log.segment.delete.delay.ms": "1000",
 };
 
@@ -70,7 +73,7 @@ function propertiesOf({ syncs, hasSnapshots, hasTwoDirectories }: Setup): Record
     ...PROPERTIES,
     ...(hasSnapshots ? SNAPSHOT_PROPERTIES : {}),
     "holdfast.ack.after": syncs ? "fsync" : "write",
-    "log.dirs": DIRECTORIES.slice(0, hasTwoDirectories ? 2 : 1).join(","),
+    "log.dirs": DATA_DIRECTORIES.slice(0, hasTwoDirectories ? 2 : 1).join(","),
   };
 }
 

@@ -3,12 +3,13 @@ import { crc32c } from "../../../src/core/base/crc32c.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
 import { Dispatcher } from "../../../src/core/server/front/dispatcher.js";
 import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";
 import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
 import { replaceMethod } from "../../../src/sim/planted/plant.js";
 import { splitBatches } from "../../../src/sim/workload/records.js";
-import { BAD_BATCH_EVERYWHERE, type DamageCase, ORDERS_OF_RESTART, type Order } from "./cases.js";
+import { BAD_BATCH_EVERYWHERE, CLOCK_AHEAD, type DamageCase, ORDERS_OF_RESTART, type Order } from "./cases.js";
 import { awaitFullIsr, requestLeadership } from "./leadership.js";
 import { preparedCluster, type Setup } from "./prepared-cluster.js";
 import { Reader } from "./reader.js";
@@ -19,6 +20,7 @@ import { type Acknowledged, DATA_TOPICS, ORDERS, Writer } from "./writer.js";
 /** How long clients try to write while a majority runs. This is longer than a broker's session. */
 const MAJORITY_WRITE_MS = 12_000;
 const MINORITY_WRITE_MS = 1000;
+const DAY_MS = 86_400_000;
 
 export interface CaseResult {
   /** Description of the damage; null if the victim had no file that the damage would change. */
@@ -73,7 +75,7 @@ class Story {
     this.random = random;
     this.stopKind = stop === "running" ? random.pick(["clean", "kill"] as const) : stop;
     const setup: Setup = {
-      syncs: random.chance(0.25) || stop === "power-loss",
+      syncs: (random.chance(0.25) && stop !== "reboot") || stop === "power-loss",
       hasSnapshots: random.chance(0.4) || needs === "snapshots",
       hasTwoDirectories:
         random.chance(0.3) || needs === "two-directories" || `${target}/${damage}` === "directory/swap",
@@ -91,7 +93,8 @@ class Story {
     cluster.startAll();
     awaitFullIsr(cluster);
     this.assignRoles();
-    const endTransaction = writer.beginTransaction();
+    // A transaction stays open throughout, unless a wrong clock would make it time out.
+    const endTransaction = this.case.damage === CLOCK_AHEAD ? null : writer.beginTransaction();
     const recent = [cluster.disk(this.cast.V).root.clone()];
     if (order.lags) cluster.stop([this.cast.B], this.stopKind);
     writer.writeEverything();
@@ -121,8 +124,10 @@ class Story {
       assert.equal(lost.length, 0, `node ${this.cast.A} destroyed ${lost.length} batches when it returned`);
       return;
     }
+    if (this.case.damage === "unusable") this.replaceDirectory();
+    if (this.case.damage === CLOCK_AHEAD) cluster.run(5000);
     awaitFullIsr(cluster);
-    endTransaction(this.random.chance(0.5));
+    endTransaction?.(this.random.chance(0.5));
     // The victim is first, so that it has had the least time to repair itself.
     for (const id of this.nodesOf("VAB")) new Reader(cluster, this.acknowledged, id).checkEverything();
     awaitFullIsr(cluster);
@@ -153,7 +158,9 @@ class Story {
 
   /** Returns whether anything was damaged. */
   private applyDamage(recent: readonly Directory[]): boolean {
-    this.damage = this.case.damage === BAD_BATCH_EVERYWHERE ? this.damageEveryReplica() : this.damageVictim(recent);
+    if (this.case.damage === BAD_BATCH_EVERYWHERE) this.damage = this.damageEveryReplica();
+    else if (this.case.damage === CLOCK_AHEAD) this.damage = this.setClockAhead();
+    else this.damage = this.damageVictim(recent);
     this.cluster.note(`DAMAGE: ${this.damage}`);
     return this.damage !== null;
   }
@@ -165,6 +172,24 @@ class Story {
     const paths = TARGETS[this.case.target].find(disk);
     const description = withAny(paths, random, (path) => DAMAGE_KINDS[this.case.damage].apply(path, tools));
     return description === null ? null : `node ${this.cast.V}: ${description}`;
+  }
+
+  private setClockAhead(): string {
+    this.cluster.disk(this.cast.V).machine.wallOffsetMs += 8 * DAY_MS;
+    return `node ${this.cast.V}: set the clock ahead by eight days`;
+  }
+
+  /** The victim must run without its unusable directory. Then it gets an empty one. */
+  private replaceDirectory(): void {
+    const { cluster, random } = this;
+    const { V } = this.cast;
+    cluster.eventually(
+      `node ${V} is ready`,
+      () => (cluster.running().includes(V) && cluster.node(V).status.ready) || null,
+    );
+    cluster.stop([V], "clean");
+    new DiskDamage(cluster.disk(V), random).remove(DATA_DIRECTORIES[1]);
+    cluster.start(V);
   }
 
   private damageEveryReplica(): string {

@@ -4,7 +4,8 @@ import type { Input } from "../../../src/core/protocol/schema.js";
 import { StorageError } from "../../../src/core/storage/storage-error.js";
 import { SimulatedCluster } from "../simulated-cluster.js";
 
-export type StopKind = "clean" | "kill" | "power-loss";
+/** In a `reboot`, all data reaches the disk by luck, but the broker cannot know that. */
+export type StopKind = "clean" | "kill" | "power-loss" | "reboot";
 
 const RESTART_DELAY_MS = 1000;
 const SHUTDOWN_LIMIT_MS = 30_000;
@@ -59,6 +60,7 @@ export class SupervisedCluster extends SimulatedCluster {
       }
     }
     for (const id of ids) this.kill(id, how === "power-loss");
+    if (how === "reboot") for (const id of ids) this.disk(id).machine.boot++;
   }
 
   override run(ms: number): void {

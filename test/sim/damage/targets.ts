@@ -1,12 +1,10 @@
 import type { SeededRandom } from "../../../src/core/base/random.js";
 import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
+import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import type { DiskDamage } from "../../../src/sim/disk/damage.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";
 import type { SimDisk } from "../../../src/sim/disk/sim-disk.js";
 import { OFFSETS, ORDERS, TABLE, TRANSACTIONS } from "./writer.js";
-
-/** The log directories of a node. The first holds the metadata log. */
-export const DIRECTORIES: readonly string[] = ["/data", "/more"];
 
 /** A kind of file or folder that can be damaged. */
 export interface Target {
@@ -37,7 +35,7 @@ function entries(disk: SimDisk, folder: string, isDirectory: boolean): string[] 
 }
 
 function folderOf(disk: SimDisk, topic: string): string[] {
-  return DIRECTORIES.map((directory) => `${directory}/${topic}-0`).filter((path) => disk.find(path) !== null);
+  return DATA_DIRECTORIES.map((directory) => `${directory}/${topic}-0`).filter((path) => disk.find(path) !== null);
 }
 
 /** Returns the files of a log that are not empty and whose names end in `suffix`, in order. */
@@ -55,7 +53,7 @@ function segments(topic: string, from: number, to?: number): Target {
 }
 
 function topFiles(disk: SimDisk): string[] {
-  return DIRECTORIES.flatMap((directory) => entries(disk, directory, false));
+  return DATA_DIRECTORIES.flatMap((directory) => entries(disk, directory, false));
 }
 
 function topFile(name: string, isConstant = false): Target {
@@ -63,8 +61,8 @@ function topFile(name: string, isConstant = false): Target {
 }
 
 const NAMED_TARGETS: Readonly<Record<string, Target>> = {
-  directory: { shape: "folder", find: () => [DIRECTORIES[0]] },
-  "second-directory": { shape: "folder", needs: "two-directories", find: () => [DIRECTORIES[1]] },
+  directory: { shape: "folder", find: () => [DATA_DIRECTORIES[0]] },
+  "second-directory": { shape: "folder", needs: "two-directories", find: () => [DATA_DIRECTORIES[1]] },
   ...Object.fromEntries(
     Object.entries(LOGS).flatMap(([name, topic]): [string, Target][] => [
       [`${name}-folder`, { shape: "folder", find: (disk) => folderOf(disk, topic) }],
@@ -147,6 +145,10 @@ const isInBackup = (target: Target): boolean => changes(target) && target.isRece
 export const DAMAGE_KINDS: Readonly<Record<string, DamageKind>> = {
   remove: { appliesTo: always, apply: (path, { damage }) => damage.remove(path) },
   empty: { appliesTo: always, apply: (path, { damage }) => damage.empty(path) },
+  unusable: {
+    appliesTo: ({ needs }) => needs === "two-directories",
+    apply: (path, { damage }) => damage.obstruct(path),
+  },
   cut: { appliesTo: isFile, apply: (path, { damage }) => damage.cut(path) },
   "cut-between-batches": { appliesTo: isSegment, apply: (path, { damage }) => damage.cutBetweenBatches(path) },
   flip: { appliesTo: isFile, apply: (path, { damage }) => damage.flip(path) },
@@ -168,7 +170,7 @@ export const DAMAGE_KINDS: Readonly<Record<string, DamageKind>> = {
 function swapWithSimilar(path: string, { disk, damage, random }: DamageTools): string | null {
   const depth = path.split("/").length - 1;
   const suffix = /[^/.]*$/.exec(path)?.[0] ?? "";
-  let others: readonly string[] = DIRECTORIES;
+  let others: readonly string[] = DATA_DIRECTORIES;
   if (depth === 2 && disk.find(path)?.isDirectory) others = Object.values(LOGS).flatMap((each) => folderOf(disk, each));
   else if (depth === 2) others = topFiles(disk);
   else if (depth === 3) others = Object.values(LOGS).flatMap((topic) => filesOf(disk, topic, suffix));
