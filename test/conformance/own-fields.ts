@@ -4,7 +4,14 @@ import type { Schema } from "../../src/core/protocol/schema.js";
  * Fields that Holdfast adds to Apache Kafka's inter-node protocol. No Kafka release uses their
  * tags.
  */
-export const OWN_FIELDS: readonly string[] = ["BrokerHeartbeatRequest.silentBrokers"];
+export const OWN_FIELDS: readonly string[] = [
+  "BrokerHeartbeatRequest.silentBrokers",
+  "BrokerHeartbeatRequest.replicaReports",
+  "BrokerHeartbeatRequest.timeMs",
+  "BrokerHeartbeatResponse.clockVerdict",
+  "FetchRequest.isRepair",
+  "VoteResponse.voterLog",
+];
 
 /** Returns the schema as Apache Kafka defines it, without Holdfast's own fields. */
 export function withoutOwnFields(schema: Schema): Schema {

@@ -9,6 +9,7 @@ import { decodeRequestHeader, encodeResponse, FrameReader } from "../../src/core
 import type { MetadataRecord } from "../../src/core/protocol/metadata-records.js";
 import type { Input, Schema, Value } from "../../src/core/protocol/schema.js";
 import { decodeQuorumState } from "../../src/core/raft/election-state.js";
+import { openMetadataLog } from "../../src/core/raft/open-metadata-log.js";
 import type { CommittedRecords, RaftListener, RaftSnapshot } from "../../src/core/raft/raft-listener.js";
 import { RaftNode } from "../../src/core/raft/raft-node.js";
 import type { RaftRequest } from "../../src/core/raft/raft-request.js";
@@ -241,13 +242,13 @@ export class RaftWorld implements SimulationObserver {
     this.simulation.runAs(process, () => {
       const ports = this.portsOf(node, process);
       const manager = openLogs(ports, node);
-      const log = manager.openMetadataLog(DIRECTORY, {
+      const { log, memory } = openMetadataLog(manager, DIRECTORY, {
         ...DEFAULT_LOG_CONFIG,
         retentionMs: -1,
         retentionBytes: -1,
         segmentBytes: 20_000,
       });
-      const raft = new RaftNode(ports, { config: this.configOf(node), clusterId: CLUSTER_ID }, log, node);
+      const raft = new RaftNode(ports, { config: this.configOf(node), clusterId: CLUSTER_ID, memory }, log, node);
       node.raft = raft;
       raft.start();
       if (node.isVoter) ports.network.listen(node.machine.address, PORT, new RaftServer(node, raft));

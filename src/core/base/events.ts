@@ -43,7 +43,10 @@ export type BrokerEventKind =
   | "topic"
   | "truncated"
   | "caught-up"
-  | "compacted";
+  | "compacted"
+  | "damaged"
+  | "repaired"
+  | "set-aside";
 
 export interface EventSubscriber {
   onEvent(event: BrokerEvent): void;

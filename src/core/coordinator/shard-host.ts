@@ -129,6 +129,10 @@ export class ShardHost<S extends CoordinatorShard>
     return this.state === "active";
   }
 
+  get isClockTrusted(): boolean {
+    return this.log.context.isClockTrusted;
+  }
+
   get image(): MetadataImage {
     return this.shared.image;
   }

@@ -53,6 +53,8 @@ export interface ShardContext {
   readonly leaderEpoch: number;
   /** The latest metadata of the cluster. */
   readonly image: MetadataImage;
+  /** Whether the wall clock may decide what is old enough to delete. */
+  readonly isClockTrusted: boolean;
   readonly timers: ShardTimers;
   /**
    * Appends records that do not belong to a request. Works like `CoordinatorRuntime.write`, but

@@ -344,6 +344,7 @@ export class GroupShard implements CoordinatorShard {
    * same slice.
    */
   private *deleteExpired(): Generator<CoordinatorResult, void> {
+    if (!this.context.isClockTrusted) return;
     let records: CoordinatorRecord[] = [];
     let groupsLeft = GROUPS_PER_SLICE;
     for (const group of this.groups.values()) {

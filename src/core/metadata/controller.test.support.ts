@@ -22,6 +22,7 @@ import type { ControllerLog, ControllerOptions } from "./controller/options.js";
 import { allocateProducerIds } from "./controller/producer-ids.js";
 import { alterPartitionReassignments, listPartitionReassignments } from "./controller/reassignments.js";
 import { registerBroker, registerController } from "./controller/registration.js";
+import type { ReplicaReport } from "./controller/replica-evidence.js";
 import { alterUserScramCredentials } from "./controller/scram.js";
 import { createTopics, deleteTopics } from "./controller/topics.js";
 import { SUPPORTED_FEATURES } from "./feature-levels.js";
@@ -43,7 +44,7 @@ export class TestPorts {
   nowMs = 1_000_000;
   stalled = 0;
   readonly random: SeededRandom;
-  readonly clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs };
+  readonly clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs, skippedMs: () => 0 };
   readonly loop = { stalledMs: () => this.stalled, atTurnEnd: () => {} };
   readonly logger = quietLogger();
   private due: TimerTask[] = [];
@@ -257,6 +258,8 @@ export class TestCluster {
       offlineLogDirs: [],
       cordonedLogDirs: null,
       silentBrokers: [],
+      replicaReports: [],
+      timeMs: -1,
       ...heartbeat,
     };
     return this.send(63, 2, request) as HeartbeatReply;
@@ -363,6 +366,8 @@ interface Heartbeat {
   offlineLogDirs: Uuid[];
   cordonedLogDirs: Uuid[] | null;
   silentBrokers: number[];
+  replicaReports: ReplicaReport[] | null;
+  timeMs: number;
 }
 
 interface HeartbeatReply {

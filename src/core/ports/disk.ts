@@ -84,6 +84,11 @@ export interface DiskFile {
   /** Returns the modification time in milliseconds since 1970. */
   modifiedMs(): number;
   /**
+   * Returns a word that stays the same when this file is written or renamed, but differs for a copy
+   * of it, such as one restored from a backup. Absent if the disk cannot tell.
+   */
+  identity?(): string;
+  /**
    * Reads into `into[at, at+length)` from `position`. Returns the number of bytes read, which is
    * less than `length` only at the end of the file. Only for startup and recovery.
    */

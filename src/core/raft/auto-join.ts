@@ -46,7 +46,12 @@ export class AutoJoin {
    */
   poll(state: Follower, peer: Peer | null, now: number): number {
     const { node } = this;
-    if (!this.isEnabled || node.raftLog.history.kraftVersion === 0 || node.quorum.isVoter || !state.hasFetched) {
+    if (
+      !this.isEnabled ||
+      node.raftLog.history.kraftVersion === 0 ||
+      node.quorum.voters.isVoter(node.quorum.local) ||
+      !state.hasFetched
+    ) {
       this.nextAttemptMs = Math.max(this.nextAttemptMs, now + node.requestTimeoutMs / 4);
       return Number.POSITIVE_INFINITY;
     }

@@ -10,6 +10,7 @@ import type { Quorum } from "./quorum.js";
 import type { NodeEndpoint, QuorumPeers } from "./quorum-peers.js";
 import type { RaftOptions } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
+import type { Standing } from "./standing.js";
 import type { VoterHistory } from "./voter-history.js";
 import type { RaftEndpoint } from "./voter-set.js";
 
@@ -22,6 +23,7 @@ export interface DurableElectionOwner {
   readonly quorum: Quorum;
   readonly history: VoterHistory;
   readonly peers: QuorumPeers;
+  readonly standing: Standing;
   pollSoon(): void;
   fail(error: DiskError): void;
 }
@@ -42,11 +44,14 @@ export class DurableElection implements ElectionStoreOwner {
   }
 
   /**
-   * Reads the election state that was stored before the restart. Throws StorageError or DiskError
-   * on failure.
+   * Reads the election state that was stored before the restart, and checks what the node may have
+   * lost since. Throws DiskError.
    */
-  load(): ElectionState {
-    return this.store.load();
+  load(isLogUsable: boolean): ElectionState {
+    const found = this.store.read();
+    const election = this.owner.standing.load(found, isLogUsable);
+    this.store.resume(election, found);
+    return election;
   }
 
   /** Current epoch. Before the quorum is initialized, this is the stored epoch. */
@@ -139,6 +144,10 @@ export class DurableElection implements ElectionStoreOwner {
   encodeElection(election: ElectionState): Uint8Array {
     const { kraftVersion, voters } = this.owner.history;
     return encodeQuorumState(election, kraftVersion, this.owner.options.clusterId, voters.ids);
+  }
+
+  storeCopy(election: ElectionState, done: () => void): void {
+    this.owner.standing.saveElection(election, done);
   }
 
   onElectionStored(): void {

@@ -9,6 +9,7 @@ import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
+import { isAhead, type Standing } from "./standing.js";
 import type { RaftEndpoint, Voter } from "./voter-set.js";
 
 /** The part of `RaftNode` that the election request handlers use. */
@@ -20,6 +21,7 @@ export interface ElectionRequestsOwner {
   readonly raftLog: RaftLog;
   readonly peers: QuorumPeers;
   readonly election: DurableElection;
+  readonly standing: Standing;
 }
 
 interface PartitionLike {
@@ -73,8 +75,12 @@ export function serveVote(node: ElectionRequestsOwner, request: RaftRequest<type
   node.election.storeChanges();
   const { leaderId, epoch } = node.quorum.state;
   const partitionResponse = { partitionIndex: 0, errorCode, leaderId: leaderId ?? -1, leaderEpoch: epoch, voteGranted };
+  const { position, state } = node.standing;
+  const isReliable = state === "whole" || state === "short";
   node.election.reply(request, {
     topics: [{ topicName: METADATA_TOPIC, partitions: [partitionResponse] }],
+    voterLog:
+      partition.lastOffset < 0 ? { lastEpoch: position.epoch, endOffset: position.offset, isReliable } : undefined,
     nodeEndpoints: request.version >= 1 ? node.peers.nodeEndpoints(request) : [],
   });
 }
@@ -94,10 +100,11 @@ function decideVote(node: ElectionRequestsOwner, voterId: number, partition: Vot
   const now = node.clock.nowMs();
   if (replicaEpoch > quorum.epoch) quorum.becomeUnattached(replicaEpoch, null, now);
   if (isMisdirected(node, voterId, partition.voterDirectoryId)) return [ErrorCode.INVALID_VOTER_KEY, false];
-  const ownEpoch = node.raftLog.lastFetchedEpoch;
-  const ownEnd = node.raftLog.endOffset;
-  const hasLongerLog = lastOffsetEpoch > ownEpoch || (lastOffsetEpoch === ownEpoch && lastOffset > ownEnd);
-  const isUpToDate = hasLongerLog || (lastOffsetEpoch === ownEpoch && lastOffset === ownEnd);
+  if (!node.standing.mayVote(replicaEpoch, lastOffset, preVote)) return [ErrorCode.NONE, false];
+  const theirs = { epoch: lastOffsetEpoch, offset: lastOffset };
+  const { position } = node.standing;
+  const hasLongerLog = isAhead(theirs, position);
+  const isUpToDate = !isAhead(position, theirs);
   const candidate = { id: replicaId, directoryId: partition.replicaDirectoryId };
   return [ErrorCode.NONE, quorum.vote(candidate, isUpToDate, hasLongerLog, preVote, now)];
 }

@@ -1,5 +1,4 @@
 import type { Disk, DiskError } from "../ports/index.js";
-import { StorageError } from "../storage/storage-error.js";
 import {
   decodeQuorumState,
   type ElectionState,
@@ -17,6 +16,8 @@ interface PendingCallback {
 export interface ElectionStoreOwner {
   /** Returns the content of the file `quorum-state` for an election state. */
   encodeElection(election: ElectionState): Uint8Array;
+  /** Stores a second copy of the state, and then calls `done`. */
+  storeCopy(election: ElectionState, done: () => void): void;
   onElectionStored(): void;
   onElectionStoreFailed(error: DiskError): void;
 }
@@ -40,6 +41,7 @@ export class ElectionStore {
   /** Version of the last state change that affected the epoch or the vote. */
   private bindingVersion: number;
   private durableVersion: number;
+  private isStale: boolean;
   private isWriting: boolean;
   private isStopped: boolean;
   private pending: PendingCallback[];
@@ -52,6 +54,7 @@ export class ElectionStore {
     this.version = 0;
     this.bindingVersion = 0;
     this.durableVersion = 0;
+    this.isStale = false;
     this.isWriting = false;
     this.isStopped = false;
     this.pending = [];
@@ -72,27 +75,21 @@ export class ElectionStore {
     return this.durableVersion === this.version;
   }
 
-  /**
-   * Reads the stored state. Throws StorageError if the file is corrupt, or DiskError if it cannot
-   * be read.
-   */
-  load(): ElectionState {
-    if (!this.disk.exists(this.path)) return this.current;
-    const election = decodeQuorumState(this.disk.readFile(this.path));
-    if (election === null) {
-      throw new StorageError(
-        "DAMAGED",
-        this.path,
-        `The file ${this.path}, which stores this node's votes, cannot be read. If other controllers are running, remove the directory that contains it and start this node again. The node then copies the metadata log from them.`,
-      );
-    }
+  /** Reads the stored state. Returns null if the file is damaged. Throws DiskError. */
+  read(): ElectionState | null {
+    return this.disk.exists(this.path) ? decodeQuorumState(this.disk.readFile(this.path)) : INITIAL_ELECTION_STATE;
+  }
+
+  /** Sets the state to resume from. If the file has another, it is written with the next update. */
+  resume(election: ElectionState, found: ElectionState | null): void {
     this.current = election;
-    return election;
+    this.isStale = found === null || !sameElection(found, election);
   }
 
   /** Sets the current state. If it changed, starts writing it to disk. */
   update(election: ElectionState): void {
-    if (sameElection(election, this.current)) return;
+    if (sameElection(election, this.current) && !this.isStale) return;
+    this.isStale = false;
     const isBinding = !sameVote(election, this.current);
     this.current = election;
     this.version++;
@@ -118,7 +115,12 @@ export class ElectionStore {
     this.isWriting = true;
     const { version } = this;
     const bytes = this.owner.encodeElection(this.current);
-    this.disk.writeFileAtomically(this.path, bytes, { onDiskDone: (error) => this.onWritten(version, error) });
+    let copies = 2;
+    const onDiskDone = (error: DiskError | null): void => {
+      if (error !== null || --copies === 0) this.onWritten(version, error);
+    };
+    this.disk.writeFileAtomically(this.path, bytes, { onDiskDone });
+    this.owner.storeCopy(this.current, () => onDiskDone(null));
   }
 
   private onWritten(version: number, error: DiskError | null): void {

@@ -1,3 +1,4 @@
+import { EMPTY_BYTES } from "../base/bytes.js";
 import { METADATA_TOPIC_ID } from "../base/uuid.js";
 import { currentMoment, type Moment } from "../client/contact.js";
 import type { CallHandler, NoResponse } from "../client/peer-link.js";
@@ -7,6 +8,7 @@ import { METADATA_TOPIC } from "../storage/file-names.js";
 import { AutoJoin, type AutoJoinOwner } from "./auto-join.js";
 import type { AwakeClock } from "./awake-clock.js";
 import type { DurableElection } from "./durable-election.js";
+import { type CommittedBatch, HistoryCheck, type HistoryCheckOwner } from "./history-check.js";
 import { LeaderSearch, type LeaderSearchOwner } from "./leader-search.js";
 import { FETCH_WAIT_MS } from "./liveness-times.js";
 import type { Peer } from "./peers.js";
@@ -32,7 +34,12 @@ const NONE = 0;
 type FetchPartition = ResponseOf<typeof Apis.Fetch>["responses"][number]["partitions"][number];
 
 /** The part of `RaftNode` that `FollowerFetch` uses. */
-export interface FollowerFetchOwner extends LeaderSearchOwner, AutoJoinOwner, VoterUpdateOwner, SnapshotDownloadOwner {
+export interface FollowerFetchOwner
+  extends LeaderSearchOwner,
+    AutoJoinOwner,
+    VoterUpdateOwner,
+    SnapshotDownloadOwner,
+    HistoryCheckOwner {
   readonly clock: AwakeClock;
   readonly election: DurableElection;
   readonly contact: QuorumContact;
@@ -46,6 +53,7 @@ export interface FollowerFetchOwner extends LeaderSearchOwner, AutoJoinOwner, Vo
  * leader, truncating diverging records, downloading snapshots, and sending this voter's endpoints
  * to each new leader. One fetch is in flight at a time. It is sent only when all appended records
  * are on disk, because the leader counts every record below the fetch offset as replicated.
+ * Longer than 500 lines because each kind of response decides when the next fetch is sent.
  */
 export class FollowerFetch {
   private readonly node: FollowerFetchOwner;
@@ -62,6 +70,7 @@ export class FollowerFetch {
   /** Earliest time of the next fetch, measured by `AwakeClock`. */
   private notBeforeMs: number;
   private readonly search: LeaderSearch;
+  private readonly history: HistoryCheck;
   private download: SnapshotDownload | null;
   private readonly voterUpdate: VoterUpdate;
   private readonly autoJoin: AutoJoin;
@@ -76,6 +85,7 @@ export class FollowerFetch {
     this.lastTicket = NONE;
     this.notBeforeMs = 0;
     this.search = new LeaderSearch(node);
+    this.history = new HistoryCheck(node);
     this.download = null;
     this.voterUpdate = new VoterUpdate(node, fetchTimeoutMs * UPDATE_RETRY_FACTOR);
     this.autoJoin = new AutoJoin(node, fetchTimeoutMs);
@@ -89,6 +99,10 @@ export class FollowerFetch {
     if (this.download !== null && this.download.round !== state) this.abortDownload();
     this.closeSilentConnection(now);
     if (state.name !== "follower" && state.name !== "unattached") return Number.POSITIVE_INFINITY;
+    // An amnesiac voter might follow a deposed leader, and help it to commit.
+    if (node.standing.state === "amnesiac" && node.quorum.voters.isVoter(node.quorum.local)) {
+      return Number.POSITIVE_INFINITY;
+    }
     if (state !== this.polledState) {
       this.polledState = state;
       // Contact a new leader immediately, without the delay that applies while searching for a
@@ -103,7 +117,7 @@ export class FollowerFetch {
     if (this.ticketInFlight !== NONE || this.download?.isBusy === true) return nextPollMs;
     // Do not fetch until all records are on disk, because the leader would count them as
     // replicated. `onLogFlushed` triggers the next call to this method.
-    if (node.raftLog.flushedOffset < node.raftLog.endOffset) return nextPollMs;
+    if (!node.standing.isLogDamaged && node.standing.durableOffset < node.raftLog.endOffset) return nextPollMs;
     if (now < this.notBeforeMs) return Math.min(nextPollMs, this.notBeforeMs);
     const peer = this.search.next(state, now);
     if (peer === null) return nextPollMs;
@@ -143,7 +157,14 @@ export class FollowerFetch {
 
   private send(peer: Peer, state: QuorumRole): void {
     const { node } = this;
-    const { raftLog } = node;
+    const { raftLog, standing } = node;
+    const isCheckDue = state.name === "follower" && !standing.isLogDamaged && this.history.isDue(state.epoch);
+    const checked = isCheckDue ? this.history.batchToFetch() : null;
+    if (isCheckDue && checked === null) return;
+    const end = standing.isLogDamaged
+      ? { offset: 0, epoch: 0 }
+      : { offset: raftLog.endOffset, epoch: raftLog.lastFetchedEpoch };
+    const { offset: fetchOffset, epoch: lastFetchedEpoch } = checked ?? end;
     this.ticketInFlight = ++this.lastTicket;
     this.fetchPeer = peer;
     if (this.download !== null) {
@@ -154,8 +175,8 @@ export class FollowerFetch {
     const partition = {
       partition: 0,
       currentLeaderEpoch: state.epoch,
-      fetchOffset: raftLog.endOffset,
-      lastFetchedEpoch: raftLog.lastFetchedEpoch,
+      fetchOffset,
+      lastFetchedEpoch,
       logStartOffset: -1,
       partitionMaxBytes: 0,
       replicaDirectoryId: node.localVoter.directoryId,
@@ -168,11 +189,11 @@ export class FollowerFetch {
       // contact.
       maxWaitMs: isToLeader && state.hasFetched ? FETCH_WAIT_MS : 0,
       minBytes: 0,
-      maxBytes: isToLeader ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
+      maxBytes: isToLeader && checked === null ? this.maxFetchBytes : Math.min(SEARCH_BYTES, this.maxFetchBytes),
       topics: [{ topicId: METADATA_TOPIC_ID, topic: METADATA_TOPIC, partitions: [partition] }],
     };
     const sentAt = currentMoment(node.ports.clock);
-    const call = new FetchCall(this, this.ticketInFlight, peer, state, raftLog.endOffset, sentAt);
+    const call = new FetchCall(this, this.ticketInFlight, peer, state, fetchOffset, checked, sentAt);
     const timeoutMs = isToLeader ? node.requestTimeoutMs + FETCH_WAIT_MS : SEARCH_TIMEOUT_MS;
     node.election.whenDurable(() => {
       this.startResponseTimeout(peer, state);
@@ -240,7 +261,7 @@ export class FollowerFetch {
 
   onFetch(call: FetchCall, response: ResponseOf<typeof Apis.Fetch>): void {
     const { node } = this;
-    const { peer, state: sentIn, fetchOffset } = call;
+    const { peer, state: sentIn, fetchOffset, checked } = call;
     const now = node.clock.nowMs();
     const topic = response.responses.length === 1 ? response.responses[0] : null;
     const partition = topic?.partitions.length === 1 ? topic.partitions[0] : null;
@@ -263,8 +284,17 @@ export class FollowerFetch {
       return;
     }
     node.contact.onFetched(call.sentAt);
-    if (node.raftLog.endOffset === fetchOffset && this.apply(state, partition, now)) node.quorum.onFetched(now);
-    else this.notBeforeMs = now + SEARCH_MS;
+    if (node.standing.isLogDamaged) {
+      node.standing.replaceDamagedLog();
+      node.quorum.onFetched(now);
+    } else if (checked !== null) {
+      const isSnapshot = partition.snapshotId.endOffset >= 0;
+      this.history.onFetched(state.epoch, leaderId, checked, isSnapshot ? null : (partition.records ?? EMPTY_BYTES));
+      node.quorum.onFetched(now);
+    } else if (!this.history.isDue(state.epoch)) {
+      if (node.raftLog.endOffset === fetchOffset && this.apply(state, partition, now)) node.quorum.onFetched(now);
+      else this.notBeforeMs = now + SEARCH_MS;
+    }
     node.pollSoon();
   }
 
@@ -315,6 +345,7 @@ export class FollowerFetch {
       }
     }
     node.onHighWatermark(partition.highWatermark);
+    node.standing.onFetched(partition.highWatermark);
     this.notBeforeMs = now;
     return true;
   }
@@ -329,7 +360,7 @@ export class FollowerFetch {
     const own = raftLog.endOffsetForEpoch(epoch);
     const offset = own.epoch === epoch ? Math.min(own.offset, endOffset) : own.offset;
     const to = Math.min(offset, raftLog.endOffset);
-    if (to < raftLog.highWatermark || to < raftLog.startOffset) {
+    if (to < Math.max(raftLog.highWatermark, node.standing.committedOffset) || to < raftLog.startOffset) {
       node.ports.logger.error("Ignored the leader's request to truncate committed records of the metadata log.", {
         offset: to,
         highWatermark: raftLog.highWatermark,
@@ -344,6 +375,7 @@ export class FollowerFetch {
       divergingEpoch: epoch,
       divergingEndOffset: endOffset,
     });
+    node.standing.beforeTruncation(to);
     raftLog.truncateTo(to);
     return true;
   }
@@ -413,6 +445,8 @@ class FetchCall implements CallHandler<typeof Apis.Fetch> {
   readonly peer: Peer;
   readonly state: QuorumRole;
   readonly fetchOffset: number;
+  /** The batch that this fetch asks for if it is a `HistoryCheck`; otherwise null. */
+  readonly checked: CommittedBatch | null;
   readonly sentAt: Moment;
   private readonly ticket: number;
 
@@ -422,6 +456,7 @@ class FetchCall implements CallHandler<typeof Apis.Fetch> {
     peer: Peer,
     state: QuorumRole,
     fetchOffset: number,
+    checked: CommittedBatch | null,
     sentAt: Moment,
   ) {
     this.owner = owner;
@@ -429,6 +464,7 @@ class FetchCall implements CallHandler<typeof Apis.Fetch> {
     this.peer = peer;
     this.state = state;
     this.fetchOffset = fetchOffset;
+    this.checked = checked;
     this.sentAt = sentAt;
   }
 

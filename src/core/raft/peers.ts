@@ -15,7 +15,7 @@ export interface PeersListener {
 }
 
 /** Kinds of requests to a peer. At most one request of each kind is in flight. */
-export type RequestKind = "vote" | "begin" | "end" | "fetch" | "update" | "join";
+export type RequestKind = "vote" | "begin" | "end" | "fetch" | "update" | "join" | "poll";
 
 /** A controller at a given endpoint, and this node's connection to it. */
 export class Peer implements PeerLinkListener {

@@ -71,6 +71,8 @@ const EARLY_PRE_VOTE_MS = 250;
 export class Quorum {
   readonly local: ReplicaKey;
   state: QuorumRole;
+  /** Returns whether this voter may stand for election. If not, it behaves like an observer. */
+  mayStand: () => boolean;
   private readonly times: QuorumTimeouts;
   private readonly delays: ElectionDelays;
   private readonly voterSet: () => VoterSet;
@@ -96,6 +98,7 @@ export class Quorum {
     endpointsOf: (id: number) => readonly RaftEndpoint[],
   ) {
     this.local = local;
+    this.mayStand = () => true;
     this.times = times;
     this.delays = new ElectionDelays(random, times.electionTimeoutMs);
     this.voterSet = voterSet;
@@ -116,8 +119,9 @@ export class Quorum {
     return this.voterSet();
   }
 
+  /** Whether this replica is a voter that may stand for election. */
   get isVoter(): boolean {
-    return this.voterSet().isVoter(this.local);
+    return this.voterSet().isVoter(this.local) && this.mayStand();
   }
 
   get isLeader(): boolean {
@@ -355,6 +359,8 @@ export class Quorum {
         this.releasePreVotes(state.leaderId);
       }
     }
+    // A voter that may not stand stays a follower when its leader falls silent.
+    if (state.name === "follower" && nowMs >= state.fetchTimeoutAtMs && !this.mayStand()) state.hasFetched = false;
     if (!state.canGrantVote(candidate, isUpToDate, true)) return false;
     if (nowMs < this.reservedUntilMs && this.reservedFor !== candidate.id) return false;
     if (state.name === "prospective") {

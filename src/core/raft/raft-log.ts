@@ -69,11 +69,6 @@ export class RaftLog implements ControlRecordSink {
     return this.log.appendEndOffset;
   }
 
-  /** End offset (exclusive) of the batches that would survive a power failure. */
-  get flushedOffset(): number {
-    return this.log.flushedOffset;
-  }
-
   /**
    * Epoch of the last batch, or of the latest snapshot if no batch follows it; 0 if there is
    * neither.

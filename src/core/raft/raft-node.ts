@@ -4,6 +4,7 @@ import { DiskError, type Ports, type Timer, type TimerTask, type TurnTask } from
 import { encodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
 import type { Log } from "../storage/log.js";
 import type { LogListener } from "../storage/log-listener.js";
+import { StorageError } from "../storage/storage-error.js";
 import { AwakeClock } from "./awake-clock.js";
 import { kraftVersionRecord, leaderChangeRecord, votersRecord } from "./control-records.js";
 import { DurableElection } from "./durable-election.js";
@@ -26,8 +27,10 @@ import { serveRaft } from "./serve.js";
 import { SnapshotKeeper } from "./snapshot-keeper.js";
 import type { SnapshotContent } from "./snapshot-reader.js";
 import { isBootstrapSnapshot, type SnapshotId, SnapshotStore } from "./snapshot-store.js";
+import { Standing } from "./standing.js";
 import { VoterChanges } from "./voter-changes.js";
 import { VoterHistory } from "./voter-history.js";
+import { VoterPoll } from "./voter-poll.js";
 import { KRAFT_VERSIONS, needsUpdate, type Voter, type VoterSet } from "./voter-set.js";
 
 export interface RaftStopListener {
@@ -44,7 +47,8 @@ const MAX_TICKS = 4;
  * I/O for the state machine in `Quorum`. Requests, responses and timers change the state
  * immediately. The work that results from the new state is done at the end of the event loop turn
  * (`onTurnEnd`), after all received data has been read. Nothing that depends on an election state
- * is sent before that state is durable.
+ * is sent before that state is durable. Longer than 500 lines because it connects all parts of
+ * the quorum and passes on their events.
  */
 export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener, RaftLogOwner {
   readonly log: Log;
@@ -58,6 +62,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly snapshots: SnapshotStore;
   readonly peers: QuorumPeers;
   readonly election: DurableElection;
+  readonly standing: Standing;
+  readonly keeper: SnapshotKeeper;
   readonly voterChanges: VoterChanges;
   readonly fetches: FetchService;
   /** Holds back leader-only responses until a majority of the voters is in contact. */
@@ -68,12 +74,12 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   readonly retryBackoffMs: number;
   private readonly listener: RaftListener;
   private readonly elections: Elections;
+  private readonly voterPoll: VoterPoll;
   private readonly follower: FollowerFetch;
   private readonly reporter: QuorumReporter;
   private phase: "new" | "loading" | "running" | "stopped";
   /** Requests that arrived while the log was loading. */
   private earlyRequests: RaftRequest[];
-  private readonly keeper: SnapshotKeeper;
   private timer: Timer | null;
   private timerAtMs: number;
   private isPollScheduled: boolean;
@@ -110,7 +116,10 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.raftLog = new RaftLog(ports, log, this.history, this.snapshots, this);
     const peers = new Peers(ports, `raft-client-${config.nodeId}`, this.requestTimeoutMs, this);
     this.peers = new QuorumPeers(this.quorum, this.history, this.localVoter, listenerName, peers);
+    this.standing = new Standing(this, options.memory);
+    this.quorum.mayStand = () => this.standing.state === "whole" || this.standing.state === "blank";
     this.election = new DurableElection(this);
+    this.voterPoll = new VoterPoll(this);
     this.voterChanges = new VoterChanges(this);
     this.elections = new Elections(this);
     this.follower = new FollowerFetch(this, times.fetchTimeoutMs);
@@ -198,24 +207,45 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     assert(this.phase === "new", "raft must be started only once");
     this.phase = "loading";
     this.log.listener = this;
-    const content = this.keeper.loadNewest();
-    if (content !== null) this.raftLog.highWatermark = Math.max(this.highWatermark, content.id.offset);
-    const stored = this.election.load();
-    const from = content === null ? this.log.logStartOffset : Math.max(content.id.offset, this.log.logStartOffset);
+    const { log, standing } = this;
+    const { record } = this.options.memory;
+    const content = this.keeper.loadNewest({
+      offset: record?.snapshotOffset ?? -1,
+      timestamp: record?.snapshotTimestamp ?? -1,
+    });
+    const from = content?.id.offset ?? 0;
+    this.raftLog.highWatermark = from;
+    const stored = this.election.load(log.logStartOffset <= from);
+    if (standing.isLogDamaged) this.reportDamagedLog(from);
     let waiting = 2;
     const onDone = (error: DiskError | null): void => {
       if (this.phase !== "loading") return;
       if (error !== null) this.fail(error);
       else if (--waiting === 0) this.joinQuorum(stored, content);
     };
-    // The log's directory may be new. Without this sync, a power failure could remove it with all
-    // its records.
-    this.ports.disk.syncDirectory(this.log.parentDirectory, { onDiskDone: onDone });
+    // This also syncs the name of the log's directory, which may be new.
+    standing.start({ onDiskDone: onDone });
     const scanned = {
-      onLogScanned: (flaw: string | null) =>
-        onDone(flaw === null ? null : new DiskError("EIO", this.log.directory, flaw)),
+      onLogScanned: (flaw: string | null) => onDone(flaw === null ? null : new DiskError("EIO", log.directory, flaw)),
     };
-    this.raftLog.scan(from, scanned);
+    if (standing.isLogDamaged) onDone(null);
+    else this.raftLog.scan(from, scanned);
+  }
+
+  /** Throws StorageError if no other node can replace the log. */
+  private reportDamagedLog(snapshotOffset: number): void {
+    const { directory, damage, logStartOffset } = this.log;
+    const detail =
+      damage?.detail ??
+      (logStartOffset > snapshotOffset
+        ? `it starts at offset ${logStartOffset}, but no intact snapshot contains the records before it`
+        : "a batch has the wrong leader epoch");
+    if (this.standing.isAlone) {
+      const message = `The metadata log in ${directory} is damaged: ${detail}. No other controller has a copy. Restore the directory, or run "holdfast recover" with this node's configuration.`;
+      throw new StorageError("DAMAGED", directory, message);
+    }
+    const message = "The metadata log is damaged; this node cannot lead the quorum until it has fetched the log again.";
+    this.ports.logger.error(message, { path: directory, detail });
   }
 
   private joinQuorum(stored: ElectionState, content: SnapshotContent | null): void {
@@ -242,6 +272,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
 
   /** Replaces the log with a downloaded snapshot. */
   adoptSnapshot(id: SnapshotId): void {
+    if (this.phase === "running") this.standing.beforeTruncation(Math.min(id.offset, this.log.logStartOffset));
     const content = this.phase === "running" ? this.keeper.adopt(id, this.highWatermark) : null;
     if (content !== null) {
       this.raftLog.highWatermark = id.offset;
@@ -273,6 +304,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.timer = null;
     this.keeper.stop();
     this.election.stop();
+    this.standing.stop();
     this.follower.stop();
     this.fetches.stop();
     this.voterChanges.abort();
@@ -317,6 +349,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.isPollScheduled = false;
     if (this.phase !== "running") return;
     const now = this.clock.nowMs();
+    const pollAtMs = this.voterPoll.poll(now);
+    this.standing.poll();
     this.changeState(now);
     if (this.phase !== "running") return;
     this.advanceHighWatermark();
@@ -326,6 +360,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
       this.fetches.poll(now),
       this.voterChanges.poll(now),
       this.quorum.deadlineMs,
+      pollAtMs,
       this.stopAtMs,
     ];
     this.reporter.notifyListener();
@@ -392,7 +427,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   private advanceHighWatermark(): void {
     const { state } = this.quorum;
     if (state.name === "leader") {
-      state.localEndOffset = this.log.flushedOffset;
+      state.localEndOffset = this.standing.durableOffset;
       if (state.advanceHighWatermark()) this.onHighWatermark(state.highWatermark);
     }
   }
@@ -454,8 +489,14 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
   }
 
   onLogDamaged(log: Log): void {
-    const { damage } = log;
-    this.fail(new DiskError("EIO", log.directory, `The metadata log is damaged at offset ${damage?.offset ?? -1}.`));
+    const detail = log.damage?.detail ?? log.holes.all[0]?.detail;
+    const message = `The metadata log is damaged: ${detail}. Start this node again, and it fetches the log from the other controllers.`;
+    this.fail(new StorageError("DAMAGED", log.directory, message));
+  }
+
+  /** A damaged index needs no action, because reads do without it and the next start rebuilds it. */
+  onLogHole(log: Log): void {
+    if (log.holes.all.length > 0) this.onLogDamaged(log);
   }
 
   // ---- Snapshots

@@ -2,6 +2,7 @@ import { ZERO_UUID } from "../base/uuid.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { LEADER_RESPONSE_MS } from "./liveness-times.js";
 import type { QuorumTimeouts } from "./quorum.js";
+import type { VoterRecord } from "./voter-file.js";
 import { type RaftEndpoint, VoterSet } from "./voter-set.js";
 
 export interface RaftOptions {
@@ -11,6 +12,17 @@ export interface RaftOptions {
    */
   readonly config: NodeConfig;
   readonly clusterId: string;
+  readonly memory: VoterMemory;
+}
+
+/** What a node found out about its earlier runs when it opened its metadata directory. */
+export interface VoterMemory {
+  /** Content of the voter file; null if it is missing or damaged. */
+  readonly record: VoterRecord | null;
+  /** Whether the directory has had a voter file. */
+  readonly wasListed: boolean;
+  /** Whether the directory is a copy, such as a backup. */
+  readonly isCopy: boolean;
 }
 
 const FETCH_TIMEOUT = "controller.quorum.fetch.timeout.ms";

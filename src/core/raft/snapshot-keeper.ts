@@ -2,17 +2,24 @@ import type { NodeConfig } from "../config/node-config.js";
 import { DiskError, type Ports } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import type { Log } from "../storage/log.js";
-import { StorageError } from "../storage/storage-error.js";
 import { readSnapshot, type SnapshotContent } from "./snapshot-reader.js";
 import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshot-store.js";
 import { type SnapshotWriteListener, SnapshotWriter } from "./snapshot-writer.js";
 import type { VoterHistory } from "./voter-history.js";
+
+/** The offset of a snapshot and the timestamp in its header, which tell it from other snapshots. */
+export interface SnapshotStamp {
+  readonly offset: number;
+  readonly timestamp: number;
+}
 
 /**
  * Chooses the snapshot to start from, writes new snapshots, and removes old snapshots together with
  * the part of the log that they cover.
  */
 export class SnapshotKeeper implements SnapshotWriteListener {
+  /** Stamp of the latest snapshot; null if there is none. */
+  latestStamp: SnapshotStamp | null;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly log: Log;
@@ -20,6 +27,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   private readonly history: VoterHistory;
   private readonly onFailed: (error: Error) => void;
   private writer: SnapshotWriter | null;
+  private writtenTimestamp: number;
 
   constructor(
     ports: Ports,
@@ -36,42 +44,50 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     this.history = history;
     this.onFailed = onFailed;
     this.writer = null;
+    this.writtenTimestamp = -1;
+    this.latestStamp = null;
   }
 
   /**
-   * Returns the newest intact snapshot that leaves no gap before the start of the log. Clears the
-   * log if it ends before that snapshot, because the snapshot covers all its records. Returns null
-   * if there is no snapshot and the log is complete. Throws StorageError and DiskError.
+   * Returns the newest intact snapshot, or null if there is none. Clears the log if it ends before
+   * that snapshot, because the snapshot covers all its records. `expected` is the stamp of the latest
+   * snapshot that the node remembers. Throws DiskError.
    */
-  loadNewest(): SnapshotContent | null {
+  loadNewest(expected: SnapshotStamp): SnapshotContent | null {
     const { log, store } = this;
     store.load();
+    // If one file has the content of another, none of the names can be trusted.
+    let isMixedUp = false;
     for (const snapshot of [...store.all].reverse()) {
       const content = readSnapshot(this.ports, this.ports.disk, snapshot);
-      if (typeof content === "string") {
-        this.ports.logger.error("Ignoring a damaged metadata snapshot.", {
-          path: snapshot.path,
-          detail: content,
-        });
+      if (typeof content !== "string" && content.id.offset === expected.offset) {
+        isMixedUp ||= content.lastContainedLogTimestamp !== expected.timestamp;
+      }
+      if (typeof content === "string" || (isMixedUp && !isBootstrapSnapshot(snapshot))) {
+        const detail = typeof content === "string" ? content : "it may have the content of another snapshot";
+        this.ports.logger.error("Ignoring a damaged metadata snapshot.", { path: snapshot.path, detail });
         store.remove(snapshot);
         continue;
       }
       const { offset, epoch } = content.id;
       const isMismatched = log.latestEpoch < 0 ? offset !== log.appendEndOffset : epoch > log.latestEpoch;
       const isMissingFromLog = offset > log.appendEndOffset || isMismatched;
-      if (isMissingFromLog && !isBootstrapSnapshot(snapshot)) log.truncateFullyAndStartAt(offset);
-      if (log.logStartOffset > offset) break;
+      if (isMissingFromLog && !isBootstrapSnapshot(snapshot) && log.damage === null)
+        log.truncateFullyAndStartAt(offset);
       this.restoreVoters(content);
       return content;
     }
-    if (log.logStartOffset > 0) {
-      throw new StorageError(
-        "DAMAGED",
-        log.directory,
-        `The metadata log in ${log.directory} starts at offset ${log.logStartOffset}, but no intact snapshot contains the records before it. If other controllers are running, remove that directory and start this node again. It then copies the log from them.`,
-      );
-    }
     return null;
+  }
+
+  /** Sets a damaged log aside, and continues it from the latest snapshot. */
+  restartLog(): void {
+    const { log, store } = this;
+    const offset = store.latest?.offset ?? 0;
+    log.damage ??= { offset, reason: "missing bytes", expectedEnd: 0, detail: "the metadata log is damaged" };
+    log.truncateFullyAndStartAt(offset);
+    this.history.truncateTo(offset);
+    for (const older of store.all) if (older.offset < offset) store.remove(older);
   }
 
   /**
@@ -99,6 +115,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
 
   private restoreVoters(content: SnapshotContent): void {
     const { offset } = content.id;
+    this.latestStamp = { offset, timestamp: content.lastContainedLogTimestamp };
     this.history.clear();
     this.history.addKraftVersion(offset - 1, content.kraftVersion);
     if (content.voters !== null) this.history.addVoters(offset - 1, content.voters);
@@ -120,6 +137,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       this.onFailed(error);
       return false;
     }
+    this.writtenTimestamp = timestampMs;
     this.writer.start();
     return true;
   }
@@ -130,6 +148,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
       this.onFailed(error);
       return;
     }
+    this.latestStamp = { offset: id.offset, timestamp: this.writtenTimestamp };
     this.ports.logger.info("Wrote a metadata snapshot.", { offset: id.offset, epoch: id.epoch });
     this.removeOldSnapshots();
   }

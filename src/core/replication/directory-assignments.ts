@@ -46,6 +46,11 @@ export class DirectoryAssignments implements TurnTask, TimerTask, CallHandler<As
     this.schedule();
   }
 
+  /** Returns whether the controller is about to get a directory for this replica. */
+  isPending(partition: Partition): boolean {
+    return this.waiting.has(partition);
+  }
+
   /** Whether some damaged logs have not been reported to the controller yet. */
   get hasUnreportedLoss(): boolean {
     for (const assigned of [this.waiting, this.inFlight]) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../protocol/errors.js";
 import { offsetsOf } from "../storage/testing/batches.js";
-import { appendFetchedRecords, nextFetchOffset, truncateToDiverging } from "./follower-log.js";
+import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./follower-log.js";
 import { FetchPart } from "./operations/fetch-operation.js";
 import { TestFetch, TestReplicas, TOPIC, TOPIC_ID } from "./replica-manager.test.support.js";
 
@@ -143,12 +143,12 @@ test("a diverging follower truncates its log to the end of the common epoch", ()
   replicas.ports.settle();
   replicas.change({ leader: -1 });
   // In this log, epoch 1 ends at offset 4 and epoch 2 at 5. On the leader, epoch 1 ends at 2.
-  truncateToDiverging(log, 1, 2);
+  log.truncateTo(divergingOffset(log, 1, 2));
   assert.equal(log.appendEndOffset, 2);
   assert.equal(log.latestEpoch, 1);
 });
 
-test("a damaged log is not truncated until records are refetched from the first damaged offset", () => {
+test("a damaged log is not truncated until a leader responds to a fetch from the first damaged offset", () => {
   const replicas = new TestReplicas();
   const partition = replicas.create({ leader: 1, leaderEpoch: 1 });
   const { log } = partition;
@@ -162,6 +162,7 @@ test("a damaged log is not truncated until records are refetched from the first 
   assert.equal(replicas.controller.requests.at(-1)?.api.name, "AssignReplicasToDirs");
   assert.equal(nextFetchOffset(partition, log), 1);
   assert.equal(log.appendEndOffset, 3);
+  truncateDamage(partition, log);
   assert.equal(appendFetchedRecords(partition, log, batch), ErrorCode.NONE);
   assert.ok(log.appendEndOffset > 1);
   assert.equal(nextFetchOffset(partition, log), log.appendEndOffset);

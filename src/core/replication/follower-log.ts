@@ -13,27 +13,29 @@ export function nextFetchOffset(partition: Partition, log: Log): number {
 }
 
 /**
- * Truncates a follower's log that has diverged from the leader's. `epoch` is the leader's last
- * epoch that is not above the follower's, and `endOffset` is the end offset of that epoch at the
- * leader. The logs may still diverge below `endOffset`, which the next fetch detects (KIP-101,
+ * Returns the offset at which a follower's log diverges from the leader's. `epoch` is the leader's
+ * last epoch that is not above the follower's, and `endOffset` is the end offset of that epoch at
+ * the leader. The logs may still diverge below the result, which the next fetch detects (KIP-101,
  * KIP-279; Kafka: AbstractFetcherThread.getOffsetTruncationState).
  */
-export function truncateToDiverging(log: Log, epoch: number, endOffset: number): void {
+export function divergingOffset(log: Log, epoch: number, endOffset: number): number {
   const own = log.epochs.endOffsetFor(epoch, log.appendEndOffset);
   let end = Math.min(endOffset, log.appendEndOffset);
   // If this log contains no records of `epoch`, `own` is the next lower epoch in this log.
   if (own.epoch >= 0) end = Math.min(end, own.endOffset);
-  log.truncateTo(Math.max(end, 0));
+  return Math.max(end, 0);
+}
+
+/** Removes what follows the damage of a log. It was kept only until a leader had responded. */
+export function truncateDamage(partition: Partition, log: Log): void {
+  if (log.damage === null || log.damage === partition.truncatedDamage) return;
+  const { damage } = log;
+  log.truncateTo(nextFetchOffset(partition, log));
+  partition.truncatedDamage = damage;
 }
 
 /** Appends the records that the leader sent for `nextFetchOffset`. Returns an ErrorCode. */
 export function appendFetchedRecords(partition: Partition, log: Log, records: Uint8Array): number {
-  if (log.damage !== null && log.damage !== partition.truncatedDamage) {
-    // The data after the damage cannot be trusted. It was kept only until the leader's data
-    // arrived.
-    log.truncateTo(nextFetchOffset(partition, log));
-    partition.truncatedDamage = log.damage;
-  }
   let result = log.appendAsFollower(records, partition.leaderEpoch);
   if (result.error === ErrorCode.OFFSET_OUT_OF_RANGE && log.appendEndOffset === log.logStartOffset) {
     // The leader's log starts in the middle of a batch. Because this log is empty, it can store the

@@ -1,7 +1,7 @@
 import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
-import type { MetadataImage, PartitionImage } from "../metadata/image.js";
-import { directoryOf } from "../metadata/partition.js";
+import { type MetadataImage, type PartitionImage, RECOVERING } from "../metadata/image.js";
+import { directoryOf, isReservedDirectory } from "../metadata/partition.js";
 import { DiskError, type TimerTask } from "../ports/index.js";
 import type { Log } from "../storage/log.js";
 import { Partition, type PartitionOwner } from "./partition.js";
@@ -9,7 +9,10 @@ import type { PartitionSet } from "./partition-set.js";
 
 interface MetadataChangesOwner extends PartitionOwner {
   readonly fetchers: { assignFetcher(partition: Partition): void };
-  readonly assignments: { assign(partition: Partition, directory: Uuid): void };
+  /** Called when the controller has elected this replica although it had reported its damage. */
+  onElectedDamaged(partition: Partition, log: Log): void;
+  /** Called after each change of a partition. */
+  onChanged(partition: Partition): void;
   configure(partition: Partition): void;
   onFirstImageApplied(): void;
 }
@@ -112,6 +115,7 @@ export class MetadataChanges implements TimerTask {
     if (this.isStarting) {
       this.isStarting = false;
       this.setAsideStrayLogs();
+      this.manager.options.logs.forgetMissingLogs();
       this.manager.onFirstImageApplied();
     }
     const tasks = this.afterApplyTasks;
@@ -126,16 +130,29 @@ export class MetadataChanges implements TimerTask {
       return;
     }
     const partition = known ?? this.create(topic, topicId, image);
+    if (partition.log !== null && this.isElectedDamaged(partition, image))
+      this.manager.onElectedDamaged(partition, partition.log);
     partition.update(image);
-    this.manager.fetchers.assignFetcher(partition);
-    this.checkDirectory(partition);
+    this.manager.onChanged(partition);
+  }
+
+  private isElectedDamaged(partition: Partition, { leader, leaderRecoveryState }: PartitionImage): boolean {
+    const { nodeId } = this.manager;
+    if (leader !== nodeId || leaderRecoveryState !== RECOVERING || partition.log?.damage == null) return false;
+    return partition.hasReportedDamage && directoryOf(partition.image, nodeId) === DIRECTORY_LOST;
   }
 
   private create(topic: string, topicId: Uuid, image: PartitionImage): Partition {
     const partition = new Partition(this.manager, topic, topicId, image);
     partition.log = this.openLog(partition, image);
     this.manager.configure(partition);
-    if (partition.log !== null) partition.log.listener = partition;
+    const { log } = partition;
+    if (log !== null && log.damage === null && directoryOf(image, this.manager.nodeId) === DIRECTORY_LOST) {
+      const detail = "the log was damaged before this broker restarted, and has not caught up since";
+      log.markDamaged({ offset: log.appendEndOffset, reason: "missing bytes", expectedEnd: 0, detail });
+    }
+    if (log !== null) log.listener = partition;
+    if (log !== null && (log.holes.segments.length > 0 || log.holes.needsReplay)) this.manager.repairs.add(partition);
     this.partitionSet.add(partition);
     return partition;
   }
@@ -157,22 +174,25 @@ export class MetadataChanges implements TimerTask {
     // The partition's log is in a failed directory. An empty log in another directory would look
     // complete.
     if (info !== undefined && !info.online) return null;
+    const isElsewhere = info === undefined && !isReservedDirectory(directory);
+    if (isElsewhere && logs.directories().some(({ id }) => id === "")) return null;
+    const missingEnd = this.isStarting ? logs.missingEndOf(topic, topicId, index) : 0;
+    // A new disk has no claim to what the old one had. Without other replicas, nothing can be saved.
+    const isMissing = missingEnd > 0 || (isElsewhere && image.replicas.length > 1);
     try {
       const config = topics.valuesOf(topic, this.manager.image).log;
-      return logs.create(topic, topicId, index, info === undefined ? { config } : { config, directoryId: directory });
+      const log = logs.create(topic, topicId, index, {
+        config,
+        directoryId: info?.id,
+        missingEnd: isMissing ? missingEnd : undefined,
+      });
+      log.isUnverified = this.isStarting && logs.mayHaveLostLogs;
+      return log;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.manager.ports.logger.error("A log could not be created.", { topic, partition: index, error: error.message });
       return null;
     }
-  }
-
-  private checkDirectory(partition: Partition): void {
-    const { log } = partition;
-    if (log === null) return;
-    const wanted = log.damage === null ? log.directoryId : DIRECTORY_LOST;
-    if (directoryOf(partition.image, this.manager.nodeId) !== wanted)
-      this.manager.assignments.assign(partition, wanted);
   }
 
   private remove(partition: Partition): void {

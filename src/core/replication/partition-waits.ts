@@ -83,6 +83,8 @@ export interface FollowerPart {
 export interface FetcherPart {
   readonly fetcher: LeaderFetcher;
   readonly sentLeaderEpoch: number;
+  readonly isCaughtUp: boolean;
+  readonly isWriting: boolean;
 }
 
 /** The part of `ReplicaFetcher` that a partition uses. */

@@ -36,6 +36,7 @@ export interface PartitionOwner extends ReplicaContext {
     onHighWatermark(partition: Partition): void;
   };
   onOffline(partition: Partition): void;
+  readonly repairs: { add(partition: Partition): void };
   onDamaged(partition: Partition): void;
 }
 
@@ -44,7 +45,8 @@ export interface PartitionOwner extends ReplicaContext {
  * or a follower. It is neither if there is no leader, if its directory is offline, or if it was
  * elected although its log is damaged. On the leader, the high watermark never exceeds
  * `localEndOffset` or the reported end offset of any follower in the maximal ISR. Followers may be
- * ahead of the leader's `localEndOffset`.
+ * ahead of the leader's `localEndOffset`. Longer than 500 lines because leadership, the ISR and
+ * the high watermark change together.
  */
 export class Partition implements LogListener {
   readonly topic: string;
@@ -76,6 +78,10 @@ export class Partition implements LogListener {
 
   /** Damage that forced the log's truncation, kept until the data is refetched; null if none. */
   truncatedDamage: LogDamage | null;
+  /** Whether the last report to the controller said that the log is damaged. */
+  hasReportedDamage: boolean;
+  /** Whether this replica has shared the ISR with another since the broker started. */
+  private isConfirmed: boolean;
   /** The partition's entry in the fetcher; null if this broker does not follow a leader. */
   fetchState: FetcherPart | null;
   /** Batches with acks=all that are not committed yet. */
@@ -112,6 +118,8 @@ export class Partition implements LogListener {
     this.replicas = [];
     this.minInsyncReplicas = 1;
     this.truncatedDamage = null;
+    this.hasReportedDamage = false;
+    this.isConfirmed = false;
     this.fetchState = null;
     this.commitWaits = new AppendWaits();
     this.writeWaits = new AppendWaits();
@@ -242,6 +250,11 @@ export class Partition implements LogListener {
     // A follower that leaves the ISR must catch up again before it can rejoin.
     for (const replica of this.replicas)
       if (this.isr.includes(replica.brokerId) && !isr.includes(replica.brokerId)) replica.reset(now, false);
+    if (isr.includes(this.manager.nodeId)) {
+      // A new process enters the ISR only after it has caught up or won a comparison.
+      if (this.log !== null) this.log.isUnverified = false;
+      if (isr.length > 1) this.isConfirmed = true;
+    }
     this.isr = isr;
     this.recoveryState = recoveryState;
     this.proposal = null;
@@ -307,6 +320,21 @@ export class Partition implements LogListener {
       this.advanceHighWatermark();
     }
     if (startBefore !== logStartOffset) this.completeDeletes();
+  }
+
+  /**
+   * Called when a follower has committed records up to `committedEnd` that differ from this leader's
+   * after `matchingEnd`. After an unclean election that is expected, and the follower is in neither
+   * the ISR nor the ELR. Otherwise this log has lost records unnoticed, so the broker resigns.
+   * Returns whether it has.
+   */
+  resignsFor(witnessId: number, committedEnd: number, matchingEnd: number): boolean {
+    const { isr, image } = this;
+    const isEligible = isr.includes(witnessId) || image.elr.includes(witnessId);
+    if (!isEligible && (this.isConfirmed || image.elr.length === 0)) return false;
+    const detail = `broker ${witnessId} has committed records up to offset ${committedEnd} that this log lacks`;
+    this.log?.markDamaged({ offset: matchingEnd, reason: "missing bytes", expectedEnd: committedEnd, detail });
+    return true;
   }
 
   // --- the high watermark
@@ -485,6 +513,10 @@ export class Partition implements LogListener {
     this.fetchState?.fetcher.markStale(this.fetchState);
     this.manager.onDamaged(this);
     this.wakeAll();
+  }
+
+  onLogHole(): void {
+    this.manager.repairs.add(this);
   }
 
   private wakeAll(): void {

@@ -7,7 +7,7 @@ import type { Log } from "../storage/log.js";
 import { CatchUpThrottle } from "./catch-up-throttle.js";
 import { FetchOffsetReset } from "./fetch-offset-reset.js";
 import type { FetcherSettings } from "./fetcher-settings.js";
-import { appendFetchedRecords, nextFetchOffset, truncateToDiverging } from "./follower-log.js";
+import { appendFetchedRecords, divergingOffset, nextFetchOffset, truncateDamage } from "./follower-log.js";
 import type { Partition } from "./partition.js";
 import type { ReplicaContext } from "./replica-context.js";
 
@@ -21,8 +21,8 @@ export interface FetcherOwner extends ReplicaContext {
   readonly fetchVersion: number;
   onCaughtUp(partition: Partition, log: Log): void;
   onTruncated(partition: Partition, log: Log): void;
-  /** Called when the damaged part of a log has been fetched again. */
-  onRefetched(partition: Partition, log: Log): void;
+  /** Called when a damaged log may have caught up. */
+  clearIfRefetched(partition: Partition, log: Log): void;
 }
 
 /** The fetcher's state for one partition (Kafka: PartitionFetchState). */
@@ -49,6 +49,11 @@ export class PartitionFetchState {
   /** Whether `FetchOffsetReset` is requesting the start and end of the leader's log. */
   isResetting: boolean;
   isCaughtUp: boolean;
+  /**
+   * High watermark that the leader has asked this follower to truncate below; −1 otherwise. The
+   * follower then fetches at that offset as a witness, to show the leader what it lacks.
+   */
+  witnessOffset: number;
 
   constructor(partition: Partition, fetcher: ReplicaFetcher) {
     this.partition = partition;
@@ -63,6 +68,11 @@ export class PartitionFetchState {
     this.isWriting = false;
     this.isResetting = false;
     this.isCaughtUp = false;
+    this.witnessOffset = -1;
+  }
+
+  nextOffset(log: Log): number {
+    return this.witnessOffset >= 0 ? this.witnessOffset : nextFetchOffset(this.partition, log);
   }
 }
 
@@ -208,6 +218,9 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       // below the high watermark, which are the same in both logs.
       log.truncateTo(log.highWatermark);
     }
+    const future = log.epochs.entries.find(({ epoch }) => epoch > partition.leaderEpoch);
+    // No CRC covers the epoch of a batch, and the leader cannot tell where such a log diverges.
+    if (future !== undefined) log.truncateTo(future.startOffset);
     if (hasUnwrittenData(log)) {
       this.startWriting(fetchState);
       if (log.flushAfterWrite) log.flush();
@@ -282,7 +295,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     if (!fetchState.isWriting || log === null || hasUnwrittenData(log)) return;
     fetchState.isWriting = false;
     this.writingCount--;
-    if (fetchState.isCaughtUp && log.damage !== null) this.manager.onRefetched(fetchState.partition, log);
+    if (log.damage !== null) this.manager.clearIfRefetched(fetchState.partition, log);
     if (this.writingCount === 0) this.scheduleFetch();
   }
 
@@ -403,7 +416,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private requestEntry(fetchState: PartitionFetchState, log: Log, isFull: boolean): RequestPartition | null {
     const { partition } = fetchState;
     const { maxPartitionBytes } = this.settings;
-    const offset = nextFetchOffset(partition, log);
+    const offset = fetchState.nextOffset(log);
     const lastEpoch = offset === log.appendEndOffset ? log.latestEpoch : log.epochs.epochForOffset(offset - 1);
     const isSame =
       fetchState.isInSession &&
@@ -423,6 +436,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
       currentLeaderEpoch: partition.leaderEpoch,
       fetchOffset: offset,
       lastFetchedEpoch: lastEpoch,
+      highWatermark: fetchState.witnessOffset >= 0 ? offset : undefined,
       logStartOffset: log.logStartOffset,
       partitionMaxBytes: fetchState.isCaughtUp
         ? maxPartitionBytes
@@ -524,19 +538,24 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     // fetched again.
     if (log === null || log.failure !== null || fetchState.sentLeaderEpoch !== partition.leaderEpoch) return;
     if (!fetchState.isInSession || fetchState.isWriting || fetchState.isResetting) return;
-    if (nextFetchOffset(partition, log) !== fetchState.sentOffset) return;
+    if (fetchState.nextOffset(log) !== fetchState.sentOffset) return;
     switch (data.errorCode) {
       case ErrorCode.NONE:
-        fetchState.errors = 0;
         if (data.divergingEpoch.epoch >= 0) {
-          truncateToDiverging(log, data.divergingEpoch.epoch, data.divergingEpoch.endOffset);
-          this.manager.onTruncated(partition, log);
-          if (hasUnwrittenData(log)) this.startWriting(fetchState);
-          return;
+          this.onDiverging(
+            fetchState,
+            log,
+            divergingOffset(log, data.divergingEpoch.epoch, data.divergingEpoch.endOffset),
+          );
+        } else if (fetchState.witnessOffset >= 0) {
+          this.truncate(fetchState, log, fetchState.witnessOffset);
+        } else {
+          fetchState.errors = 0;
+          this.applyData(fetchState, log, data);
         }
-        this.applyData(fetchState, log, data);
         return;
       case ErrorCode.OFFSET_OUT_OF_RANGE:
+        fetchState.witnessOffset = -1;
         fetchState.isResetting = true;
         new FetchOffsetReset(this, fetchState).start();
         return;
@@ -545,8 +564,37 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     }
   }
 
+  /** Truncates the log to `offset`, unless the leader must first learn that it lacks committed records. */
+  private onDiverging(fetchState: PartitionFetchState, log: Log, offset: number): void {
+    const { partition } = fetchState;
+    const { nodeId, ports } = this.manager;
+    const committed = Math.min(log.highWatermark, nextFetchOffset(partition, log));
+    if (offset >= committed || committed <= log.logStartOffset) {
+      this.truncate(fetchState, log, offset);
+    } else if (fetchState.witnessOffset < 0) {
+      const fields = { topic: partition.topic, partition: partition.index, leader: this.brokerId, offset, committed };
+      ports.logger.error("The leader lacks records that this follower knows to be committed.", fields);
+      fetchState.witnessOffset = committed;
+      fetchState.sentOffset = -1;
+    } else if (partition.image.isr.includes(nodeId) || partition.image.elr.includes(nodeId)) {
+      // An unclean election would have removed this replica, so nobody has accepted the loss.
+      this.pause(fetchState, ErrorCode.NONE);
+    } else {
+      this.truncate(fetchState, log, offset);
+    }
+  }
+
+  private truncate(fetchState: PartitionFetchState, log: Log, offset: number): void {
+    fetchState.errors = 0;
+    fetchState.witnessOffset = -1;
+    log.truncateTo(offset);
+    this.manager.onTruncated(fetchState.partition, log);
+    if (hasUnwrittenData(log)) this.startWriting(fetchState);
+  }
+
   private applyData(fetchState: PartitionFetchState, log: Log, data: FetchedPartition): void {
     const { partition } = fetchState;
+    if (log.damage !== null) truncateDamage(partition, log);
     if (data.records !== null && data.records.length > 0) {
       if (fetchState.isCaughtUp) this.isBusy = true;
       const before = log.appendEndOffset;
@@ -571,6 +619,7 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
     const isCaughtUp = log.appendEndOffset >= data.highWatermark;
     if (isCaughtUp && !fetchState.isCaughtUp) this.manager.onCaughtUp(partition, log);
     fetchState.isCaughtUp = isCaughtUp;
+    if (log.damage !== null) this.manager.clearIfRefetched(partition, log);
   }
 
   private onAppended(partition: Partition, from: number, to: number): void {

@@ -22,7 +22,9 @@ export class ReplicaFetchers {
   assignFetcher(partition: Partition): void {
     const { fetchState, leaderId } = partition;
     this.withoutFetcher.delete(partition);
-    const follows = !partition.isRemoved && !partition.isLeader && partition.isUsable;
+    // A log cannot take records while holes keep its producer state incomplete.
+    const isWaiting = partition.log?.damage?.reason === "holes";
+    const follows = !partition.isRemoved && !partition.isLeader && partition.isUsable && !isWaiting;
     if (!follows || leaderId < 0 || leaderId === this.manager.nodeId) {
       fetchState?.fetcher.unfollow(fetchState);
       return;

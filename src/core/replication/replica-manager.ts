@@ -1,6 +1,7 @@
 import type { EventFeed } from "../base/events.js";
 import { DIRECTORY_LOST, type Uuid } from "../base/uuid.js";
 import type { MetadataDelta } from "../metadata/delta.js";
+import { supportsDirectories } from "../metadata/feature-levels.js";
 import {
   ConfigResource,
   emptyImage,
@@ -11,6 +12,7 @@ import {
   parseConfigKey,
 } from "../metadata/image.js";
 import type { MetadataPublisher } from "../metadata/loader.js";
+import { directoryOf } from "../metadata/partition.js";
 import type { Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Log } from "../storage/log.js";
@@ -18,6 +20,7 @@ import { CoordinatorAccess } from "./coordinator-access.js";
 import type { CoordinatorPort } from "./coordinator-port.js";
 import { DirectoryAssignments } from "./directory-assignments.js";
 import { FollowerContacts } from "./follower-contacts.js";
+import { HoleRepairs } from "./hole-repairs.js";
 import { shrinkIsr } from "./isr-changes.js";
 import { IsrProposals } from "./isr-proposals.js";
 import { MetadataChanges } from "./metadata-changes.js";
@@ -29,6 +32,7 @@ import type { Partition } from "./partition.js";
 import { PartitionSet } from "./partition-set.js";
 import type { ReplicaContext } from "./replica-context.js";
 import { ReplicaFetchers } from "./replica-fetchers.js";
+import { needsReport } from "./replica-reports.js";
 import { isRackAwareSelector } from "./replica-selector.js";
 import type { ReplicationOptions } from "./replication-options.js";
 import { TopicStatsTable } from "./topic-stats.js";
@@ -61,11 +65,13 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly fetchers: ReplicaFetchers;
   readonly proposals: IsrProposals;
   readonly assignments: DirectoryAssignments;
+  readonly repairs: HoleRepairs;
   readonly coordinators: CoordinatorAccess;
   private isStarted: boolean;
   private isFirstImageApplied: boolean;
   private hasNotifiedStarted: boolean;
   private isTurnScheduled: boolean;
+  private hasNewReports: boolean;
   private readonly lagCheck: LagTimer;
 
   constructor(ports: Ports, options: ReplicationOptions) {
@@ -90,11 +96,13 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.fetchers = new ReplicaFetchers(this);
     this.proposals = new IsrProposals(this);
     this.assignments = new DirectoryAssignments(this);
+    this.repairs = new HoleRepairs(this);
     this.coordinators = new CoordinatorAccess(this);
     this.isStarted = false;
     this.isFirstImageApplied = false;
     this.hasNotifiedStarted = false;
     this.isTurnScheduled = false;
+    this.hasNewReports = false;
     this.lagCheck = new LagTimer(this);
   }
 
@@ -174,6 +182,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.fetchers.stop();
     this.proposals.stop();
     this.assignments.stop();
+    this.repairs.stop();
     this.lagCheck.stop();
     this.followers.stop();
     for (const partition of this.partitionSet.all()) {
@@ -312,6 +321,9 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
     this.isTurnScheduled = false;
     this.operations.onTurnEnd();
     this.coordinators.deliver();
+    if (!this.hasNewReports) return;
+    this.hasNewReports = false;
+    if (this.hasNotifiedStarted) this.options.hooks.onReportsChanged?.();
   }
 
   // --- called by partitions and their fetchers
@@ -326,15 +338,74 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
    * consider this replica in sync until its data has been fetched again.
    */
   onDamaged(partition: Partition): void {
-    this.assignments.assign(partition, DIRECTORY_LOST);
-    this.fetchers.assignFetcher(partition);
+    this.onChanged(partition);
   }
 
-  onRefetched(partition: Partition, log: Log): void {
+  /** Adjusts fetching and the replica's directory after a change in the metadata or in the damage. */
+  onChanged(partition: Partition): void {
+    this.fetchers.assignFetcher(partition);
+    const { log, image } = partition;
+    if (log === null || this.repairs.isAcceptingLoss(partition)) return;
+    this.clearIfRefetched(partition, log);
+    const wanted = log.damage === null ? log.directoryId : DIRECTORY_LOST;
+    if (directoryOf(image, this.nodeId) !== wanted || this.assignments.isPending(partition))
+      this.assignments.assign(partition, wanted);
+    if (image.leader !== NO_LEADER || !needsReport(partition)) return;
+    this.hasNewReports = true;
+    this.atTurnEnd();
+  }
+
+  /** Ends the damage of a log that has caught up with its leader. */
+  clearIfRefetched(partition: Partition, log: Log): void {
+    const { fetchState } = partition;
+    if (log.damage === null || log.damage !== partition.truncatedDamage || log.holes.needsReplay) return;
+    if (fetchState === null || !fetchState.isCaughtUp || fetchState.isWriting) return;
+    // The leader's high watermark may be outdated, so the replica must have left the ISR and ELR.
+    const isReported = directoryOf(partition.image, this.nodeId) === DIRECTORY_LOST;
+    if (!isReported && supportsDirectories(this.image.features.metadataVersion)) return;
     this.ports.logger.info("A damaged log was replaced.", { topic: partition.topic, partition: partition.index });
+    log.context.repairStats.logsRefetched++;
+    const { topic, index, leaderId: leader } = partition;
+    const event = {
+      topic,
+      partition: index,
+      offset: log.appendEndOffset,
+      leader,
+      cause: "fetched again from the leader",
+    };
+    if (this.events.active) this.events.emit({ kind: "repaired", ...event });
     log.clearDamage();
     partition.truncatedDamage = null;
     this.assignments.assign(partition, log.directoryId);
+  }
+
+  onRepaired(partition: Partition, log: Log): void {
+    if (log.damage === null) return;
+    if (log.damage.reason === "holes") log.clearDamage();
+    this.onChanged(partition);
+  }
+
+  /** Lets a damaged replica lead, because an unclean election has accepted its loss. */
+  onElectedDamaged(partition: Partition, log: Log): void {
+    const { topic, index } = partition;
+    const fields = {
+      topic,
+      partition: index,
+      endOffset: log.appendEndOffset,
+      lostEndOffset: log.damage?.expectedEnd ?? 0,
+    };
+    this.ports.logger.error("A damaged replica was elected as the most complete one; what it lacks is lost.", fields);
+    if (!log.holes.needsReplay) {
+      log.clearDamage();
+      return;
+    }
+    // The producer state is unknown until the holes are filled or given up.
+    this.repairs.acceptLoss(partition, (error) => {
+      if (error !== ErrorCode.NONE) return;
+      if (partition.image.leader === this.nodeId) log.clearDamage();
+      partition.update(partition.image);
+      this.onChanged(partition);
+    });
   }
 
   onTruncated(partition: Partition, log: Log): void {

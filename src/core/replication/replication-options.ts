@@ -38,6 +38,8 @@ export interface ReplicationHooks {
   onPeerUnreachable?(brokerId: number, why: NoResponse): void;
   /** Called when `FollowerContacts.silentBrokers` has changed. */
   onSilentBrokers?(): void;
+  /** Called when the controller should get the replicas' reports without delay. */
+  onReportsChanged?(): void;
   /**
    * Called when all partitions have applied the image from `ReplicaManager.start` and the
    * controller knows about any damaged logs. The broker must not be unfenced earlier, because it

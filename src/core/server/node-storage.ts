@@ -22,6 +22,10 @@ export function storageConfig(config: NodeConfig, clusterId: string | null): Sto
     retentionCheckMs: config.number("log.retention.check.interval.ms"),
     firstRetentionCheckMs: firstRetentionCheckMs(config),
     ...dynamicStorageConfig(config, config),
+    scrubBytesPerSecond: config.number("holdfast.scrub.bytes.per.second"),
+    scrubIntervalMs: config.number("holdfast.scrub.interval.ms"),
+    setAsideMs: config.number("holdfast.set.aside.retention.ms"),
+    setAsideBytes: config.number("holdfast.set.aside.retention.bytes"),
     decompressedBatchBytes: config.number("holdfast.decompressed.batch.max.bytes"),
   };
 }

@@ -13,6 +13,7 @@ import { MetadataEvents } from "../metadata/metadata-events.js";
 import { DiskError, type Ports, type TlsStores, type TurnTask } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { ProtocolError } from "../protocol/protocol-error.js";
+import { openMetadataLog } from "../raft/open-metadata-log.js";
 import type { CommittedRecords, RaftListener, RaftSnapshot } from "../raft/raft-listener.js";
 import { RaftNode, type RaftStopListener } from "../raft/raft-node.js";
 import type { Partition } from "../replication/partition.js";
@@ -327,7 +328,14 @@ export class HoldfastNode
   private openLogs(): { logs: LogManager; metadataLogs: LogManager } {
     const { config, ports, options } = this;
     const { logDirs, metadataLogDir } = config;
-    const logs = LogManager.open(ports, storageConfig(config, options.clusterId), logDirs, this, options.release);
+    const logs = LogManager.open(
+      ports,
+      storageConfig(config, options.clusterId),
+      logDirs,
+      this,
+      options.release,
+      metadataLogDir,
+    );
     if (logDirs.includes(metadataLogDir)) return { logs, metadataLogs: logs };
     try {
       const forMetadata = storageConfig(config, logs.clusterId);
@@ -343,9 +351,9 @@ export class HoldfastNode
     const { events, tlsStores = null } = this.options;
     const { clusterId } = logs;
     const incarnationId = randomUuid(ports.random);
-    const log = metadataLogs.openMetadataLog(config.metadataLogDir, metadataLogConfig(config));
+    const { log, memory } = openMetadataLog(metadataLogs, config.metadataLogDir, metadataLogConfig(config));
     const toControllers = portsToControllers(ports, config);
-    const raft = new RaftNode(toControllers, { config, clusterId }, log, this);
+    const raft = new RaftNode(toControllers, { config, clusterId, memory }, log, this);
     const channel = new ControllerChannel(toControllers, config, raft);
     const authorizer = createAuthorizer(config, ({ offset }) => raft.hasLeader && offset + 1 >= raft.highWatermark);
     if (authorizer !== null) loader.addPublisher(authorizer);
@@ -364,7 +372,10 @@ export class HoldfastNode
     loader.addPublisher(electionCounter);
     let controllerService: ControllerService | null = null;
     if (config.isController) {
-      const bootstrap = [...this.loadBootstrap(log.appendEndOffset === 0), ackAfterRecord(config)];
+      const bootstrap = [
+        ...this.loadBootstrap(log.appendEndOffset === 0 && log.damage === null),
+        ackAfterRecord(config),
+      ];
       const controllerListeners = (): ListenerConfig[] => listeners.controllerListeners();
       const parts = { config, clusterId, events, incarnationId, bootstrap, controllerListeners };
       controllerService = new ControllerService(ports, parts, raft, loader, channel);
@@ -406,7 +417,7 @@ export class HoldfastNode
   private loadBootstrap(isNew: boolean): readonly MetadataRecord[] {
     const { ports, config } = this;
     const directory = config.metadataLogDir;
-    const records = readBootstrap(directory, ports);
+    const records = readNeededBootstrap(directory, ports, isNew);
     if (records !== null) return records;
     const defaults = bootstrapRecords();
     if (isNew) {
@@ -462,7 +473,7 @@ export class HoldfastNode
 
   onRaftFailed(error: DiskError | Error): void {
     const why = error instanceof DiskError ? describeDiskError(error) : error.message;
-    this.fail(`The metadata log cannot be written. ${why}`);
+    this.fail(error instanceof StorageError ? why : `The metadata log cannot be written. ${why}`);
   }
 
   // Callbacks from storage.
@@ -587,6 +598,17 @@ export class HoldfastNode
 }
 
 const NO_PARTITIONS: readonly Partition[] = [];
+
+/** Reads the bootstrap file. Once the metadata log has begun, a damaged file does not matter. */
+function readNeededBootstrap(directory: string, ports: Ports, isNeeded: boolean): readonly MetadataRecord[] | null {
+  try {
+    return readBootstrap(directory, ports);
+  } catch (error) {
+    if (isNeeded || !(error instanceof ProtocolError)) throw error;
+    ports.logger.warn(`${BOOTSTRAP_FILE} is damaged, but is no longer needed.`, { error: error.message });
+    return null;
+  }
+}
 
 function directoryPaths(directories: readonly LogDirectoryInfo[]): string[] {
   return directories.map(({ path }) => path);

@@ -23,9 +23,9 @@ export function asciiText(bytes: Uint8Array): string {
   return text;
 }
 
-/** Encodes `0\n<count>\n<line>\n…`, like Kafka's CheckpointFile. */
-export function encodeCheckpoint(lines: readonly string[]): Uint8Array {
-  return asciiBytes(lines.length === 0 ? "0\n0\n" : `0\n${lines.length}\n${lines.join("\n")}\n`);
+/** Formats `0\n<count>\n<line>\n…`, like Kafka's CheckpointFile. */
+export function formatCheckpoint(lines: readonly string[]): string {
+  return lines.length === 0 ? "0\n0\n" : `0\n${lines.length}\n${lines.join("\n")}\n`;
 }
 
 /** Returns the lines of a checkpoint file, or null if it is malformed. */
@@ -73,7 +73,7 @@ export function readEpochCheckpoint(disk: Disk, path: string): EpochEntry[] | nu
 }
 
 export function encodeEpochs(entries: readonly EpochEntry[]): Uint8Array {
-  return encodeCheckpoint(entries.map((entry) => `${entry.epoch} ${entry.startOffset}`));
+  return asciiBytes(formatCheckpoint(entries.map((entry) => `${entry.epoch} ${entry.startOffset}`)));
 }
 
 function readCheckpoint(disk: Disk, path: string): string[] | null {

@@ -64,8 +64,8 @@ export class CloseTask implements LogCompletion, TimerTask {
         return true;
     }
     for (const directory of this.manager.openDirectories) {
-      const { recoveryPointFile, startOffsetFile, highWatermarkFile, writtenPointFile, cleanedOffsetFile } = directory;
-      const files = [recoveryPointFile, startOffsetFile, highWatermarkFile, writtenPointFile, cleanedOffsetFile];
+      const { recoveryPointFile, startOffsetFile, highWatermarkFile, inventoryFile, cleanedOffsetFile } = directory;
+      const files = [recoveryPointFile, startOffsetFile, highWatermarkFile, inventoryFile, cleanedOffsetFile];
       for (const file of files) {
         if (directory.online && !file.isIdle) return true;
       }

@@ -15,6 +15,8 @@ export const WINDOWS_SUFFIX = ".producers";
 export const DELETED_FILE_SUFFIX = ".deleted";
 export const CLEANED_FILE_SUFFIX = ".cleaned";
 export const SWAP_FILE_SUFFIX = ".swap";
+/** Suffix of a segment file that does not fit into its log. The broker ignores such files. */
+export const DAMAGED_FILE_SUFFIX = ".damaged";
 export const TEMPORARY_SUFFIX = ".tmp";
 export const LEADER_EPOCH_CHECKPOINT = "leader-epoch-checkpoint";
 export const PARTITION_METADATA = "partition.metadata";
@@ -28,6 +30,8 @@ export const DAMAGE_FILE = "holdfast.damage";
  * truncation is detected at the next startup.
  */
 export const TRUNCATION_FILE = "holdfast.truncation";
+/** Holdfast-specific file next to the metadata log's directory. See `VoterFile`. */
+export const VOTER_FILE = "holdfast.voter";
 export const METADATA_TOPIC = "__cluster_metadata";
 
 /** Formats an offset with 20 digits: `00000000000000000042`. */

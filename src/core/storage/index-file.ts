@@ -1,17 +1,29 @@
 import { assert } from "../base/assert.js";
 import type { Disk, DiskFile } from "../ports/index.js";
+import { checksum, EMPTY_CHECKSUM } from "./damage/checksum.js";
+import { readBytes } from "./meta-properties.js";
+
+/** The number and the checksum of the entries in an index file. The checksum is −1 if unknown. */
+export interface IndexSeal {
+  readonly count: number;
+  readonly checksum: number;
+}
 
 /**
  * A segment's index file, with fixed-size entries. The entries have the same format in memory as in
  * the file. They are loaded on first use, and their memory can be released later. Changes are
  * written by `save`, which the log calls every few seconds, at each roll and on close. Recovery
- * rebuilds entries that were not saved.
+ * rebuilds entries that were not saved. A file that does not match its checksum counts as empty.
  */
 export class IndexFile {
   path: string;
   readonly entryBytes: number;
   /** The number of entries, saved or not. */
   count: number;
+  /** Whether the file was found damaged, so that the entries are incomplete. */
+  isDamaged: boolean;
+  /** Called when the file is found damaged. */
+  onDamaged: ((index: IndexFile) => void) | null;
   protected readonly disk: Disk;
   /**
    * The entries in memory; null if the memory was released, in which case all `count` entries are
@@ -23,6 +35,8 @@ export class IndexFile {
   /** The number of entries in the file. After a truncation it exceeds `savedCount`. */
   private fileCount: number;
   private fileExists: boolean;
+  /** Checksum of the first `savedCount` entries; −1 until the file of an earlier release is read. */
+  private savedChecksum: number;
 
   constructor(disk: Disk, path: string, entryBytes: number) {
     this.disk = disk;
@@ -33,6 +47,9 @@ export class IndexFile {
     this.savedCount = 0;
     this.fileCount = 0;
     this.fileExists = false;
+    this.savedChecksum = EMPTY_CHECKSUM;
+    this.isDamaged = false;
+    this.onDamaged = null;
   }
 
   /** Opens an existing file without reading it. Returns false if the file does not exist. */
@@ -46,17 +63,68 @@ export class IndexFile {
     this.savedCount = this.count;
     this.fileCount = Math.ceil(size / this.entryBytes);
     this.bytes = this.count === 0 ? EMPTY : null;
+    this.savedChecksum = this.count === 0 ? EMPTY_CHECKSUM : -1;
     return true;
+  }
+
+  get seal(): IndexSeal {
+    return { count: this.savedCount, checksum: this.savedChecksum };
+  }
+
+  /**
+   * Sets the checksum that the attached file must have when it is read. Returns false, and discards
+   * the entries, if the file's size already differs.
+   */
+  expect(seal: IndexSeal): boolean {
+    if (seal.count !== this.count) this.discard();
+    else if (this.count > 0) this.savedChecksum = seal.checksum;
+    return !this.isDamaged;
+  }
+
+  /**
+   * Returns whether the attached file starts with the sealed entries, and drops the later entries.
+   * Throws DiskError.
+   */
+  startsWith(seal: IndexSeal): boolean {
+    const isLongEnough = this.count >= seal.count;
+    if (isLongEnough) this.keepFirst(seal.count);
+    if (isLongEnough && (seal.checksum < 0 || this.savedChecksum === seal.checksum)) return true;
+    this.keepFirst(0);
+    return false;
+  }
+
+  /** Reads the entries if they are not in memory. Returns whether they are intact. Throws DiskError. */
+  verify(): boolean {
+    this.load();
+    return !this.isDamaged;
+  }
+
+  /** Removes all entries, so that the index can be built again. */
+  reset(): void {
+    this.keepFirst(0);
+    this.isDamaged = false;
+  }
+
+  private discard(): void {
+    this.keepFirst(0);
+    this.isDamaged = true;
+    this.onDamaged?.(this);
   }
 
   /**
    * Returns the entries as bytes, reading the file if needed. Only the first `count` entries are
-   * valid.
+   * valid, and `count` may drop to 0 during the call.
    */
   load(): Uint8Array {
     if (this.bytes !== null) return this.bytes;
-    const all = this.disk.readFile(this.path);
-    assert(all.length >= this.count * this.entryBytes, "an index file shrank while it was in use");
+    const all = readBytes(this.disk, this.path) ?? EMPTY;
+    const length = this.savedCount * this.entryBytes;
+    const found = all.length < length ? -1 : checksum(all, 0, length);
+    if (found < 0 || (this.savedChecksum >= 0 && found !== this.savedChecksum)) {
+      this.discard();
+      return EMPTY;
+    }
+    this.savedChecksum = found;
     this.bytes = all;
     return all;
   }
@@ -100,9 +168,12 @@ export class IndexFile {
   /** Removes all entries after the first `count`. */
   keepFirst(count: number): void {
     assert(count <= this.count, "an index can be truncated, but not extended");
-    this.count = count;
-    if (this.savedCount > count) this.savedCount = count;
     if (count === 0) this.bytes = EMPTY;
+    const bytes = this.load();
+    this.count = Math.min(count, this.count);
+    if (this.savedCount <= this.count) return;
+    this.savedCount = this.count;
+    this.savedChecksum = checksum(bytes, 0, this.count * this.entryBytes);
   }
 
   get isSaved(): boolean {
@@ -138,7 +209,9 @@ export class IndexFile {
     }
     if (this.count > this.savedCount) {
       const from = this.savedCount * this.entryBytes;
-      file.writeSync(this.load().slice(from, this.count * this.entryBytes), from);
+      const added = this.load().slice(from, this.count * this.entryBytes);
+      file.writeSync(added, from);
+      this.savedChecksum = checksum(added, 0, added.length, this.savedChecksum);
       this.savedCount = this.count;
       this.fileCount = this.count;
     }
@@ -151,6 +224,7 @@ export class IndexFile {
     this.savedCount = 0;
     this.fileCount = 0;
     this.fileExists = false;
+    this.savedChecksum = EMPTY_CHECKSUM;
     this.bytes = EMPTY;
   }
 }

@@ -56,6 +56,15 @@ export class LeaderEpochs {
     if (this.list.length !== entries.length) this.markChanged();
   }
 
+  /** Replaces all entries. The checkpoint file must be written again only if they differ. */
+  replace(entries: readonly EpochEntry[]): void {
+    const isSame = (entry: EpochEntry, i: number): boolean =>
+      entry.epoch === this.list[i].epoch && entry.startOffset === this.list[i].startOffset;
+    if (entries.length === this.list.length && entries.every(isSame)) return;
+    this.list = [...entries];
+    this.markChanged();
+  }
+
   /**
    * Adds an epoch with its start offset. If `epoch` is already the latest epoch, its start offset
    * is left unchanged. Existing entries that conflict with the new entry are removed.

@@ -9,10 +9,10 @@ import {
 } from "./file-names.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
-import type { LogDirectory } from "./log-directory.js";
+import type { LogDirectory, LogRecord } from "./log-directory.js";
 import { LogLoader } from "./log-loader.js";
 import type { LoadCompletion, LogManager } from "./log-manager.js";
-import { readPartitionMetadata } from "./meta-properties.js";
+import { encodePartitionMetadata, readPartitionMetadata } from "./meta-properties.js";
 import { TreeRemoval } from "./tree-removal.js";
 
 /**
@@ -24,8 +24,10 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private readonly completion: LoadCompletion;
   private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
   private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[];
-  private current: { readonly directory: LogDirectory; readonly loader: LogLoader } | null;
+  private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null;
   private pendingSyncs: number;
+  /** Directories whose first inventory is being written. */
+  private readonly beginning: Set<LogDirectory>;
 
   constructor(
     manager: LogManager,
@@ -35,6 +37,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   ) {
     this.configOf = configOf;
     this.pendingSyncs = 0;
+    this.beginning = new Set();
     this.manager = manager;
     this.context = context;
     this.completion = completion;
@@ -43,19 +46,18 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   start(): void {
+    // The count starts at one, so that loading does not begin before every directory has been seen.
+    this.pendingSyncs = 1;
     for (const directory of this.manager.openDirectories) {
-      this.guard(directory, () => this.collect(directory));
+      if (directory.online) this.guard(directory, () => this.collect(directory));
     }
     this.waiting.reverse();
-    const { disk, timers } = this.context.ports;
-    for (const directory of this.manager.openDirectories) {
-      for (const path of directory.unsyncedDirectories) {
-        this.pendingSyncs++;
-        disk.syncDirectory(path, this);
-      }
-      directory.unsyncedDirectories = [];
-    }
-    if (this.pendingSyncs === 0) timers.schedule(0, this);
+    this.onDiskDone(null);
+  }
+
+  /** Stops waiting for a directory that has failed before its run began. */
+  onDirectoryFailed(directory: LogDirectory): void {
+    if (this.beginning.delete(directory)) this.onDiskDone(null);
   }
 
   onDiskDone(error: DiskError | null): void {
@@ -85,13 +87,23 @@ export class LoadTask implements TimerTask, DiskCompletion {
           this.waiting.push({ directory, name: entry.name });
       }
     }
+    directory.keepBrokerEpoch(this.context.flushAfterWrite);
+    this.pendingSyncs++;
+    this.beginning.add(directory);
+    directory.beginRun(() => this.guard(directory, () => this.syncNames(directory)));
+  }
+
+  private syncNames(directory: LogDirectory): void {
     // Sync the directory before anything is written. The clean shutdown marker is removed here, and
     // if it reappeared after a power failure, the next startup would trust the new data without
     // checking it. If an old checkpoint file reappeared, it could contain offsets that no longer
     // exist.
-    directory.unsyncedDirectories.push(directory.path);
-    directory.keepBrokerEpoch(this.context.flushAfterWrite);
     directory.removeCleanMarker();
+    for (const path of [...directory.unsyncedDirectories.splice(0), directory.path]) {
+      this.pendingSyncs++;
+      this.context.ports.disk.syncDirectory(path, this);
+    }
+    if (this.beginning.delete(directory)) this.onDiskDone(null);
   }
 
   onTimer(): void {
@@ -102,6 +114,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
         this.context.scanBuffer = new Uint8Array(0);
         for (const directory of this.manager.openDirectories) {
           if (directory.online) this.guard(directory, () => directory.createSyncMarker());
+          if (directory.online) this.guard(directory, () => directory.removeWrittenPoints());
         }
         this.manager.onLoaded();
         this.completion.onLogsLoaded();
@@ -121,7 +134,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
       this.guard(current.directory, () => {
         if (!current.loader.step()) return;
         this.current = null;
-        this.manager.adopt(current.directory, current.loader.log);
+        this.manager.adopt(current.directory, current.loader.log, current.record);
       });
       return true;
     }
@@ -134,7 +147,7 @@ export class LoadTask implements TimerTask, DiskCompletion {
   private begin(directory: LogDirectory, name: string): void {
     const partition = parsePartitionDirectoryName(name) as { topic: string; partition: number };
     const path = `${directory.path}/${name}`;
-    const topicId = readPartitionMetadata(this.context.ports.disk, `${path}/${PARTITION_METADATA}`);
+    const topicId = this.readTopicId(directory, name);
     const identity: LogIdentity = {
       topic: partition.topic,
       partition: partition.partition,
@@ -144,14 +157,20 @@ export class LoadTask implements TimerTask, DiskCompletion {
       directory: path,
     };
     const config = this.configOf?.(identity.topic, identity.topicId) ?? this.context.config.logConfig;
-    const loader = new LogLoader(this.context, identity, config, {
-      clean: directory.isClean,
-      recoveryPoint: directory.recoveryPoints.get(name) ?? 0,
-      writtenPoint: directory.isClean ? -1 : (directory.writtenPoints.get(name) ?? -1),
-      logStartOffset: directory.startOffsets.get(name) ?? 0,
-      mustRewrite: directory.mustRewrite,
-    });
-    this.current = { directory, loader };
+    const record = directory.recordOf(name, identity.topicId, identity.partition);
+    this.current = { directory, loader: new LogLoader(this.context, identity, config, record), record };
+  }
+
+  /** Returns the topic id of a log; null if unknown. Restores a `partition.metadata` that is wrong. */
+  private readTopicId(directory: LogDirectory, name: string): Uuid | null {
+    const { disk, logger } = this.context.ports;
+    const path = `${directory.path}/${name}/${PARTITION_METADATA}`;
+    const stored = readPartitionMetadata(disk, path);
+    const listed = directory.listedLogs.get(name);
+    if (listed === undefined || listed.topicId === stored || listed.topicId === ZERO_UUID) return stored;
+    logger.warn(`${PARTITION_METADATA} is damaged or missing, and is restored from the inventory.`, { path });
+    disk.writeFileAtomicallySync(path, encodePartitionMetadata(listed.topicId));
+    return listed.topicId;
   }
 
   /**

@@ -164,9 +164,12 @@ function storeBatches(log: Log, records: Uint8Array, newestTimestamp: number, no
   if (segment.shouldRoll(config, records.length, end - 1, newestTimestamp, context.ports.clock))
     segment = rollLog(log, nowMs, first);
   const entry = new TailEntry(log, segment, segment.size, records, first, end, context.tail.age);
+  let next = log.appendEndOffset;
   for (let at = 0; at < records.length; at += batchBytes(records, at)) {
     const epoch = partitionLeaderEpoch(records, at);
     if (epoch !== log.epochs.latestEpoch && epoch >= 0) log.epochs.assign(epoch, baseOffset(records, at));
+    if (baseOffset(records, at) > next) log.gapsEnd = baseOffset(records, at);
+    next = lastOffset(records, at) + 1;
     segment.append(records, at, config);
     if (producerId(records, at) >= 0) {
       const completed = log.producers.update(records, at, context.cursor);

@@ -1,5 +1,7 @@
 import type { DiskCompletion, DiskError, Ports, Timer, TimerTask, TurnTask } from "../ports/index.js";
 import { encodeEpochs } from "./checkpoint-file.js";
+import { formatListedLog } from "./damage/inventory.js";
+import { listLog } from "./damage/log-listing.js";
 import { LEADER_EPOCH_CHECKPOINT } from "./file-names.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
@@ -21,6 +23,8 @@ const FLUSHES_PER_TICK = 8;
  * watermarks are saved at a separate interval. The work is spread over several turns.
  */
 export class LogCheckpointer implements TimerTask {
+  /** Changes that wait for the checkpoint files. */
+  private readonly unrecorded: Set<TruncatedLog>;
   private readonly logs: CheckpointerOwner;
   private readonly context: LogContext;
   private readonly ports: Ports;
@@ -31,6 +35,7 @@ export class LogCheckpointer implements TimerTask {
   private readonly truncations: PendingTruncations;
 
   constructor(logs: CheckpointerOwner, context: LogContext) {
+    this.unrecorded = new Set();
     this.logs = logs;
     this.context = context;
     this.ports = context.ports;
@@ -108,6 +113,13 @@ export class LogCheckpointer implements TimerTask {
   private queueTruncation(change: TruncatedLog): void {
     if (this.truncations.waiting.length === 0) this.ports.loop.atTurnEnd(this.truncations);
     this.truncations.waiting.push(change);
+    this.unrecorded.add(change);
+  }
+
+  /** Number of changes to usable logs that wait for the checkpoint files. */
+  get waitingLogs(): number {
+    for (const change of this.unrecorded) if (change.log.failure !== null) this.unrecorded.delete(change);
+    return this.unrecorded.size;
   }
 
   recordTruncations(changes: readonly TruncatedLog[]): void {
@@ -118,6 +130,7 @@ export class LogCheckpointer implements TimerTask {
       let files = hasNew ? 5 : 2;
       const onWritten = (): void => {
         if (--files > 0) return;
+        for (const change of directoryChanges) this.unrecorded.delete(change);
         for (const { log, done } of directoryChanges) if (log.failure === null) done();
       };
       this.writeRecoveryPoints(directory, onWritten);
@@ -129,16 +142,21 @@ export class LogCheckpointer implements TimerTask {
   }
 
   private writeRecoveryPoints(directory: LogDirectory, done: (() => void) | null): void {
+    if (!directory.online) return;
     const recovery: string[] = [];
-    const written: string[] = [];
+    let listing = "";
     for (const log of this.logs.logsIn(directory)) {
       if (log.failure !== null || !log.hasDirectory) continue;
-      const name = `${log.topic} ${log.partition}`;
-      recovery.push(`${name} ${log.recoveryPoint}`);
-      written.push(`${name} ${log.writtenPoint}`);
+      recovery.push(`${log.topic} ${log.partition} ${Math.max(log.recoveryPoint, log.damage?.expectedEnd ?? 0)}`);
+      listing += formatListedLog(listLog(log, false));
     }
     directory.recoveryPointFile.writeLines(recovery, done);
-    directory.writeWrittenPoints(written, done);
+    directory.writeInventory(listing, done);
+  }
+
+  /** Writes the inventories of all directories. */
+  saveInventories(): void {
+    for (const directory of this.logs.openDirectories) this.writeRecoveryPoints(directory, null);
   }
 
   /**
@@ -151,7 +169,7 @@ export class LogCheckpointer implements TimerTask {
       for (const log of this.logs.logsIn(directory)) {
         if (log.failure !== null || !log.hasDirectory) continue;
         raiseRecoveryPoint(log);
-        if (log.checkpointedOffset <= Math.min(log.logEndOffset, log.epochsSavedOffset)) {
+        if (!log.snapshots.isSuspended && log.checkpointedOffset <= Math.min(log.logEndOffset, log.epochsSavedOffset)) {
           log.writtenPoint = Math.max(log.writtenPoint, log.checkpointedOffset);
         }
         if (log.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) this.changed.push(log);
@@ -245,8 +263,7 @@ export class LogCheckpointer implements TimerTask {
  */
 function raiseRecoveryPoint(log: Log): boolean {
   if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
-  const synced = log.damage === null ? log.flushedOffset : log.damage.expectedEnd;
-  const point = Math.min(synced, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
+  const point = Math.min(log.flushedOffset, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
   if (point <= log.recoveryPoint) return false;
   log.recoveryPoint = point;
   return true;

@@ -140,6 +140,12 @@ export interface StorageConfig {
    * batch.
    */
   readonly verifyReads: boolean;
+  /** Values of `holdfast.scrub.bytes.per.second` (0 disables it) and `holdfast.scrub.interval.ms`. */
+  readonly scrubBytesPerSecond: number;
+  readonly scrubIntervalMs: number;
+  /** Values of `holdfast.set.aside.retention.ms` and `holdfast.set.aside.retention.bytes`. */
+  readonly setAsideMs: number;
+  readonly setAsideBytes: number;
   /** Maximum time to spend per turn while loading logs, in ms. */
   readonly loadSliceMs: number;
   /**
@@ -171,6 +177,10 @@ export const DEFAULT_STORAGE_CONFIG: StorageConfig = {
   cordonedDirectories: [],
   decompressedBatchBytes: MAX_DECOMPRESSED_BYTES,
   verifyReads: true,
+  scrubBytesPerSecond: 4194304,
+  scrubIntervalMs: 86400000,
+  setAsideMs: 2592000000,
+  setAsideBytes: 10737418240,
   loadSliceMs: 8,
   maxOpenFiles: 4096,
 };

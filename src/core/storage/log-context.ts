@@ -3,6 +3,7 @@ import type { Uuid } from "../base/uuid.js";
 import type { DiskError, Ports } from "../ports/index.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
 import { BatchValidator } from "../protocol/records/validate.js";
+import { RepairStats } from "./damage/repair-stats.js";
 import { EarlySyncs } from "./early-syncs.js";
 import { FilePool } from "./file-pool.js";
 import { JobQueue } from "./jobs/job-queue.js";
@@ -35,14 +36,19 @@ export class LogContext {
   logsBeingCreated: number;
   /** Feed for events about validated client batches and compactions; null if there is none. */
   events: EventFeed | null;
+  readonly repairStats: RepairStats;
+  /** Compares the wall clock with those of the other brokers. */
+  clockCheck: { readonly isTrusted: boolean };
+  /** Called after records have been set aside. */
+  onSetAside: (() => void) | null;
   /**
    * Called before any other callback when a log fails, so that the other logs in its directory fail
    * too.
    */
   onLogFailed: ((log: Log, error: DiskError, duringSync: boolean) => void) | null;
   /**
-   * Called after a log is truncated below a checkpointed offset. Calls `done` once the checkpoint
-   * files no longer contain such an offset.
+   * Called before files of a log are removed, truncated or replaced. Calls `done` once the
+   * inventory and the checkpoint files no longer expect the old files.
    */
   onTruncated: ((log: Log, done: () => void) => void) | null;
 
@@ -60,8 +66,19 @@ export class LogContext {
     this.flushAfterWrite = config.flushAfterWrite;
     this.logsBeingCreated = 0;
     this.events = null;
+    this.repairStats = new RepairStats();
+    this.clockCheck = { isTrusted: true };
+    this.onSetAside = null;
     this.onLogFailed = null;
     this.onTruncated = null;
+  }
+
+  /**
+   * Whether the wall clock may decide what is old enough to delete. False while the clock is ahead
+   * of the other brokers' clocks, or has not been compared with them.
+   */
+  get isClockTrusted(): boolean {
+    return this.clockCheck.isTrusted;
   }
 }
 

@@ -1,25 +1,22 @@
 import { describeDiskError } from "../base/system-error.js";
-import { isUuid, randomUuid, type Uuid } from "../base/uuid.js";
+import type { Uuid } from "../base/uuid.js";
 import { type Disk, type DiskCompletion, DiskError, type DiskLock, type Ports } from "../ports/index.js";
+import { asciiBytes, type OffsetCheckpoint, parseOffsets, readOffsetCheckpoint } from "./checkpoint-file.js";
+import { CheckpointWriter } from "./checkpoint-writer.js";
+import { type IdentifiedContent, writeIdentified, writeIdentifiedNow } from "./damage/identified-write.js";
 import {
-  asciiBytes,
-  encodeCheckpoint,
-  type OffsetCheckpoint,
-  parseOffsets,
-  readOffsetCheckpoint,
-} from "./checkpoint-file.js";
-import { isUsableDirectoryId } from "./file-names.js";
-import {
-  encodeMetaProperties,
-  encodeVersionStamp,
-  META_PROPERTIES,
-  type MetaProperties,
-  readMetaProperties,
-  readText,
-  readVersionStamp,
-  STORAGE_FORMAT,
-  VERSION_STAMP,
-} from "./meta-properties.js";
+  encodeInventory,
+  formatListedLog,
+  INVENTORY_FILE,
+  type Inventory,
+  type ListedLog,
+} from "./damage/inventory.js";
+import { isCopied, readInventory, replaceInventory } from "./damage/inventory-file.js";
+import { WrittenEnds } from "./damage/written-ends.js";
+import { notFormattedError, readOwner } from "./directory-owner.js";
+import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "./file-names.js";
+import type { LoadOptions } from "./log-loader.js";
+import { readText } from "./meta-properties.js";
 import { StorageError } from "./storage-error.js";
 
 const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
@@ -27,8 +24,8 @@ const START_OFFSETS = "log-start-offset-checkpoint";
 const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
 const HIGH_WATERMARKS = "replication-offset-checkpoint";
 /**
- * Holdfast-specific checkpoint file for data that was written but not necessarily synced. It
- * contains each log's written point and the boot id of the operating system at the time of writing.
+ * File in which earlier releases kept each log's written point, after the boot id of the operating
+ * system. The inventory has these now.
  */
 const WRITTEN_POINTS = "holdfast.written-offset-checkpoint";
 const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
@@ -40,18 +37,33 @@ const BROKER_EPOCH = "holdfast.broker-epoch";
  */
 const SYNC_MARKER_FILE = "holdfast.syncs-hold";
 
-/** Formats a directory for a cluster and node. Throws DiskError. */
-export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, release: string): void {
-  disk.makeDirectory(path);
-  disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(release));
-  disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
+/** What a directory has recorded about one log. */
+export interface LogRecord extends LoadOptions {
+  readonly highWatermark: number;
+  readonly cleanedOffset: number;
 }
 
+const NEW_LOG: ListedLog = {
+  topic: "",
+  partition: 0,
+  topicId: "",
+  logStartOffset: 0,
+  recoveryPoint: 0,
+  writtenPoint: 0,
+  highWatermark: 0,
+  cleanedOffset: 0,
+  gapsEnd: 0,
+  checkedFrom: 0,
+  isUnverified: false,
+  epochs: [],
+  segments: [],
+};
+
 /**
- * Prepares a copied directory for its first startup. The broker epoch and written offsets are
- * stored with the operating system's boot id, and are valid only during that boot. The copy
- * contains everything that was written, so these values remain valid, and this function stamps them
- * with the current boot id. Throws DiskError.
+ * Prepares a deliberate copy of a directory for its first startup. Some files are valid only during
+ * the boot in which they were written, or only if they are not copies. The copy contains everything
+ * that was written, so this function makes them valid. If the copy is to get a new metadata log,
+ * that log must be removed first. Throws DiskError.
  */
 export function adoptCopy(disk: Disk, path: string): void {
   const bootId = disk.bootId();
@@ -64,6 +76,10 @@ export function adoptCopy(disk: Disk, path: string): void {
     lines[line] = bootId;
     disk.writeFileAtomicallySync(`${path}/${name}`, asciiBytes(lines.join("\n")));
   }
+  const inventory = readInventory(disk, path);
+  if (inventory !== null) replaceInventory(disk, path, { ...inventory, head: { ...inventory.head, bootId } });
+  new WrittenEnds(disk, path).adoptCopy();
+  if (!disk.exists(`${path}/${partitionDirectoryName(METADATA_TOPIC, 0)}`)) disk.remove(`${path}/${VOTER_FILE}`);
 }
 
 /** One of the broker's log directories, with its owner, its lock and its checkpoint files. */
@@ -76,16 +92,31 @@ export class LogDirectory {
   error: DiskError | null;
   syncFailed: boolean;
   cordoned: boolean;
-  /** Offsets in the checkpoint files at startup. */
-  recoveryPoints: OffsetCheckpoint;
-  startOffsets: OffsetCheckpoint;
-  highWatermarks: OffsetCheckpoint;
-  cleanedOffsets: OffsetCheckpoint;
+  /**
+   * Logs in the inventory at startup. An entry is removed when its log is loaded, or when the
+   * metadata shows that the log is not needed. Until then, each new inventory repeats it.
+   */
+  listedLogs: Map<string, ListedLog>;
+  readonly ends: WrittenEnds;
+  /** Whether this directory has had an inventory and a voter file. */
+  wasListed: boolean;
+  /** Whether the directory is a copy of the one that the node last used. */
+  isCopy: boolean;
+  /** Broker epoch for the inventory. It must match the one in the clean shutdown marker. */
+  brokerEpoch: number;
+  /** Whether the inventory was usable at startup, and whether its written points were. */
+  private isListed: boolean;
+  private isSameBoot: boolean;
+  /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
+  private recoveryPoints: OffsetCheckpoint;
+  private startOffsets: OffsetCheckpoint;
+  private highWatermarks: OffsetCheckpoint;
+  private cleanedOffsets: OffsetCheckpoint;
   /**
    * Offset up to which each log was written, as read from the checkpoint file at startup. Empty if
    * the operating system has restarted since then.
    */
-  writtenPoints: OffsetCheckpoint;
+  private writtenPoints: OffsetCheckpoint;
   /**
    * Partitions whose logs were deleted but that may still appear in the checkpoint files. A new log
    * with the same name must not inherit their offsets.
@@ -108,7 +139,7 @@ export class LogDirectory {
   readonly startOffsetFile: CheckpointWriter;
   readonly highWatermarkFile: CheckpointWriter;
   readonly cleanedOffsetFile: CheckpointWriter;
-  readonly writtenPointFile: CheckpointWriter;
+  readonly inventoryFile: CheckpointWriter;
   private readonly ports: Ports;
   private lock: DiskLock | null;
 
@@ -121,6 +152,13 @@ export class LogDirectory {
     this.error = null;
     this.syncFailed = false;
     this.cordoned = false;
+    this.listedLogs = new Map();
+    this.ends = new WrittenEnds(ports.disk, path);
+    this.wasListed = false;
+    this.isCopy = false;
+    this.brokerEpoch = -1;
+    this.isListed = false;
+    this.isSameBoot = false;
     this.recoveryPoints = new Map();
     this.startOffsets = new Map();
     this.highWatermarks = new Map();
@@ -137,7 +175,9 @@ export class LogDirectory {
     this.startOffsetFile = new CheckpointWriter(ports.disk, `${path}/${START_OFFSETS}`, failed);
     this.highWatermarkFile = new CheckpointWriter(ports.disk, `${path}/${HIGH_WATERMARKS}`, failed);
     this.cleanedOffsetFile = new CheckpointWriter(ports.disk, `${path}/${CLEANED_OFFSETS}`, failed);
-    this.writtenPointFile = new CheckpointWriter(ports.disk, `${path}/${WRITTEN_POINTS}`, failed);
+    this.inventoryFile = new CheckpointWriter(ports.disk, `${path}/${INVENTORY_FILE}`, failed, (text, completion) =>
+      writeIdentified(ports.disk, `${path}/${INVENTORY_FILE}`, this.inventoryOf(text, false), completion),
+    );
     this.lock = null;
   }
 
@@ -154,8 +194,13 @@ export class LogDirectory {
       this.unsyncedDirectories = missingDirectories(disk, this.path);
       disk.makeDirectory(this.path);
       this.lock = disk.lock(this.path);
-      this.readOrCreateMetadata(clusterId, nodeId, release);
-      this.readCheckpoints();
+      const inventory = readInventory(disk, this.path);
+      const owner = readOwner(this.ports, this.path, { clusterId, nodeId, release }, inventory?.head ?? null);
+      this.clusterId = owner.clusterId;
+      this.nodeId = owner.nodeId;
+      this.id = owner.directoryId;
+      this.wasListed = owner.wasListed;
+      this.readCheckpoints(inventory);
     } catch (error) {
       this.release();
       if (!(error instanceof DiskError)) throw error;
@@ -171,67 +216,46 @@ export class LogDirectory {
     }
   }
 
-  private readOrCreateMetadata(clusterId: string | null, nodeId: number, release: string): void {
-    const { disk, random } = this.ports;
-    const stamp = readVersionStamp(disk, this.path);
-    if (stamp !== null && !(stamp.format <= STORAGE_FORMAT)) {
-      throw new StorageError(
-        "LATER_RELEASE",
-        this.path,
-        `The data directory ${this.path} was written by release ${stamp.release} (storage format ${stamp.format}); this release reads up to format ${STORAGE_FORMAT}. Start the node with that release or a later one, or give this node another directory.`,
-      );
-    }
-    const meta = readMetaProperties(disk, this.path);
-    if (meta === null) {
-      if (clusterId === null) throw notFormattedError(this.path);
-      this.clusterId = clusterId;
-      this.nodeId = nodeId;
-      this.id = randomUuid(random);
-      formatDirectory(disk, this.path, { clusterId, nodeId, directoryId: this.id }, release);
-      return;
-    }
-    if (meta.version !== "1" || meta.clusterId === null || meta.nodeId === null) {
-      throw new StorageError(
-        "DAMAGED",
-        this.path,
-        `${this.path}/${META_PROPERTIES} is not readable: it must have version=1, cluster.id and node.id. Restore the file, or give this node an empty directory; it will be filled from the other replicas.`,
-      );
-    }
-    if (clusterId !== null && meta.clusterId !== clusterId) {
-      throw new StorageError(
-        "FOREIGN_CLUSTER",
-        this.path,
-        `The data directory ${this.path} belongs to cluster ${meta.clusterId}, not to ${clusterId}. Give this node a directory of its own, or start it in the cluster that the directory belongs to.`,
-      );
-    }
-    if (meta.nodeId !== nodeId) {
-      throw new StorageError(
-        "FOREIGN_NODE",
-        this.path,
-        `The data directory ${this.path} belongs to node ${meta.nodeId}, not to node ${nodeId}. Set node.id=${meta.nodeId}, or give this node a directory of its own.`,
-      );
-    }
-    this.clusterId = meta.clusterId;
-    this.nodeId = meta.nodeId;
-    if (meta.directoryId !== null && !(isUuid(meta.directoryId) && isUsableDirectoryId(meta.directoryId))) {
-      throw new StorageError(
-        "DAMAGED",
-        this.path,
-        `${this.path}/${META_PROPERTIES} has an invalid directory.id (${meta.directoryId}). Restore the file, or give this node an empty directory.`,
-      );
-    }
-    this.id = meta.directoryId ?? randomUuid(random);
-    if (meta.directoryId === null || stamp === null) {
-      formatDirectory(
-        disk,
-        this.path,
-        { clusterId: this.clusterId, nodeId: this.nodeId, directoryId: this.id },
-        release,
-      );
-    }
+  /** Decides what the previous run has left, and whether any of it may have been lost. */
+  private readCheckpoints(inventory: Inventory | null): void {
+    const { disk } = this.ports;
+    const marker = readText(disk, `${this.path}/${CLEAN_SHUTDOWN}`);
+    const markerEpoch = Number(/"brokerEpoch"\s*:\s*(-?\d+)/.exec(marker ?? "")?.[1] ?? -1);
+    // Apache Kafka and earlier releases leave the inventory as it is.
+    const isOutdated =
+      inventory !== null &&
+      ((marker === null ? inventory.head.isStopped : inventory.head.brokerEpoch !== markerEpoch) ||
+        disk.exists(`${this.path}/${WRITTEN_POINTS}`));
+    this.isCopy = inventory !== null && isCopied(disk, this.path, inventory);
+    const isUsable = inventory !== null && !isOutdated;
+    this.isClean = marker !== null && (!isUsable || inventory.head.isStopped);
+    this.mustRewrite = marker === null && !disk.exists(`${this.path}/${SYNC_MARKER_FILE}`);
+    if (isUsable) this.adoptInventory(inventory);
+    else this.adoptCheckpointFiles();
+    const lines = readText(disk, `${this.path}/${BROKER_EPOCH}`)?.split("\n") ?? [];
+    this.isSynced = marker !== null || lines[2] === "fsync";
+    const isSafe = (lines[1] === disk.bootId() && !this.mustRewrite) || this.isSynced;
+    this.previousBrokerEpoch = marker !== null ? markerEpoch : isSafe && /^\d+$/.test(lines[0]) ? Number(lines[0]) : -1;
+    this.brokerEpoch = this.previousBrokerEpoch;
+    if (!this.isCopy && (isUsable || (inventory === null && !this.wasListed))) return;
+    this.previousBrokerEpoch = -1;
+    const reason = this.isCopy ? "it is a copy, such as a backup" : `${INVENTORY_FILE} is missing, damaged or outdated`;
+    if (marker === null && lines.length === 0 && inventory === null) return;
+    this.ports.logger.warn("A data directory may have lost data, so its replicas must catch up before they lead.", {
+      path: this.path,
+      reason,
+    });
   }
 
-  private readCheckpoints(): void {
+  private adoptInventory({ head, logs }: Inventory): void {
+    this.listedLogs = logs;
+    this.isListed = true;
+    this.isSameBoot = head.bootId === this.ports.disk.bootId() && !this.isCopy;
+    if (this.isSameBoot && !this.isClean && !this.mustRewrite) this.ends.load();
+    for (const name of logs.keys()) this.staleCheckpoints.add(name);
+  }
+
+  private adoptCheckpointFiles(): void {
     const { disk } = this.ports;
     this.recoveryPoints = this.readOffsets(RECOVERY_POINTS);
     this.startOffsets = this.readOffsets(START_OFFSETS);
@@ -249,18 +273,37 @@ export class LogDirectory {
       this.writtenPoints,
     ];
     for (const offsets of files) for (const name of offsets.keys()) this.staleCheckpoints.add(name);
-    const marker = readText(disk, `${this.path}/${CLEAN_SHUTDOWN}`);
-    this.isClean = marker !== null;
-    this.mustRewrite = !this.isClean && !disk.exists(`${this.path}/${SYNC_MARKER_FILE}`);
-    const lines = readText(disk, `${this.path}/${BROKER_EPOCH}`)?.split("\n") ?? [];
-    this.isSynced = this.isClean || lines[2] === "fsync";
-    if (marker !== null) {
-      const epoch = /"brokerEpoch"\s*:\s*(-?\d+)/.exec(marker);
-      this.previousBrokerEpoch = epoch === null ? -1 : Number(epoch[1]);
-    } else {
-      const isSafe = (lines[1] === disk.bootId() && !this.mustRewrite) || this.isSynced;
-      this.previousBrokerEpoch = isSafe && /^\d+$/.test(lines[0]) ? Number(lines[0]) : -1;
+  }
+
+  /** Returns what the previous run has recorded about the log in the directory `name`. */
+  recordOf(name: string, topicId: Uuid, partition: number): LogRecord {
+    const { isClean, mustRewrite } = this;
+    const listed = this.listedLogs.get(name);
+    const knownEnd = this.ends.endOf(topicId, partition) ?? undefined;
+    if (listed === undefined) {
+      return {
+        clean: isClean,
+        mustRewrite,
+        knownEnd,
+        recoveryPoint: this.recoveryPoints.get(name) ?? 0,
+        writtenPoint: isClean ? -1 : (this.writtenPoints.get(name) ?? -1),
+        logStartOffset: this.startOffsets.get(name) ?? 0,
+        highWatermark: this.highWatermarks.get(name) ?? 0,
+        cleanedOffset: this.cleanedOffsets.get(name) ?? 0,
+        // A log that the inventory does not list yet is new, so it was written by this release.
+        listed: this.isListed && !isClean ? { ...NEW_LOG, topicId, partition } : undefined,
+      };
     }
+    const writtenPoint = this.isSameBoot && !isClean ? listed.writtenPoint : -1;
+    return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed };
+  }
+
+  /**
+   * Whether the last records of the logs may be missing without any sign of it, because the node
+   * did not stop cleanly and its notes of their ends are gone.
+   */
+  get isUnverified(): boolean {
+    return this.isListed && !this.isClean && !this.ends.isCurrent;
   }
 
   private readOffsets(name: string): OffsetCheckpoint {
@@ -277,11 +320,40 @@ export class LogDirectory {
    * did not lose data either.
    */
   keepBrokerEpoch(alwaysSyncs: boolean): void {
-    if (this.previousBrokerEpoch < 0) return;
     const { disk } = this.ports;
     const path = `${this.path}/${BROKER_EPOCH}`;
+    if (this.previousBrokerEpoch < 0) {
+      disk.remove(path);
+      return;
+    }
     const text = formatEpochFile(this.previousBrokerEpoch, disk.bootId(), alwaysSyncs && this.isSynced);
     if (readText(disk, path) !== text) disk.writeFileAtomicallySync(path, asciiBytes(text));
+  }
+
+  /**
+   * Records that a run has begun. Calls `done`, unless the directory fails, once the clean shutdown
+   * marker can be removed. Throws DiskError.
+   */
+  beginRun(done: () => void): void {
+    const { disk } = this.ports;
+    this.ends.open();
+    if (this.previousBrokerEpoch < 0 && this.brokerEpoch >= 0) {
+      // The marker would let the next run claim the broker epoch that this run has given up.
+      this.removeCleanMarker();
+      disk.syncDirectorySync(this.path);
+      this.brokerEpoch = -1;
+    }
+    if (!this.isListed) {
+      disk.remove(`${this.path}/${INVENTORY_FILE}`);
+      done();
+      return;
+    }
+    const { isUnverified, isSameBoot } = this;
+    for (const [name, log] of this.listedLogs) {
+      const writtenPoint = isSameBoot ? log.writtenPoint : log.recoveryPoint;
+      this.listedLogs.set(name, { ...log, writtenPoint, isUnverified: log.isUnverified || isUnverified });
+    }
+    this.writeInventory("", done);
   }
 
   /** Removes the clean shutdown marker, which is valid for only one startup. */
@@ -289,7 +361,37 @@ export class LogDirectory {
     this.ports.disk.remove(`${this.path}/${CLEAN_SHUTDOWN}`);
   }
 
+  /** Writes the inventory. `logs` holds the lines of the loaded logs. */
+  writeInventory(logs: string, done: (() => void) | null): void {
+    this.inventoryFile.write(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, done);
+  }
+
+  /** Writes the inventory of a clean shutdown, after the marker. Throws DiskError. */
+  writeLastInventory(logs: string): void {
+    const content = this.inventoryOf(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, true);
+    writeIdentifiedNow(this.ports.disk, `${this.path}/${INVENTORY_FILE}`, content);
+    this.ends.remove();
+  }
+
+  private unloadedLogs(): string {
+    return [...this.listedLogs.values()].map(formatListedLog).join("");
+  }
+
+  /** `text` is the broker epoch on a line of its own, followed by the lines of the logs. */
+  private inventoryOf(text: string, isStopped: boolean): IdentifiedContent {
+    const { clusterId, nodeId, id: directoryId, ports } = this;
+    const head = { clusterId, nodeId, directoryId, isStopped, brokerEpoch: Number.parseInt(text, 10) };
+    const logs = text.slice(text.indexOf("\n") + 1);
+    return (identity) => encodeInventory({ ...head, bootId: ports.disk.bootId(), identity }, logs);
+  }
+
+  /** Removes the file of an earlier release once the logs are loaded. Throws DiskError. */
+  removeWrittenPoints(): void {
+    this.ports.disk.remove(`${this.path}/${WRITTEN_POINTS}`);
+  }
+
   writeCleanMarker(brokerEpoch: number): void {
+    this.brokerEpoch = brokerEpoch;
     this.ports.disk.writeFileAtomicallySync(
       `${this.path}/${CLEAN_SHUTDOWN}`,
       asciiBytes(`{"version":0,"brokerEpoch":${brokerEpoch}}`),
@@ -302,6 +404,7 @@ export class LogDirectory {
    * restarted or every write was synced.
    */
   writeBrokerEpoch(brokerEpoch: number, alwaysSyncs: boolean, completion: DiskCompletion): void {
+    this.brokerEpoch = brokerEpoch;
     const text = formatEpochFile(brokerEpoch, this.ports.disk.bootId(), alwaysSyncs);
     this.ports.disk.writeFileAtomically(`${this.path}/${BROKER_EPOCH}`, asciiBytes(text), completion);
   }
@@ -320,11 +423,8 @@ export class LogDirectory {
     this.ports.disk.remove(`${this.path}/${SYNC_MARKER_FILE}`);
   }
 
-  writeWrittenPoints(lines: readonly string[], done: (() => void) | null): void {
-    this.writtenPointFile.write(asciiBytes(`${[this.ports.disk.bootId(), ...lines].join("\n")}\n`), done);
-  }
-
   release(): void {
+    this.ends.close();
     this.lock?.release();
     this.lock = null;
   }
@@ -343,98 +443,4 @@ function missingDirectories(disk: Disk, path: string): string[] {
     parents.push(at);
   }
   return parents;
-}
-
-/**
- * Replaces the contents of a checkpoint file. If the contents change during a write, the latest
- * version is written next.
- */
-class CheckpointWriter implements DiskCompletion {
-  private readonly disk: Disk;
-  private readonly path: string;
-  private readonly onError: (error: DiskError) => void;
-  private last: Uint8Array;
-  private next: Uint8Array | null;
-  private isWriting: boolean;
-  /** Callbacks to run once the latest content is durable. */
-  private waiting: (() => void)[];
-  private inProgress: (() => void)[];
-
-  constructor(disk: Disk, path: string, onError: (error: DiskError) => void) {
-    this.disk = disk;
-    this.path = path;
-    this.onError = onError;
-    this.last = NOTHING;
-    this.next = null;
-    this.isWriting = false;
-    this.waiting = [];
-    this.inProgress = [];
-  }
-
-  writeLines(lines: readonly string[], done: (() => void) | null = null): void {
-    this.write(encodeCheckpoint(lines), done);
-  }
-
-  /**
-   * Writes new content. Calls `done` once this or newer content is durable, which may be
-   * immediately. Never calls `done` after a failure.
-   */
-  write(bytes: Uint8Array, done: (() => void) | null = null): void {
-    if (this.isWriting) {
-      this.next = bytes;
-      if (done !== null) this.waiting.push(done);
-      return;
-    }
-    if (bytesEqual(bytes, this.last)) {
-      done?.();
-      return;
-    }
-    if (done !== null) this.waiting.push(done);
-    this.begin(bytes);
-  }
-
-  private begin(bytes: Uint8Array): void {
-    this.last = bytes;
-    this.isWriting = true;
-    this.inProgress = this.waiting;
-    this.waiting = [];
-    this.disk.writeFileAtomically(this.path, bytes, this);
-  }
-
-  /** Writes the file synchronously, on shutdown. Throws DiskError. */
-  writeLinesNow(lines: readonly string[]): void {
-    this.next = null;
-    this.disk.writeFileAtomicallySync(this.path, encodeCheckpoint(lines));
-  }
-
-  get isIdle(): boolean {
-    return !this.isWriting;
-  }
-
-  onDiskDone(error: DiskError | null): void {
-    this.isWriting = false;
-    if (error !== null) {
-      this.onError(error);
-      return;
-    }
-    const done = this.inProgress;
-    this.inProgress = [];
-    const next = this.next;
-    this.next = null;
-    if (next !== null) this.begin(next);
-    for (const one of done) one();
-  }
-}
-
-function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
-}
-
-const NOTHING = new Uint8Array(0);
-
-function notFormattedError(path: string): StorageError {
-  const text = `The data directory ${path} is not formatted. Run "holdfast format" with this node's configuration first.`;
-  return new StorageError("NOT_FORMATTED", path, text);
 }

@@ -28,13 +28,19 @@ export interface LogListener {
    * leader with this log, and must fetch the data again.
    */
   onLogDamaged(log: Log): void;
+  /** Called immediately when a segment must be repaired (`log.holes`). */
+  onLogHole?(log: Log): void;
 }
 
 /** Location and cause of a loss of durable data. */
 export interface LogDamage {
   /** First offset that cannot be trusted. */
   readonly offset: number;
-  readonly reason: "bad bytes" | "missing bytes";
+  /**
+   * With "holes", the log is complete except for its holes, but its producer state is unknown until
+   * they are filled. With the other reasons, everything from `offset` must be fetched again.
+   */
+  readonly reason: "bad bytes" | "missing bytes" | "holes";
   /**
    * End offset of the data that was durable before the damage. After a restart, this offset is used
    * to detect the damage again.

@@ -1,5 +1,6 @@
 import type { DiskCompletion, DiskError } from "../ports/index.js";
 import {
+  BATCH_HEADER_BYTES,
   baseOffset,
   computeCrc,
   crc,
@@ -9,6 +10,12 @@ import {
 } from "../protocol/records/batch.js";
 import { asciiBytes, readEpochCheckpoint } from "./checkpoint-file.js";
 import { finishSwaps } from "./compaction/unfinished-swaps.js";
+import { FOREIGN_FILE } from "./damage/batch-placement.js";
+import type { ListedLog } from "./damage/inventory.js";
+import { ListedSegments } from "./damage/listed-segments.js";
+import { findNextBatch } from "./damage/next-batch.js";
+import { SetAsideFolder } from "./damage/set-aside.js";
+import type { WrittenEnd } from "./damage/written-ends.js";
 import {
   CLEANED_FILE_SUFFIX,
   DAMAGE_FILE,
@@ -26,8 +33,8 @@ import {
 import { Log } from "./log.js";
 import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
+import { rebuildProducers } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
-import { rebuildProducers } from "./log-truncation.js";
 import { readText } from "./meta-properties.js";
 import type { Segment } from "./segment.js";
 
@@ -52,6 +59,12 @@ export interface LoadOptions {
    * left it only in memory.
    */
   readonly mustRewrite: boolean;
+  /** The log's entry in the inventory; absent if there is none. */
+  readonly listed?: ListedLog;
+  /** End that the log is known to have reached, beyond the two points above; absent if unknown. */
+  readonly knownEnd?: WrittenEnd;
+  /** Whether this is the metadata log, which is never compacted and is always read in full. */
+  readonly isMetadata?: boolean;
 }
 
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
@@ -63,7 +76,7 @@ const MAX_RELATIVE_OFFSET = 2147483647;
  * Loads a log from its directory. After a clean shutdown, the loader reads only the end of the last
  * segment. Otherwise it checks every batch above the recovery point, rebuilds the indexes and the
  * producer state, and truncates an incomplete tail. Damaged data that was durable is not truncated.
- * Instead, the log is marked as damaged. Call `step()` until it returns true. Throws DiskError.
+ * It becomes a hole if intact batches follow it, and otherwise the log is marked as damaged. Call `step()` until it returns true. Throws DiskError.
  * Longer than 500 lines because all recovery steps share the current position in the log.
  */
 export class LogLoader implements DiskCompletion {
@@ -74,6 +87,8 @@ export class LogLoader implements DiskCompletion {
    * Offset below which all data was durable. Invalid data below it means that the log is damaged.
    */
   private durableEnd: number;
+  /** Offset below which the indexes, the epochs and a producer snapshot were saved. */
+  private readonly savedEnd: number;
   /**
    * Offset of the damage that an earlier run recorded in `DAMAGE_FILE`; 0 if the file is
    * unreadable, −1 if it does not exist.
@@ -91,6 +106,8 @@ export class LogLoader implements DiskCompletion {
   private fileBytes: number;
   private replayFrom: number;
   private nextOffset: number;
+  /** Last offset of the batch at which a partial recovery starts; −1 once that batch is read. */
+  private indexedOffset: number;
   private isPartial: boolean;
   private startPosition: number;
   private truncatedBytes: number;
@@ -101,7 +118,9 @@ export class LogLoader implements DiskCompletion {
     this.log = new Log(context, identity, config);
     this.context = context;
     this.options = options;
-    this.durableEnd = Math.max(options.recoveryPoint, options.writtenPoint);
+    this.durableEnd = Math.max(options.recoveryPoint, options.writtenPoint, options.knownEnd?.offset ?? 0);
+    // After a failed sync, any page above the recovery point may revert to the version on disk.
+    this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
     this.damagedFrom = -1;
     this.lastEpoch = -1;
     this.mustRebuildEpochs = false;
@@ -113,6 +132,7 @@ export class LogLoader implements DiskCompletion {
     this.fileBytes = 0;
     this.replayFrom = 0;
     this.nextOffset = 0;
+    this.indexedOffset = -1;
     this.isPartial = false;
     this.startPosition = -1;
     this.truncatedBytes = 0;
@@ -146,47 +166,64 @@ export class LogLoader implements DiskCompletion {
 
   private open(): void {
     const { log, options } = this;
-    const { disk, clock, logger } = this.context.ports;
+    const { disk, clock } = this.context.ports;
     const names = this.removeLeftovers(disk.list(log.directory));
-    const bases: number[] = [];
-    for (const name of names) {
-      const base = parseOffsetName(name, LOG_SUFFIX);
-      if (base >= 0) bases.push(base);
-    }
+    let bases = names.map((name) => parseOffsetName(name, LOG_SUFFIX)).filter((base) => base >= 0);
     bases.sort((a, b) => a - b);
     const present = new Set(names);
     this.readDamageFile(present);
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
-    const epochs = readEpochCheckpoint(disk, `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`);
-    if (epochs === null) {
-      logger.warn("A leader epoch checkpoint is damaged; the epochs are read from the log.", { path: log.directory });
-    }
-    log.epochs.restore(epochs ?? []);
+    log.logStartOffset = options.logStartOffset;
+    log.gapsEnd = options.listed?.gapsEnd ?? 0;
+    log.checkedFrom = options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER;
+    this.restoreEpochs();
     log.snapshots.attach(names);
-    let firstUnindexed = -1;
-    for (const base of bases) {
-      const segment = log.addSegment(base, clock.wallMs());
-      const file = disk.open(segment.path, false);
-      segment.size = file.size();
-      segment.writtenBytes = segment.size;
-      segment.modifiedMs = file.modifiedMs();
-      file.close();
-      segment.maxTimestamp = -2;
-      segment.firstTimestamp = -2;
-      segment.nameDirty = !this.isClean;
-      segment.dirty = !this.isClean;
-      segment.indexesDirty = !this.isClean;
-      const isIndexed = segment.offsetIndex.attach() && segment.timeIndex.attach();
-      segment.transactionIndex.attach();
-      if (!isIndexed && segment.size > 0 && firstUnindexed < 0) firstUnindexed = log.segmentList.length - 1;
-    }
+    const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
+    bases = listed?.reconcile(bases) ?? bases;
+    const unindexed = new Set(bases.map((base) => this.attachSegment(base)).filter((segment) => segment !== null));
     this.removeOrphans(present, bases);
     if (bases.length === 0) {
       const segment = log.addSegment(options.logStartOffset, clock.wallMs());
       segment.file.open(true);
     }
     log.logStartOffset = Math.max(options.logStartOffset, log.segmentList[0].baseOffset);
-    this.planRecovery(firstUnindexed);
+    const isIndexed = (segment: Segment): boolean => !unindexed.has(segment) || segment.size === 0;
+    this.planRecovery(listed?.compare(isIndexed) ?? log.segmentList.findIndex((segment) => !isIndexed(segment)));
+  }
+
+  /** Loads the leader epochs. The inventory's come first, because Kafka's file has no checksum. */
+  private restoreEpochs(): void {
+    const { log, options } = this;
+    const { disk, logger } = this.context.ports;
+    const stored = readEpochCheckpoint(disk, `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`);
+    if (stored === null)
+      logger.warn("A leader epoch checkpoint is damaged and will be rebuilt.", { path: log.directory });
+    log.epochs.restore(stored ?? []);
+    if (options.isMetadata === true) log.epochs.clear();
+    else if (options.listed !== undefined)
+      log.epochs.replace(options.listed.epochs.filter(({ startOffset }) => startOffset < this.savedEnd));
+  }
+
+  /** Adds the segment of an existing file. Returns the segment if it lacks an index, otherwise null. */
+  private attachSegment(base: number): Segment | null {
+    const { disk, clock } = this.context.ports;
+    const segment = this.log.addSegment(base, clock.wallMs());
+    const file = disk.open(segment.path, false);
+    const header = new Uint8Array(BATCH_HEADER_BYTES);
+    segment.size = file.size();
+    segment.writtenBytes = segment.size;
+    segment.modifiedMs = file.modifiedMs();
+    if (segment.size > 0 && file.readSync(header, 0, header.length, 0) === header.length)
+      segment.firstCrc = crc(header, 0);
+    file.close();
+    segment.maxTimestamp = -2;
+    segment.firstTimestamp = -2;
+    segment.nameDirty = !this.isClean;
+    segment.dirty = !this.isClean;
+    segment.indexesDirty = !this.isClean;
+    const attached = [segment.offsetIndex.attach(), segment.timeIndex.attach()];
+    segment.transactionIndex.attach();
+    return attached.includes(false) ? segment : null;
   }
 
   private readDamageFile(present: ReadonlySet<string>): void {
@@ -243,14 +280,15 @@ export class LogLoader implements DiskCompletion {
       this.isPartial = true;
       start = Number.MAX_SAFE_INTEGER;
     } else {
-      // After a failed sync, any page above the recovery point may revert to the version on disk.
-      const validEnd = options.mustRewrite ? options.recoveryPoint : this.durableEnd;
-      start = Math.max(validEnd, log.segmentList[0].baseOffset);
+      start = Math.max(this.savedEnd, log.segmentList[0].baseOffset);
       this.isPartial = !options.mustRewrite && options.writtenPoint >= options.recoveryPoint && this.damagedFrom < 0;
       if (this.damagedFrom >= 0) start = Math.min(start, this.damagedFrom);
       this.recoverIndex = log.segmentIndexFor(start);
     }
-    const firstWrong = firstUnindexed >= 0 ? Math.min(firstUnindexed, this.firstOverlap()) : this.firstOverlap();
+    let firstWrong = firstUnindexed >= 0 ? Math.min(firstUnindexed, this.firstOverlap()) : this.firstOverlap();
+    const { offsetIndex, size } = log.segmentList[this.recoverIndex];
+    if (this.isPartial && !offsetIndex.isPlausible(size)) firstWrong = Math.min(firstWrong, this.recoverIndex);
+    if (this.isClean && firstWrong <= this.recoverIndex) this.context.repairStats.indexesRebuilt++;
     if (firstWrong <= this.recoverIndex) {
       this.recoverIndex = firstWrong;
       this.isPartial = false;
@@ -284,6 +322,8 @@ export class LogLoader implements DiskCompletion {
     if (this.isClean) return segments.length;
     for (let i = 0; i + 1 < segments.length; i++) {
       const next = segments[i + 1].baseOffset;
+      // The inventory has already confirmed the size of this segment.
+      if (this.options.listed !== undefined && next <= this.savedEnd && segments[i].maxTimestamp !== -2) continue;
       if (segments[i].offsetIndex.lastOffset >= next) return i;
       if (i + 1 === this.recoverIndex && this.segmentEndOffset(segments[i]) > next) return i;
     }
@@ -296,8 +336,7 @@ export class LogLoader implements DiskCompletion {
    */
   private segmentEndOffset(segment: Segment): number {
     const { offsetIndex } = segment;
-    const position = offsetIndex.count === 0 ? 0 : offsetIndex.positionAt(offsetIndex.count - 1);
-    const scan = new SegmentScan(this.context, segment, position, segment.writtenBytes);
+    const scan = new SegmentScan(this.context, segment, Math.max(0, offsetIndex.lastPosition), segment.writtenBytes);
     let end = segment.baseOffset;
     while (scan.next()) end = lastOffset(scan.bytes, scan.at) + 1;
     offsetIndex.release();
@@ -311,13 +350,18 @@ export class LogLoader implements DiskCompletion {
     const { log } = this;
     const segment = log.segmentList[this.index];
     if (this.scan === null) {
-      const position = this.replayFrom > segment.baseOffset ? segment.offsetIndex.positionFor(this.replayFrom) : 0;
+      const position =
+        this.replayFrom > segment.baseOffset ? Math.max(0, segment.offsetIndex.positionFor(this.replayFrom)) : 0;
       this.scan = new SegmentScan(this.context, segment, position, segment.writtenBytes);
     }
     const scan = this.scan;
     const until = scan.nextPosition + STEP_BYTES;
     while (scan.nextPosition < until) {
-      if (!scan.next()) {
+      const hasNext = scan.next();
+      if (!hasNext || crc(scan.bytes, scan.at) !== computeCrc(this.context.ports.digest, scan.bytes, scan.at)) {
+        const flaw = hasNext ? "a batch does not match its CRC" : scan.flaw;
+        const hole = { from: segment.baseOffset, to: log.endOffsetOf(segment), detail: `${flaw}, in ${segment.path}` };
+        if (flaw !== null) log.holes.add(segment, hole, false);
         this.scan = null;
         this.index++;
         return;
@@ -353,7 +397,6 @@ export class LogLoader implements DiskCompletion {
     const segment = log.segmentList[this.index];
     if (this.scan === null) this.scan = this.startRecovery(segment);
     const scan = this.scan;
-    const digest = this.context.ports.digest;
     const until = scan.nextPosition + STEP_BYTES;
     let flaw: string | null = null;
     while (scan.nextPosition < until) {
@@ -367,11 +410,11 @@ export class LogLoader implements DiskCompletion {
       }
       const { bytes, at } = scan;
       const first = baseOffset(bytes, at);
-      if (crc(bytes, at) !== computeCrc(digest, bytes, at)) flaw = "a batch does not match its CRC";
-      else if (first < this.nextOffset) flaw = `a batch starts at offset ${first}, below ${this.nextOffset}`;
-      else if (partitionLeaderEpoch(bytes, at) < this.lastEpoch) flaw = "a leader epoch decreases";
-      else if (lastOffset(bytes, at) - segment.baseOffset > MAX_RELATIVE_OFFSET) flaw = "an offset is out of range";
+      flaw = this.flawOf(segment, bytes, at);
       if (flaw !== null) break;
+      if (first > this.nextOffset && this.indexedOffset < 0 && first >= log.checkedFrom)
+        log.gapsEnd = Math.max(log.gapsEnd, first);
+      this.indexedOffset = -1;
       this.nextOffset = lastOffset(bytes, at) + 1;
       segment.append(bytes, at, log.config);
       const epoch = partitionLeaderEpoch(bytes, at);
@@ -385,7 +428,7 @@ export class LogLoader implements DiskCompletion {
       this.updateProducers(bytes, at, segment);
     }
     if (flaw === null) return;
-    if (this.isPartial && segment.size === this.startPosition) {
+    if (this.isPartial && segment.size === this.startPosition && this.startPosition > 0) {
       // There is no valid batch where the index points. The index may be wrong, so read the segment
       // from its start.
       this.isPartial = false;
@@ -394,7 +437,93 @@ export class LogLoader implements DiskCompletion {
     }
     const next = log.segmentList[this.index + 1];
     if (next !== undefined && next.baseOffset === this.nextOffset) this.repeatTruncation(segment, flaw);
-    else this.endAt(segment, flaw);
+    else if (!this.skipHole(segment, flaw)) this.endAt(segment, flaw);
+  }
+
+  /** Returns why a batch cannot continue the log, or null if it can. */
+  private flawOf(segment: Segment, bytes: Uint8Array, at: number): string | null {
+    const { log, nextOffset, indexedOffset } = this;
+    const { listed, knownEnd } = this.options;
+    const first = baseOffset(bytes, at);
+    const last = lastOffset(bytes, at);
+    const epoch = partitionLeaderEpoch(bytes, at);
+    if (crc(bytes, at) !== computeCrc(this.context.ports.digest, bytes, at)) return "a batch does not match its CRC";
+    if (segment.size === 0 && segment.firstCrc >= 0 && crc(bytes, at) !== segment.firstCrc) return FOREIGN_FILE;
+    if (first < nextOffset) return `a batch starts at offset ${first}, below ${nextOffset}`;
+    if (last - segment.baseOffset > MAX_RELATIVE_OFFSET) return "an offset is out of range";
+    const isInPlace =
+      indexedOffset < 0
+        ? first === nextOffset || this.mayHaveGap(first)
+        : last === indexedOffset || (last < indexedOffset && indexedOffset < log.checkedFrom);
+    if (!isInPlace) return `a batch has the wrong offset ${first}`;
+    if (epoch < this.lastEpoch) return "a leader epoch decreases";
+    const isListed =
+      listed !== undefined &&
+      first < this.savedEnd &&
+      first >= Math.max(log.checkedFrom, log.gapsEnd, log.logStartOffset);
+    const isWrong = isListed
+      ? epoch !== log.epochs.epochForOffset(first)
+      : knownEnd !== undefined && first < knownEnd.offset && epoch > knownEnd.epoch;
+    return isWrong && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
+  }
+
+  /** Returns whether the offsets from the current one to `offset` may be missing without a loss. */
+  private mayHaveGap(offset: number): boolean {
+    const { log, nextOffset, options } = this;
+    if (offset <= log.logStartOffset) return true;
+    if (options.isMetadata === true) return false;
+    // A follower that was copying a compacted log may have reached gaps that are not listed yet.
+    const isUnlisted = nextOffset >= this.savedEnd && (log.gapsEnd > 0 || nextOffset >= this.durableEnd);
+    return offset <= log.gapsEnd || nextOffset < log.checkedFrom || isUnlisted;
+  }
+
+  /**
+   * Continues after damaged bytes in the durable part of the log, and records them as a hole.
+   * Returns false if nothing durable follows them.
+   */
+  private skipHole(segment: Segment, flaw: string): boolean {
+    const { log, durableEnd, nextOffset: from } = this;
+    if (from >= durableEnd) return false;
+    const nextBase = log.segmentList[this.index + 1]?.baseOffset ?? Number.MAX_SAFE_INTEGER;
+    const position = segment.size;
+    const search = {
+      position,
+      limit: this.fileBytes,
+      minOffset: from + 1,
+      maxOffset: Math.min(durableEnd, nextBase - 1),
+    };
+    const found = flaw === FOREIGN_FILE ? null : findNextBatch(this.context, segment, search);
+    if (found === null && nextBase > durableEnd) return false;
+    const to = found?.baseOffset ?? nextBase;
+    log.holes.add(segment, { from, to, detail: `${flaw}, in ${segment.path} at ${position}` }, found === null);
+    if (found !== null) this.guessEpochOfHole(segment, position, found.position);
+    if (position === 0 && this.options.listed === undefined) segment.firstCrc = -1;
+    this.nextOffset = to;
+    this.indexedOffset = -1;
+    this.startPosition = -1;
+    segment.size = found?.position ?? this.fileBytes;
+    // Index the next batch, so that a read can start after the hole.
+    segment.nextOffset = -1;
+    if (found === null) this.endSegment(segment);
+    else this.scan = new SegmentScan(this.context, segment, found.position, this.fileBytes);
+    return true;
+  }
+
+  /**
+   * Takes the epoch of a hole that is newer than the saved epochs from the batches around it. After
+   * a wrong guess, no replica can fill the hole, and the log is fetched again from there.
+   */
+  private guessEpochOfHole(segment: Segment, position: number, nextPosition: number): void {
+    const { log, nextOffset } = this;
+    if (nextOffset < this.savedEnd) return;
+    const header = new Uint8Array(BATCH_HEADER_BYTES);
+    const [own, next] = [position, nextPosition].map((at) => {
+      segment.file.open(false).readSync(header, 0, header.length, at);
+      return partitionLeaderEpoch(header, 0);
+    });
+    const previous = log.epochs.latestEpoch;
+    if (own > previous && own <= next) log.epochs.assign(own, nextOffset);
+    else if (previous < 0 && next >= 0) log.epochs.assign(next, nextOffset);
   }
 
   /**
@@ -435,11 +564,13 @@ export class LogLoader implements DiskCompletion {
     if (this.isPartial && this.index === this.recoverIndex && offsetIndex.count > 0) {
       // Start early enough to rebuild the producer state, which requires every batch after its
       // snapshot.
-      const from = Math.min(this.isClean ? Number.MAX_SAFE_INTEGER : this.durableEnd, log.producers.endOffset);
+      const from = Math.min(this.isClean ? Number.MAX_SAFE_INTEGER : this.savedEnd, log.producers.endOffset);
       const entry = offsetIndex.floor(from - 1);
       if (entry >= 0 && offsetIndex.positionAt(entry) < segment.writtenBytes) {
         position = offsetIndex.positionAt(entry);
         const indexed = offsetIndex.offsetAt(entry);
+        this.indexedOffset = position === 0 ? -1 : indexed;
+        segment.nextOffset = Number.NaN;
         if (!this.isClean || entry < offsetIndex.count - 1) {
           offsetIndex.truncateTo(indexed + 1);
           timeIndex.truncateTo(indexed + 1);
@@ -452,14 +583,24 @@ export class LogLoader implements DiskCompletion {
       }
     }
     if (position === 0) {
-      offsetIndex.keepFirst(0);
-      timeIndex.keepFirst(0);
+      offsetIndex.reset();
+      timeIndex.reset();
+      if (log.producers.endOffset <= segment.baseOffset) transactionIndex.reset();
+      if (log.holes.of(segment)?.holes.length === 0) log.holes.remove(segment);
+      // Only the inventory knows which batch should come first.
+      if (this.options.listed === undefined || segment.baseOffset >= this.savedEnd) segment.firstCrc = -1;
+      this.indexedOffset = -1;
+      segment.nextOffset = segment.baseOffset;
       segment.maxTimestamp = -1;
       segment.offsetOfMaxTimestamp = segment.baseOffset;
       segment.firstTimestamp = -1;
       this.nextOffset = Math.max(this.index === this.recoverIndex ? 0 : this.nextOffset, segment.baseOffset);
     }
-    this.mustRebuildEpochs = !this.isClean && this.index === this.recoverIndex;
+    this.mustRebuildEpochs =
+      !this.isClean &&
+      this.index === this.recoverIndex &&
+      this.options.listed === undefined &&
+      this.options.isMetadata !== true;
     transactionIndex.truncateTo(Math.max(log.producers.endOffset, segment.baseOffset));
     segment.size = position;
     segment.bytesSinceIndexEntry = 0;
@@ -476,11 +617,18 @@ export class LogLoader implements DiskCompletion {
       segment.releaseIndexes();
       const next = this.log.segmentList[this.index];
       if (next.baseOffset < this.nextOffset) this.endAt(segment, "a segment overlaps the next one");
-      // Gaps below `durableEnd` are allowed, because compaction leaves them there.
-      else if (next.baseOffset > this.nextOffset && this.nextOffset >= this.durableEnd) {
-        this.endAt(segment, "a segment is missing");
-      }
+      else if (next.baseOffset > this.nextOffset) this.crossGap(segment, next.baseOffset);
     }
+  }
+
+  /** Handles offsets that are missing between `segment` and the next one, which starts at `to`. */
+  private crossGap(segment: Segment, to: number): void {
+    const { log, nextOffset: from } = this;
+    const flaw = "a segment is missing or ends too early";
+    if (from >= this.durableEnd) this.endAt(segment, flaw);
+    else if (this.mayHaveGap(to)) log.gapsEnd = Math.max(log.gapsEnd, from < log.checkedFrom ? 0 : to);
+    else if (to > this.durableEnd) this.endAt(segment, flaw);
+    else log.holes.add(segment, { from, to, detail: `${flaw}, in ${segment.path}` }, true);
   }
 
   /** Ends the log at the current size of `segment`, and removes all later segments. */
@@ -493,12 +641,20 @@ export class LogLoader implements DiskCompletion {
     const later = log.segmentList.splice(at + 1);
     const lost = this.fileBytes - position;
     const isDamage = this.nextOffset < this.durableEnd;
+    const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
+    if (kept.length > 0) {
+      // The damage file comes first, because the log will look complete without these segments.
+      this.writeDamageFile(this.nextOffset);
+      const from = kept[0].baseOffset;
+      const folder = new SetAsideFolder(log, from, Math.max(from, this.durableEnd), "the log is damaged before them");
+      for (const other of kept.toReversed()) folder.move(other);
+    }
     for (const other of later) {
       other.isRemoved = true;
       other.closeFile();
-      const paths = other.renameFiles(isDamage ? ".damaged" : DELETED_FILE_SUFFIX);
-      if (!isDamage) for (const path of paths) disk.remove(path);
+      for (const path of other.renameFiles(DELETED_FILE_SUFFIX)) disk.remove(path);
     }
+    if (position === 0) segment.firstCrc = -1;
     segment.writtenBytes = position;
     if (isDamage) {
       segment.hasExcessBytes = true;
@@ -534,6 +690,8 @@ export class LogLoader implements DiskCompletion {
   }
 
   private writeDamageFile(offset: number): void {
+    // The voter file remembers the end of the metadata log.
+    if (this.options.isMetadata === true) return;
     const path = `${this.log.directory}/${DAMAGE_FILE}`;
     this.context.ports.disk.writeFileAtomicallySync(path, asciiBytes(`${offset} ${this.durableEnd}\n`));
   }
@@ -563,7 +721,8 @@ export class LogLoader implements DiskCompletion {
     log.appendEndOffset = end;
     log.logEndOffset = end;
     log.flushedOffset = this.isClean ? end : Math.min(options.recoveryPoint, end);
-    if (end < this.durableEnd && log.damage === null) {
+    if (end < this.durableEnd && log.logStartOffset < this.durableEnd && log.damage === null) {
+      this.writeDamageFile(end);
       log.damage = {
         offset: end,
         reason: "missing bytes",
@@ -583,6 +742,10 @@ export class LogLoader implements DiskCompletion {
     if (this.damagedFrom >= 0 && log.damage === null) {
       this.context.ports.disk.remove(`${log.directory}/${DAMAGE_FILE}`);
     }
+    log.checkedFrom = Math.min(log.checkedFrom, end);
+    log.gapsEnd = Math.min(log.gapsEnd, end);
+    this.requireReplayAfterHoles();
+    if (log.damage !== null) this.context.repairStats.logsDamaged++;
     log.recovery = {
       clean: this.isClean,
       truncatedBytes: this.truncatedBytes,
@@ -601,9 +764,25 @@ export class LogLoader implements DiskCompletion {
       segment.closeFile();
     }
     if (this.isClean && log.damage === null) log.checkpointedOffset = end;
-    log.recoveryPoint = log.damage === null ? Math.min(options.recoveryPoint, end) : this.durableEnd;
+    log.recoveryPoint = Math.min(options.recoveryPoint, end);
     log.epochsSavedOffset = log.recoveryPoint;
     log.writtenPoint = Math.min(Math.max(options.writtenPoint, log.recoveryPoint), end);
+  }
+
+  /** Keeps the log out of service if its producer state or a transaction index lacks a hole's batches. */
+  private requireReplayAfterHoles(): void {
+    const { log } = this;
+    const first = log.holes.segments.find((segment) =>
+      log.holes.of(segment)?.holes.some(({ to }) => to > this.replayFrom),
+    );
+    if (first !== undefined) {
+      for (const segment of log.segmentList.slice(log.segmentList.indexOf(first))) segment.needsReplay = true;
+      log.snapshots.isSuspended = true;
+    }
+    const stale = log.segmentList.find(({ needsReplay }) => needsReplay);
+    if (stale === undefined) return;
+    const { from: offset, detail } = log.holes.of(stale)?.holes[0] ?? { from: stale.baseOffset, detail: stale.path };
+    log.damage ??= { offset, reason: "holes", expectedEnd: this.durableEnd, detail };
   }
 }
 

@@ -3,6 +3,12 @@ import { METADATA_TOPIC_ID, type Uuid } from "../base/uuid.js";
 import { DiskError, type DiskSpace, type Ports, type Timer, type TimerTask } from "../ports/index.js";
 import { CloseTask } from "./close-task.js";
 import { LogCleaner } from "./compaction/log-cleaner.js";
+import { formatListedLog } from "./damage/inventory.js";
+import { listLog } from "./damage/log-listing.js";
+import { Scrubber } from "./damage/scrubber.js";
+import type { SetAsideData } from "./damage/set-aside.js";
+import { SetAsideKeeper } from "./damage/set-aside-keeper.js";
+import type { WrittenEnd } from "./damage/written-ends.js";
 import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./file-names.js";
 import { RecoverySync } from "./first-syncs.js";
 import { LoadTask } from "./load-task.js";
@@ -10,10 +16,10 @@ import { Log } from "./log.js";
 import { type CheckpointerOwner, LogCheckpointer } from "./log-checkpointer.js";
 import type { DynamicStorageConfig, LogConfig, StorageConfig } from "./log-config.js";
 import { LogContext, type LogIdentity } from "./log-context.js";
-import { LogDirectory } from "./log-directory.js";
+import type { LogDirectory, LogRecord } from "./log-directory.js";
 import { loadLogNow } from "./log-loader.js";
-import { encodePartitionMetadata } from "./meta-properties.js";
-import { StorageError } from "./storage-error.js";
+import { encodePartitionMetadata, readPartitionMetadata } from "./meta-properties.js";
+import { openDirectories } from "./open-directories.js";
 import { TreeRemoval } from "./tree-removal.js";
 
 export interface LogManagerListener {
@@ -44,6 +50,11 @@ export interface CreateLogOptions {
    */
   readonly directoryId?: Uuid;
   readonly config: LogConfig;
+  /**
+   * End offset of the lost log that this one replaces, or 0 if that is unknown. If present, the new
+   * log starts damaged.
+   */
+  readonly missingEnd?: number;
 }
 
 export interface LoadCompletion {
@@ -80,6 +91,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   private readonly metadataLogs: Log[];
   private readonly checkpointer: LogCheckpointer;
   readonly cleaner: LogCleaner;
+  private readonly scrubber: Scrubber;
+  private readonly setAsideKeeper: SetAsideKeeper;
+  private loadTask: LoadTask | null;
   private retentionTimer: Timer | null;
   private retentionQueue: Log[];
   private nextExpirationMs: number;
@@ -98,8 +112,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.ports = ports;
     this.listener = listener;
     this.openDirectories = directories;
-    this.clusterId = directories[0].clusterId;
-    this.nodeId = directories[0].nodeId;
+    const first = directories.find(({ online }) => online) as LogDirectory;
+    this.clusterId = first.clusterId;
+    this.nodeId = first.nodeId;
     this.context = context;
     this.isLoaded = false;
     this.byName = new Map();
@@ -107,6 +122,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.metadataLogs = [];
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
+    this.scrubber = new Scrubber(context, () => this.logs());
+    this.setAsideKeeper = new SetAsideKeeper(context, () => this.onlineDirectories.map(({ path }) => path));
+    this.loadTask = null;
     this.retentionTimer = null;
     this.retentionQueue = [];
     this.nextExpirationMs = 0;
@@ -118,12 +136,14 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       if (this.log(log.topic, log.partition) === log) this.checkpointer.onTruncated(log, done);
       else done();
     };
+    context.onSetAside = () => this.setAsideKeeper.onChanged();
     context.onLogFailed = (log, error, duringSync) => this.onLogFailed(log, error, duringSync);
   }
 
   /**
    * Locks the directories and reads their owners. Formats empty directories if the cluster id is
-   * known. Throws a StorageError whose message explains the remedy.
+   * known. A directory that cannot be used starts offline, unless it is `requiredPath` or there is
+   * no other. Throws a StorageError whose message explains the remedy.
    */
   static open(
     ports: Ports,
@@ -131,29 +151,12 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     paths: readonly string[],
     listener: LogManagerListener,
     release = "0",
+    requiredPath = paths[0],
   ): LogManager {
-    const opened: LogDirectory[] = [];
     let manager: LogManager | null = null;
-    try {
-      let clusterId = config.clusterId;
-      for (const path of paths) {
-        const directory = new LogDirectory(ports, path, (failed, error) => manager?.fail(failed, error, false));
-        opened.push(directory);
-        directory.open(clusterId, config.nodeId, release);
-        clusterId = directory.clusterId;
-        const duplicate = opened.find((other) => other !== directory && other.id === directory.id);
-        if (duplicate !== undefined) {
-          throw new StorageError(
-            "DUPLICATE_DIRECTORY",
-            path,
-            `The data directories ${duplicate.path} and ${path} have the same directory.id: one is a copy of the other. Use only one of them.`,
-          );
-        }
-      }
-    } catch (error) {
-      for (const directory of opened) directory.release();
-      throw error;
-    }
+    const user = { clusterId: config.clusterId, nodeId: config.nodeId, release };
+    const onError = (failed: LogDirectory, error: DiskError): void => manager?.fail(failed, error, false);
+    const opened = openDirectories(ports, paths, requiredPath, user, onError);
     manager = new LogManager(ports, config, opened, new LogContext(ports, config), listener);
     return manager;
   }
@@ -164,8 +167,18 @@ export class LogManager implements CheckpointerOwner, TimerTask {
    * operating system has not restarted or every write was synced.
    */
   get previousBrokerEpoch(): number {
-    const epochs = new Set(this.openDirectories.map((directory) => directory.previousBrokerEpoch));
-    return epochs.size === 1 ? this.openDirectories[0].previousBrokerEpoch : -1;
+    const opened = this.openDirectories.filter(({ id }) => id !== "");
+    const epochs = new Set(opened.map((directory) => directory.previousBrokerEpoch));
+    return epochs.size === 1 ? opened[0].previousBrokerEpoch : -1;
+  }
+
+  private get onlineDirectories(): LogDirectory[] {
+    return this.openDirectories.filter(({ online }) => online);
+  }
+
+  /** The records that this broker has set aside, oldest first. */
+  get setAsideData(): readonly SetAsideData[] {
+    return this.setAsideKeeper.data;
   }
 
   /**
@@ -218,12 +231,15 @@ export class LogManager implements CheckpointerOwner, TimerTask {
    * returns the configs of a topic, if they are already known.
    */
   load(completion: LoadCompletion, configOf: ((topic: string, topicId: Uuid) => LogConfig) | null = null): void {
-    new LoadTask(this, this.context, completion, configOf).start();
+    this.loadTask = new LoadTask(this, this.context, completion, configOf);
+    this.loadTask.start();
   }
 
   /** Adds a log that `LoadTask` has loaded. */
-  adopt(directory: LogDirectory, log: Log): void {
+  adopt(directory: LogDirectory, log: Log, record: LogRecord): void {
     const key = partitionDirectoryName(log.topic, log.partition);
+    const isUnverified = directory.listedLogs.get(key)?.isUnverified ?? directory.isUnverified;
+    directory.listedLogs.delete(key);
     const duplicate = this.byName.get(key);
     if (duplicate !== undefined) {
       this.ports.logger.error("A partition is in two data directories; setting the second copy aside.", {
@@ -237,11 +253,14 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       );
       return;
     }
-    const checkpointed = directory.highWatermarks.get(key) ?? 0;
-    log.cleanedOffset = Math.min(directory.cleanedOffsets.get(key) ?? 0, log.appendEndOffset);
-    log.setHighWatermark(Math.min(Math.max(checkpointed, log.logStartOffset), log.appendEndOffset));
+    const isUnnoted = directory.ends.isCurrent && record.knownEnd === undefined && log.logEndOffset > 0;
+    log.isUnverified = isUnverified || isUnnoted;
+    log.cleanedOffset = Math.min(record.cleanedOffset, log.appendEndOffset);
+    log.setHighWatermark(Math.min(Math.max(record.highWatermark, log.logStartOffset), log.appendEndOffset));
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
+    log.endSlot = directory.ends.slotOf(log.topicId, log.partition);
+    log.noteEnd();
     if (log.recovery.needsSync) new RecoverySync(log).start();
     if (log.flushAfterWrite) log.flush();
   }
@@ -249,8 +268,11 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   /** Starts the periodic maintenance, after all logs have been loaded. */
   onLoaded(): void {
     this.isLoaded = true;
+    this.loadTask = null;
     if (this.isClosed) return;
+    this.checkpointer.saveInventories();
     this.checkpointer.start();
+    this.scrubber.start();
     this.cleaner.start();
     this.retentionTimer = this.ports.timers.schedule(this.config.firstRetentionCheckMs, this);
   }
@@ -304,6 +326,36 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   }
 
   /**
+   * Returns the end offset of a log that an earlier run had written but that was not found at
+   * startup; 0 if nothing is known to be missing.
+   */
+  missingEndOf(topic: string, topicId: Uuid, partition: number): number {
+    const name = partitionDirectoryName(topic, partition);
+    let end = 0;
+    for (const directory of this.onlineDirectories) {
+      const { listed, knownEnd, recoveryPoint, writtenPoint, logStartOffset } = directory.recordOf(
+        name,
+        topicId,
+        partition,
+      );
+      const listedEnd = listed === undefined || listed.topicId === topicId ? Math.max(recoveryPoint, writtenPoint) : 0;
+      const known = Math.max(listedEnd, knownEnd?.offset ?? 0);
+      if (known > logStartOffset) end = Math.max(end, known);
+    }
+    return end;
+  }
+
+  /** Whether a log that was too new for the inventory may be missing without any sign of it. */
+  get mayHaveLostLogs(): boolean {
+    return this.openDirectories.some(({ isUnverified, id }) => isUnverified || id === "");
+  }
+
+  /** Forgets the logs that were not found at startup, once the metadata shows which are needed. */
+  forgetMissingLogs(): void {
+    for (const directory of this.openDirectories) directory.listedLogs.clear();
+  }
+
+  /**
    * Creates an empty log. If only a few logs are being created, the directory is created and synced
    * immediately, so that the first records do not have to wait. If thousands are, each directory is
    * created on its log's first write. Throws DiskError.
@@ -315,7 +367,15 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     const log = new Log(this.context, identity, options.config);
     log.hasDirectory = false;
     log.addSegment(0, this.ports.clock.wallMs());
+    log.endSlot = directory.ends.slotOf(topicId, partition);
     const key = partitionDirectoryName(topic, partition);
+    const { missingEnd } = options;
+    if (missingEnd !== undefined) {
+      const detail = `the directory of ${key} is missing, or was on a disk that this broker no longer has`;
+      if (missingEnd > 0) log.makeDirectory();
+      log.markDamaged({ offset: 0, reason: "missing bytes", expectedEnd: missingEnd, detail });
+    }
+    for (const each of this.openDirectories) each.listedLogs.delete(key);
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
     if (this.context.logsBeingCreated < MAX_EAGER_DIRECTORIES) log.makeDirectory();
@@ -370,6 +430,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
    */
   setAside(topic: string, partition: number): void {
     const moved = this.removeLog(topic, partition, "stray");
+    this.setAsideKeeper.onChanged();
     if (moved !== null) this.ports.logger.warn("A stray partition was set aside.", { path: moved.path });
   }
 
@@ -384,14 +445,16 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.unregister(key, log);
     const isOffline = log.failure !== null;
     log.dispose("the log was deleted");
-    if (isOffline || !log.hasDirectory) return null;
+    const directory = this.openDirectories.find((one) => one.path === log.parentDirectory) as LogDirectory;
+    if (isOffline) return null;
     const path = `${log.parentDirectory}/${setAsideName(topic, partition, this.ports.random, ending)}`;
     try {
+      directory.ends.forget(log.topicId, partition);
+      if (!log.hasDirectory) return null;
       this.ports.disk.rename(log.directory, path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      const directory = this.openDirectories.find((one) => one.path === log.parentDirectory);
-      if (directory !== undefined) this.fail(directory, error, false);
+      this.fail(directory, error, false);
       return null;
     }
     return { path, delayMs: log.config.fileDeleteDelayMs };
@@ -408,14 +471,15 @@ export class LogManager implements CheckpointerOwner, TimerTask {
 
   /**
    * Opens the metadata log. It is not part of `logs()`. Every write to it is synced, and recovery
-   * always checks the whole log. Throws DiskError.
+   * always checks the whole log. Anything wrong below `knownEnd` is damage, not an incomplete
+   * write. Throws DiskError.
    */
-  openMetadataLog(path: string, config: LogConfig): Log {
-    const directory = this.openDirectories.find((one) => one.path === path) ?? this.openDirectories[0];
+  openMetadataLog(path: string, config: LogConfig, knownEnd?: WrittenEnd): Log {
+    const directory = this.directoryAt(path);
     const identity = this.createIdentity(directory, METADATA_TOPIC, 0, METADATA_TOPIC_ID);
     const { disk } = this.ports;
     const metadata = `${identity.directory}/${PARTITION_METADATA}`;
-    if (!disk.exists(metadata)) {
+    if (readPartitionMetadata(disk, metadata) !== METADATA_TOPIC_ID) {
       disk.makeDirectory(identity.directory);
       disk.writeFileAtomicallySync(metadata, encodePartitionMetadata(METADATA_TOPIC_ID));
     }
@@ -425,11 +489,18 @@ export class LogManager implements CheckpointerOwner, TimerTask {
       writtenPoint: -1,
       logStartOffset: 0,
       mustRewrite: directory.mustRewrite,
+      knownEnd,
+      isMetadata: true,
     });
     log.flushAfterWrite = true;
     this.metadataLogs.push(log);
     log.flush();
     return log;
+  }
+
+  /** Returns the directory with this path, or the first one. */
+  directoryAt(path: string): LogDirectory {
+    return this.openDirectories.find((one) => one.path === path) ?? this.openDirectories[0];
   }
 
   private onLogFailed(log: Log, error: DiskError, duringSync: boolean): void {
@@ -451,6 +522,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     if (duringSync) this.recordSyncFailure(directory);
     for (const log of [...this.logsIn(directory)]) log.fail(error, duringSync);
     for (const log of this.metadataLogs) if (log.parentDirectory === directory.path) log.fail(error, duringSync);
+    this.loadTask?.onDirectoryFailed(directory);
     this.listener.onDirectoryFailed(directory, error);
   }
 
@@ -475,6 +547,11 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.checkpointer.raiseRecoveryPoints(logs);
   }
 
+  /** Whether files are waiting for a checkpoint before they are removed or replaced. */
+  get isCheckpointing(): boolean {
+    return this.checkpointer.waitingLogs > 0;
+  }
+
   /** Saves a checkpoint immediately. See `LogCheckpointer.checkpointNow`. */
   checkpointNow(): void {
     if (this.isLoaded && !this.isClosed) this.checkpointer.checkpointNow();
@@ -483,13 +560,17 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   private maintain(log: Log, expiresProducers: boolean): void {
     if (log.failure !== null) return;
     log.guard(() => log.removeOldSegments());
-    if (expiresProducers) log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);
+    if (expiresProducers && this.context.isClockTrusted)
+      log.producers.removeExpired(this.ports.clock, this.config.producerIdExpirationMs);
   }
 
   /** Applies retention to all logs, spread over several turns. */
   onTimer(): void {
     if (this.isClosed) return;
-    if (this.retentionQueue.length === 0) this.retentionQueue = [...this.byName.values()];
+    if (this.retentionQueue.length === 0) {
+      this.retentionQueue = [...this.byName.values()];
+      this.setAsideKeeper.applyLimits();
+    }
     const now = this.ports.clock.monotonicMs();
     const expiresProducers = now >= this.nextExpirationMs;
     const until = now + this.config.loadSliceMs;
@@ -540,19 +621,22 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     const starts: string[] = [];
     const highWatermarks: string[] = [];
     const cleaned: string[] = [];
+    let listing = "";
     for (const log of this.logsIn(directory)) {
       if (log.failure !== null || !log.hasDirectory) continue;
       const name = `${log.topic} ${log.partition}`;
-      recovery.push(`${name} ${log.damage === null ? log.flushedOffset : log.damage.expectedEnd}`);
+      recovery.push(`${name} ${Math.max(log.flushedOffset, log.damage?.expectedEnd ?? 0)}`);
       if (log.logStartOffset > log.segmentList[0].baseOffset) starts.push(`${name} ${log.logStartOffset}`);
       if (log.cleanedOffset > 0) cleaned.push(`${name} ${log.cleanedOffset}`);
       highWatermarks.push(`${name} ${log.highWatermark}`);
+      listing += formatListedLog(listLog(log, true));
     }
     if (cleaned.length > 0) directory.cleanedOffsetFile.writeLinesNow(cleaned);
     directory.recoveryPointFile.writeLinesNow(recovery);
     directory.startOffsetFile.writeLinesNow(starts);
     directory.highWatermarkFile.writeLinesNow(highWatermarks);
     directory.writeCleanMarker(brokerEpoch);
+    directory.writeLastInventory(listing);
   }
 
   /** Stops immediately, like a killed process. Used when the node must not write anything more. */
@@ -566,6 +650,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.isClosed = true;
     this.checkpointer.stop();
     this.cleaner.stop();
+    this.scrubber.stop();
     this.retentionTimer?.cancel();
     this.retentionTimer = null;
   }

@@ -19,6 +19,8 @@ export abstract class LogRead {
   maxBytes: number;
   /** Whether the first batch is returned even if it is larger than `maxBytes`. */
   minOneBatch: boolean;
+  /** Whether nobody waits for the read. If the disk fails it, the log's directory stays online. */
+  isBackground: boolean;
 
   /** Error code of the read: 0, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE. */
   error: number;
@@ -44,6 +46,7 @@ export abstract class LogRead {
     this.maxOffset = 0;
     this.maxBytes = 0;
     this.minOneBatch = true;
+    this.isBackground = false;
     this.error = 0;
     this.chunks = [];
     this.bytes = 0;

@@ -11,6 +11,7 @@ import {
   crc,
   lastOffset,
 } from "../protocol/records/batch.js";
+import { BatchPlacement } from "./damage/batch-placement.js";
 import type { Log } from "./log.js";
 import type { LogRead } from "./log-read.js";
 import type { TailEntry } from "./memory-tail.js";
@@ -38,7 +39,7 @@ export function readLog(log: Log, read: LogRead): boolean {
   }
   if (start >= read.maxOffset || start === log.appendEndOffset || (read.maxBytes <= 0 && !read.minOneBatch))
     return true;
-  log.tail.readAge = log.context.tail.age;
+  if (!read.isBackground) log.tail.readAge = log.context.tail.age;
   const tailStart = log.tail.startOffset;
   if (tailStart >= 0 && start >= tailStart) {
     readTail(log, read);
@@ -121,6 +122,9 @@ class DiskReader implements DiskReadCompletion {
   private buffer: Uint8Array;
   private truncations: number;
   private isExact: boolean;
+  private placement: BatchPlacement;
+  /** Whether the last read ended early, because the file is shorter than the segment. */
+  private isFileCut: boolean;
 
   constructor(log: Log, read: LogRead) {
     this.log = log;
@@ -131,6 +135,8 @@ class DiskReader implements DiskReadCompletion {
     this.buffer = NOTHING;
     this.truncations = log.truncations;
     this.isExact = false;
+    this.placement = new BatchPlacement(log, this.segment, -1);
+    this.isFileCut = false;
   }
 
   /** Starts the read. Returns true if it is already complete. */
@@ -142,10 +148,11 @@ class DiskReader implements DiskReadCompletion {
       this.segment = log.readHintSegment;
       this.position = log.readHintPosition;
       this.isExact = true;
+      this.placement = new BatchPlacement(log, this.segment, start);
     } else {
       this.segment = log.segmentList[log.segmentIndexFor(start)];
       try {
-        this.position = this.segment.offsetIndex.positionFor(start);
+        this.seek(start);
       } catch (error) {
         return this.handleError(error);
       }
@@ -154,9 +161,22 @@ class DiskReader implements DiskReadCompletion {
     return this.readAtMost(Math.max(read.maxBytes, BATCH_HEADER_BYTES) + (this.isExact ? 0 : SEEK_BYTES));
   }
 
+  /** Moves to the last indexed batch at or before `offset`. Throws DiskError. */
+  private seek(offset: number): void {
+    const { log, segment } = this;
+    const { offsetIndex } = segment;
+    const entry = offsetIndex.floor(offset);
+    this.position = entry < 0 ? 0 : Math.max(0, offsetIndex.positionAt(entry));
+    this.placement =
+      this.position === 0
+        ? new BatchPlacement(log, segment, segment.baseOffset)
+        : new BatchPlacement(log, segment, -1, offsetIndex.offsetAt(entry));
+  }
+
   private readAtMost(bytesToRead: number): boolean {
     const available = this.segment.readableBytes - this.position;
     if (available <= 0) return this.readNextSegment();
+    if (this.isFileCut) return this.reportHole(-1, 0, "the file is shorter than the segment");
     return this.readChunk(Math.min(bytesToRead, available, LARGEST_READ));
   }
 
@@ -186,12 +206,21 @@ class DiskReader implements DiskReadCompletion {
     const index = log.segmentList.indexOf(this.segment);
     const tailStart = log.tail.startOffset;
     const next = index < 0 ? undefined : log.segmentList[index + 1];
+    const endOffset = Math.min(
+      next?.baseOffset ?? log.appendEndOffset,
+      tailStart < 0 ? Number.POSITIVE_INFINITY : tailStart,
+    );
+    const missing = Math.max(read.startOffset, this.placement.nextOffset);
+    if (index >= 0 && missing < endOffset && (!log.mayHaveGapAt(missing) || log.holes.of(this.segment)?.isCut)) {
+      return this.reportHole(-1, 0, "the segment ends too early");
+    }
     if (next === undefined || (tailStart >= 0 && tailStart <= next.baseOffset)) {
       if (tailStart >= 0) readTail(log, read);
       return true;
     }
     if (next.baseOffset >= read.maxOffset) return true;
     this.segment = next;
+    this.placement = new BatchPlacement(log, next, next.baseOffset);
     this.position = 0;
     this.isExact = true;
     return this.readAtMost(Math.max(read.maxBytes, BATCH_HEADER_BYTES));
@@ -199,7 +228,18 @@ class DiskReader implements DiskReadCompletion {
 
   private handleError(error: unknown): boolean {
     if (!(error instanceof DiskError)) throw error;
-    if (!this.segment.isRemoved) this.log.fail(error, false);
+    if (error.code === "ENOENT" && !this.segment.isRemoved) {
+      this.isFileCut = true;
+      return this.reportHole(-1, 0, "the file is missing");
+    }
+    if (this.read.isBackground) {
+      this.log.context.ports.logger.error("A segment cannot be read.", {
+        path: this.segment.path,
+        error: error.message,
+      });
+    } else if (!this.segment.isRemoved) {
+      this.log.fail(error, false);
+    }
     this.read.clear();
     this.read.error = ErrorCode.KAFKA_STORAGE_ERROR;
     return true;
@@ -224,7 +264,13 @@ class DiskReader implements DiskReadCompletion {
       read.onLogRead(read);
       return;
     }
-    if (!this.takeBatches(Math.min(bytesRead, this.segment.readableBytes - this.position))) return;
+    const readable = this.segment.readableBytes - this.position;
+    this.isFileCut = bytesRead < Math.min(this.buffer.length, readable);
+    try {
+      if (!this.takeBatches(Math.min(bytesRead, readable))) return;
+    } catch (failure) {
+      this.handleError(failure);
+    }
     this.releaseHeld();
     read.onLogRead(read);
   }
@@ -236,6 +282,7 @@ class DiskReader implements DiskReadCompletion {
   private takeBatches(length: number): boolean {
     const { log, read, buffer } = this;
     const verify = log.context.config.verifyReads;
+    const endOffset = log.endOffsetOf(this.segment);
     let at = 0;
     let from = -1;
     while (at < length) {
@@ -244,17 +291,33 @@ class DiskReader implements DiskReadCompletion {
         if (from >= 0) break;
         return this.readWholeBatch(at, length);
       }
-      if (flaw !== null && from < 0 && !this.isExact && this.position > 0) return this.readFromSegmentStart();
-      if (flaw !== null) return this.reportDamage(from, at, `a batch header has an invalid ${flaw}`);
+      const { nextOffset } = this.placement;
+      const problem =
+        flaw === null
+          ? this.placement.check(buffer, at, this.position + at, endOffset)
+          : `a batch header has an invalid ${flaw}`;
+      if (problem !== null) {
+        // The index of an earlier release has no checksum, so it may be what is wrong.
+        const mayBeIndex = nextOffset < 0 && read.startOffset < log.checkedFrom;
+        return mayBeIndex ? this.readFromSegmentStart() : this.reportHole(from, at, problem);
+      }
       const size = batchBytes(buffer, at);
       const last = lastOffset(buffer, at);
-      if (last >= read.startOffset) {
+      const isWanted = last >= read.startOffset;
+      const taken = from < 0 ? 0 : at - from;
+      if (isWanted && taken + size > read.maxBytes && (from >= 0 || !read.minOneBatch)) break;
+      if (isWanted && last >= read.maxOffset && from >= 0) break;
+      // Between gaps, nothing else shows that a batch was skipped because of a wrong last offset.
+      if (
+        verify &&
+        (isWanted || log.mayHaveGapAt(last + 1)) &&
+        crc(buffer, at) !== computeCrc(log.context.ports.digest, buffer, at)
+      ) {
+        this.placement.nextOffset = baseOffset(buffer, at);
+        return this.reportHole(from, at, "a batch does not match its CRC");
+      }
+      if (isWanted) {
         if (last >= read.maxOffset) break;
-        const taken = from < 0 ? 0 : at - from;
-        if (taken + size > read.maxBytes && (from >= 0 || !read.minOneBatch)) break;
-        if (verify && crc(buffer, at) !== computeCrc(log.context.ports.digest, buffer, at)) {
-          return this.reportDamage(from, at, "a batch does not match its CRC");
-        }
         if (from < 0) from = at;
         read.nextOffset = last + 1;
       }
@@ -275,6 +338,7 @@ class DiskReader implements DiskReadCompletion {
    * means that the index may be damaged.
    */
   private readFromSegmentStart(): boolean {
+    this.placement = new BatchPlacement(this.log, this.segment, this.segment.baseOffset);
     this.position = 0;
     this.isExact = true;
     return this.readAtMost(LARGEST_READ);
@@ -286,19 +350,19 @@ class DiskReader implements DiskReadCompletion {
    */
   private readWholeBatch(at: number, length: number): boolean {
     const { read, buffer } = this;
+    if (this.isFileCut) return this.reportHole(-1, at, "the file is shorter than the segment");
     if (this.position + length >= this.segment.readableBytes && this.position + at + 12 > this.segment.readableBytes) {
-      return this.reportDamage(-1, at, "a segment ends in the middle of a batch");
+      return this.reportHole(-1, at, "a segment ends in the middle of a batch");
     }
     let bytesToRead = Math.max(read.maxBytes, SEEK_BYTES);
     if (length - at >= 12) {
       const size = 12 + readInt32(buffer, at + 8);
       if (this.position + at + size > this.segment.readableBytes) {
-        return this.reportDamage(-1, at, "a segment ends in the middle of a batch");
+        return this.reportHole(-1, at, "a segment ends in the middle of a batch");
       }
       // If the header was read, its offsets show whether the read needs this batch at all.
       if (length - at >= 27 && lastOffset(buffer, at) >= read.startOffset) {
         if (size > read.maxBytes && !read.minOneBatch) return true;
-        if (baseOffset(buffer, at) >= read.maxOffset) return true;
       }
       bytesToRead = Math.max(bytesToRead, size);
     }
@@ -318,25 +382,23 @@ class DiskReader implements DiskReadCompletion {
     read.bytes = to - from;
     read.segmentBaseOffset = segment.baseOffset;
     read.position = this.position + from;
+    if (read.isBackground) return;
     log.readHintOffset = read.nextOffset;
     log.readHintSegment = segment;
     log.readHintPosition = this.position + to;
   }
 
-  /** Marks the log as damaged, and returns the valid batches before the damage. */
-  private reportDamage(from: number, at: number, detail: string): boolean {
-    const { log, read } = this;
-    const offset = from >= 0 ? read.nextOffset : Math.max(read.startOffset, this.segment.baseOffset);
+  /** Records a hole, and returns the valid batches before it. */
+  private reportHole(from: number, at: number, problem: string): boolean {
+    const { log, read, segment } = this;
+    const { nextOffset } = this.placement;
+    const detail = `${problem}, in ${segment.path} at ${this.position + at}`;
     if (from >= 0) this.returnBatches(from, at);
     else read.error = ErrorCode.CORRUPT_MESSAGE;
     log.readHintOffset = -1;
     log.readHintSegment = null;
-    log.markDamaged({
-      offset,
-      reason: "bad bytes",
-      expectedEnd: log.flushedOffset,
-      detail: `${detail}, in ${this.segment.path} at ${this.position + at}`,
-    });
+    const hole = { from: nextOffset < 0 ? read.startOffset : nextOffset, to: log.endOffsetOf(segment), detail };
+    log.holes.add(segment, hole, this.isFileCut);
     return true;
   }
 }

@@ -1,8 +1,10 @@
 import { assert } from "../base/assert.js";
 import type { DiskCompletion, DiskError } from "../ports/index.js";
-import { baseOffset, batchBytes, lastOffset, maxTimestamp, producerId } from "../protocol/records/batch.js";
+import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
+import { SetAsideFolder } from "./damage/set-aside.js";
 import { TRUNCATION_FILE } from "./file-names.js";
 import type { Log } from "./log.js";
+import { rebuildProducers, visitBatches } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
 import { findBatch, type Segment } from "./segment.js";
 import { discardSegments, retireSegments } from "./segment-lifecycle.js";
@@ -26,12 +28,15 @@ export function truncateLog(log: Log, offset: number): void {
   const segment = log.segmentList[index];
   log.guard(() => {
     const point = findTruncationPoint(log, segment, offset);
+    const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1);
     interruptReads(log);
     truncateTail(log, offset, point.endOffset);
     const removed = log.segmentList.splice(index + 1);
     retireSegments(removed);
     markExcessBytes(log, segment, point.position);
     segment.truncate(point.endOffset, point.position, log.context.ports.clock.wallMs());
+    // The last remaining batch may end before a gap, and the next one must then be indexed.
+    if (point.position > 0 && point.endOffset <= log.gapsEnd) segment.nextOffset = -1;
     log.appendEndOffset = point.endOffset;
     log.logEndOffset = Math.min(log.logEndOffset, point.endOffset);
     log.flushedOffset = Math.min(log.flushedOffset, point.endOffset);
@@ -42,7 +47,7 @@ export function truncateLog(log: Log, offset: number): void {
     refreshNewestTimestamp(log, segment);
     rebuildProducers(log);
     log.pendingFlushes.lowerTargets(point.endOffset);
-    new Truncation(log, segment, removed).start(lowerCheckpoints(log, point.endOffset));
+    new Truncation(log, segment, removed, kept).start(lowerCheckpoints(log, point.endOffset));
   });
 }
 
@@ -52,6 +57,7 @@ export function truncateFully(log: Log, offset: number): void {
   log.makeDirectory();
   if (log.failure !== null) return;
   log.guard(() => {
+    const kept = recordsToKeep(log, offset, -1);
     interruptReads(log);
     log.dropTail(0);
     const removed = log.segmentList.splice(0);
@@ -66,9 +72,32 @@ export function truncateFully(log: Log, offset: number): void {
     log.epochs.clear();
     log.producers.clear(offset);
     log.snapshots.removeAbove(-1);
+    log.snapshots.isSuspended = false;
     log.pendingFlushes.lowerTargets(offset);
-    new Truncation(log, segment, removed).start(lowerCheckpoints(log, 0));
+    lowerCheckpoints(log, 0);
+    new Truncation(log, segment, removed, kept).start(true);
   });
+}
+
+/** Records that a truncation sets aside instead of deleting them. */
+interface KeptRecords {
+  readonly from: number;
+  readonly to: number;
+  /** Position of `from` in the segment that is cut; −1 if only whole segments are removed. */
+  readonly position: number;
+  readonly reason: string;
+}
+
+/**
+ * Returns the records from `offset` on if some are committed, or if the log is damaged and so does
+ * not know what is committed. Returns null otherwise.
+ */
+function recordsToKeep(log: Log, offset: number, position: number): KeptRecords | null {
+  const from = Math.max(offset, log.logStartOffset);
+  if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null)) return null;
+  const reason =
+    log.damage === null ? "the leader lacks these committed records" : "the log was damaged and is fetched again";
+  return { from, to: log.logEndOffset, position, reason };
 }
 
 function interruptReads(log: Log): void {
@@ -88,6 +117,9 @@ function interruptReads(log: Log): void {
 function lowerCheckpoints(log: Log, end: number): boolean {
   log.epochsSavedOffset = Math.min(log.epochsSavedOffset, end);
   log.cleanedOffset = Math.min(log.cleanedOffset, end);
+  log.gapsEnd = Math.min(log.gapsEnd, end);
+  log.checkedFrom = Math.min(log.checkedFrom, end);
+  log.noteEnd();
   if (log.recoveryPoint <= end && log.writtenPoint <= end) return false;
   log.recoveryPoint = Math.min(log.recoveryPoint, end);
   log.writtenPoint = Math.min(log.writtenPoint, end);
@@ -104,10 +136,12 @@ export class Truncation implements DiskCompletion {
   private readonly log: Log;
   private readonly segment: Segment;
   private readonly removed: readonly Segment[];
+  private readonly kept: KeptRecords | null;
   private step: "names" | "file";
   private mustLowerCheckpoints: boolean;
 
-  constructor(log: Log, segment: Segment, removed: readonly Segment[]) {
+  constructor(log: Log, segment: Segment, removed: readonly Segment[], kept: KeptRecords | null) {
+    this.kept = kept;
     this.log = log;
     this.segment = segment;
     this.removed = removed;
@@ -128,9 +162,24 @@ export class Truncation implements DiskCompletion {
 
   run(): void {
     const { log } = this;
-    const next = (): void => log.writer.whenIdle(() => this.discard());
+    const next = (): void => log.writer.whenIdle(() => this.setAside());
     if (this.mustLowerCheckpoints && log.context.onTruncated !== null) log.context.onTruncated(log, next);
     else next();
+  }
+
+  private setAside(): void {
+    const { log, kept, segment } = this;
+    if (kept === null || log.failure !== null) {
+      this.discard();
+      return;
+    }
+    log.guard(() => {
+      const folder = new SetAsideFolder(log, kept.from, kept.to, kept.reason);
+      for (const removed of this.removed.toReversed()) folder.move(removed);
+      const onDiskDone = (error: DiskError | null): void => (error === null ? this.discard() : log.fail(error, false));
+      if (kept.position < 0) this.discard();
+      else folder.copy(segment, kept.from, kept.position, { onDiskDone });
+    });
   }
 
   private discard(): void {
@@ -251,63 +300,11 @@ function markExcessBytes(log: Log, segment: Segment, position: number): void {
 function refreshNewestTimestamp(log: Log, segment: Segment): void {
   segment.maxTimestamp = segment.timeIndex.lastTimestamp;
   segment.offsetOfMaxTimestamp = segment.timeIndex.lastOffset;
-  const from = segment.offsetIndex.count === 0 ? 0 : segment.offsetIndex.positionAt(segment.offsetIndex.count - 1);
-  visitBatches(log, segment, from, (bytes, at) => {
+  visitBatches(log, segment, segment.offsetIndex.lastPosition, (bytes, at) => {
     const newest = maxTimestamp(bytes, at);
     if (newest > segment.maxTimestamp) {
       segment.maxTimestamp = newest;
       segment.offsetOfMaxTimestamp = lastOffset(bytes, at);
     }
   });
-}
-
-/**
- * Rebuilds the producer state up to the end of the log, from the newest snapshot and the batches
- * after it.
- */
-export function rebuildProducers(log: Log): void {
-  const end = log.appendEndOffset;
-  const { producers, snapshots, context } = log;
-  snapshots.removeAbove(end);
-  snapshots.load(producers, end, log.logStartOffset);
-  const from = producers.endOffset;
-  for (let i = log.segmentIndexFor(from); i < log.segmentList.length; i++) {
-    const segment = log.segmentList[i];
-    if (segment.baseOffset >= end) break;
-    visitBatches(log, segment, from > segment.baseOffset ? segment.offsetIndex.positionFor(from) : 0, (bytes, at) => {
-      if (baseOffset(bytes, at) >= from && producerId(bytes, at) >= 0) producers.update(bytes, at, context.cursor);
-    });
-  }
-  producers.endOffset = end;
-  producers.onHighWatermark(log.highWatermark);
-}
-
-/**
- * Visits the batches of a segment from `position` onwards: first those that exist only in the file,
- * then those in memory.
- */
-function visitBatches(
-  log: Log,
-  segment: Segment,
-  position: number,
-  visit: (bytes: Uint8Array, at: number) => void,
-): void {
-  let memoryFrom = -1;
-  for (let i = 0; i < log.tail.length && memoryFrom < 0; i++) if (log.tail.at(i).segment === segment) memoryFrom = i;
-  const fileEnd =
-    memoryFrom < 0
-      ? Math.min(segment.size, segment.readableBytes)
-      : Math.min(log.tail.at(memoryFrom).position, segment.size);
-  if (position < fileEnd) {
-    const scan = new SegmentScan(log.context, segment, position, fileEnd);
-    while (scan.next()) visit(scan.bytes, scan.at);
-  }
-  if (memoryFrom < 0) return;
-  for (let i = memoryFrom; i < log.tail.length; i++) {
-    const entry = log.tail.at(i);
-    if (entry.segment !== segment) break;
-    for (let at = 0; at < entry.bytes.length; at += batchBytes(entry.bytes, at)) {
-      if (entry.position + at >= position) visit(entry.bytes, at);
-    }
-  }
 }

@@ -4,6 +4,8 @@ import { DiskError } from "../ports/index.js";
 import type { CheckedBatch } from "../protocol/records/validate.js";
 import { AppendResult } from "./append-result.js";
 import { asciiBytes } from "./checkpoint-file.js";
+import { LogHoles } from "./damage/log-holes.js";
+import type { EndSlot } from "./damage/written-ends.js";
 import { DAMAGE_FILE } from "./file-names.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
@@ -59,7 +61,8 @@ export interface SegmentInfo {
  * `highWatermark` ≤ `appendEndOffset`, and `flushedOffset` ≤ `logEndOffset` ≤ `appendEndOffset`.
  * Appended records can be read from memory immediately, and are written at the end of the turn.
  * After `failure` is set, the log can no longer be read or written. This class holds the state;
- * most of the logic is in the files that it imports.
+ * most of the logic is in the files that it imports. Longer than 500 lines because it documents
+ * all of that state.
  */
 export class Log {
   readonly topic: string;
@@ -82,6 +85,12 @@ export class Log {
    * field after the data has been refetched.
    */
   damage: LogDamage | null;
+  readonly holes: LogHoles;
+  /**
+   * Whether the machine has restarted uncleanly since this replica was last in sync. The log should
+   * be complete, but nothing on this disk would show if its newest records were lost.
+   */
+  isUnverified: boolean;
   /** Error that made the log fail, such as a failed write; null if the log has not failed. */
   failure: DiskError | null;
   /** Whether every write is followed by a sync. Several writes can share a sync. */
@@ -139,6 +148,15 @@ export class Log {
   isClosing: boolean;
   /** Offset up to which the log has been compacted. */
   cleanedOffset: number;
+  /** Offset from which the batches have consecutive offsets. Compaction leaves gaps below it. */
+  gapsEnd: number;
+  /**
+   * Offset from which the inventory has followed the log. Below it, the records come from Apache
+   * Kafka or an earlier release, so their gaps and leader epochs are less certain.
+   */
+  checkedFrom: number;
+  /** Place in which each write is noted; null for the metadata log. */
+  endSlot: EndSlot | null;
   /** Cleaning in progress; null if there is none. */
   compaction: RunningCompaction | null;
   /** Result of the last append. The next append overwrites it. */
@@ -160,6 +178,8 @@ export class Log {
     this.snapshots = new ProducerSnapshots(context.ports, identity.directory, context.config.producerIdExpirationMs);
     this.recovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, needsSync: false };
     this.damage = null;
+    this.holes = new LogHoles(this);
+    this.isUnverified = false;
     this.failure = null;
     this.flushAfterWrite = context.flushAfterWrite;
     this.logStartOffset = 0;
@@ -185,6 +205,9 @@ export class Log {
     this.unsyncedBytes = 0;
     this.isClosing = false;
     this.cleanedOffset = 0;
+    this.gapsEnd = 0;
+    this.checkedFrom = 0;
+    this.endSlot = null;
     this.compaction = null;
     this.appendResult = new AppendResult();
     this.pendingFlushes = new PendingFlushes(this);
@@ -281,7 +304,17 @@ export class Log {
     return low;
   }
 
-  /** Removes all records at or above `offset`. */
+  /** Returns the offset at which the next segment starts, or the end of the log. */
+  endOffsetOf(segment: Segment): number {
+    return this.segmentList[this.segmentIndexFor(segment.baseOffset) + 1]?.baseOffset ?? this.appendEndOffset;
+  }
+
+  /** Returns whether compaction may have removed the record at `offset`. */
+  mayHaveGapAt(offset: number): boolean {
+    return offset < this.gapsEnd || (offset < this.checkedFrom && (this.config.compact || this.cleanedOffset > 0));
+  }
+
+  /** Removes all records at or above `offset`. Committed records are set aside. */
   truncateTo(offset: number): void {
     truncateLog(this, offset);
   }
@@ -304,9 +337,11 @@ export class Log {
     this.listener?.onLogStartMoved?.(this);
   }
 
-  /** Starts a new segment, unless the active one is empty. */
+  /** Starts a new segment, unless the active one covers no offsets. */
   roll(): void {
-    if (this.activeSegment.size > 0) rollLog(this, this.context.ports.clock.wallMs(), this.appendEndOffset);
+    const { size, baseOffset } = this.activeSegment;
+    if (size > 0 || baseOffset < this.appendEndOffset)
+      rollLog(this, this.context.ports.clock.wallMs(), this.appendEndOffset);
   }
 
   /** Removes segments that are below the log start offset or exceed the retention limits. */
@@ -360,9 +395,21 @@ export class Log {
   /** Records that the log has been written up to `end`. Called by `LogWriter` after each write. */
   onWritten(end: number): void {
     if (end > this.logEndOffset) this.logEndOffset = end;
+    this.noteEnd();
+    if (this.failure !== null) return;
     this.listener?.onLogWritten(this);
     if (this.failure !== null) return;
     this.syncer.request(this.flushAfterWrite || this.isEarlySyncDue() ? this.logEndOffset : 0);
+  }
+
+  /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
+  noteEnd(): void {
+    try {
+      this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.fail(error, false);
+    }
   }
 
   private isEarlySyncDue(): boolean {
@@ -405,12 +452,19 @@ export class Log {
       reason: damage.reason,
       detail: damage.detail,
     });
-    if (this.damage !== null && damage.offset >= this.damage.offset) return;
+    const known = this.damage;
+    if (known !== null && known.reason !== "holes" && damage.offset >= known.offset) return;
     this.damage = damage;
-    this.guard(() => {
-      const content = asciiBytes(`${damage.offset} ${damage.expectedEnd}\n`);
-      this.context.ports.disk.writeFileAtomicallySync(`${this.directory}/${DAMAGE_FILE}`, content);
-    });
+    const { topic, partition, context } = this;
+    if (known === null) context.repairStats.logsDamaged++;
+    const event = { kind: "damaged", topic, partition, offset: damage.offset, cause: damage.detail } as const;
+    if (context.events?.active) context.events.emit(event);
+    // A log without a directory had nothing that a restart could forget.
+    if (this.hasDirectory && damage.expectedEnd > 0)
+      this.guard(() => {
+        const content = asciiBytes(`${damage.offset} ${damage.expectedEnd}\n`);
+        this.context.ports.disk.writeFileAtomicallySync(`${this.directory}/${DAMAGE_FILE}`, content);
+      });
     this.listener?.onLogDamaged(this);
   }
 
@@ -436,10 +490,16 @@ export class Log {
 
   /** Adds a segment at the end of the log. For use within this folder only. */
   addSegment(baseOffset: number, nowMs: number): Segment {
-    const { files, ports } = this.context;
-    const jitter = ports.random.below(1048576) / 1048576;
-    const segment = new Segment(files, this.directory, baseOffset, this.config, nowMs, jitter);
+    const segment = this.newSegment(baseOffset, nowMs, this.context.ports.random.below(1048576) / 1048576);
     this.segmentList.push(segment);
+    return segment;
+  }
+
+  /** Creates a segment of this log without adding it. For use within this folder only. */
+  newSegment(baseOffset: number, nowMs: number, jitter = 0): Segment {
+    const segment = new Segment(this.context.files, this.directory, baseOffset, this.config, nowMs, jitter);
+    segment.offsetIndex.onDamaged = ({ path }) => this.holes.addRebuild(segment, path);
+    segment.timeIndex.onDamaged = segment.offsetIndex.onDamaged;
     return segment;
   }
 

@@ -45,19 +45,32 @@ export function readMetaProperties(
   };
 }
 
-/** Encodes `holdfast.version`: `format=<n>`, `release=<text>`. */
-export function encodeVersionStamp(release: string): Uint8Array {
-  return asciiBytes(`format=${STORAGE_FORMAT}\nrelease=${release}\n`);
+/** The contents of `holdfast.version`. */
+export interface VersionStamp {
+  /** Storage format; NaN if the file is damaged. */
+  readonly format: number;
+  readonly release: string;
+  /**
+   * Whether a release that keeps an inventory and a voter file has used the directory, so that it
+   * is a loss if they are missing.
+   */
+  readonly isListed: boolean;
+}
+
+/** Encodes `holdfast.version`: `format=<n>`, `release=<text>` and, if listed, `inventory=1`. */
+export function encodeVersionStamp(release: string, isListed = false): Uint8Array {
+  return asciiBytes(`format=${STORAGE_FORMAT}\nrelease=${release}\n${isListed ? "inventory=1\n" : ""}`);
 }
 
 /**
  * Reads `holdfast.version`. Returns null if the file is missing, which means that the directory is
  * new or was written by Apache Kafka.
  */
-export function readVersionStamp(disk: Disk, directory: string): { format: number; release: string } | null {
+export function readVersionStamp(disk: Disk, directory: string): VersionStamp | null {
   const values = readProperties(disk, `${directory}/${VERSION_STAMP}`);
   if (values === null) return null;
-  return { format: Number(values.get("format")?.value ?? "NaN"), release: values.get("release")?.value ?? "unknown" };
+  const format = Number(values.get("format")?.value ?? "NaN");
+  return { format, release: values.get("release")?.value ?? "unknown", isListed: values.has("inventory") };
 }
 
 function readProperties(disk: Disk, path: string): ReadonlyMap<string, Property> | null {
@@ -71,7 +84,8 @@ export function readText(disk: Disk, path: string): string | null {
   return bytes === null ? null : asciiText(bytes);
 }
 
-function readBytes(disk: Disk, path: string): Uint8Array | null {
+/** Returns the bytes of a small file, or null if it is missing. Throws DiskError. */
+export function readBytes(disk: Disk, path: string): Uint8Array | null {
   try {
     return disk.readFile(path);
   } catch (error) {

@@ -17,6 +17,7 @@ export class OffsetIndex extends IndexFile {
   }
 
   append(offset: number, position: number): void {
+    this.load();
     assert(this.count === 0 || offset > this.offsetAt(this.count - 1), "offsets in an index must increase");
     const at = this.extend();
     const bytes = this.load();
@@ -51,6 +52,40 @@ export class OffsetIndex extends IndexFile {
       else high = middle - 1;
     }
     return high;
+  }
+
+  /** Returns the offset of the entry for the batch at `position`, or −1 if there is none. */
+  offsetAtPosition(position: number): number {
+    const bytes = this.load();
+    let low = 0;
+    let high = this.count - 1;
+    while (low <= high) {
+      const middle = (low + high) >>> 1;
+      const found = readInt32(bytes, middle * 8 + 4);
+      if (found === position) return this.offsetAt(middle);
+      if (found < position) low = middle + 1;
+      else high = middle - 1;
+    }
+    return -1;
+  }
+
+  /** Position of the last entry's batch; 0 if there is none. */
+  get lastPosition(): number {
+    this.load();
+    return this.count === 0 ? 0 : this.positionAt(this.count - 1);
+  }
+
+  /** Returns whether offsets and positions increase and lie within a segment of `size` bytes. */
+  isPlausible(size: number): boolean {
+    this.load();
+    for (let entry = 1; entry < this.count; entry++) {
+      if (this.offsetAt(entry) <= this.offsetAt(entry - 1) || this.positionAt(entry) <= this.positionAt(entry - 1)) {
+        return false;
+      }
+    }
+    return (
+      this.count === 0 || (this.offsetAt(0) >= this.baseOffset && this.positionAt(0) >= 0 && this.positionAt(0) < size)
+    );
   }
 
   /** Returns a position at or before the batch that contains `offset`. */

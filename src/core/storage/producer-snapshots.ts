@@ -1,5 +1,6 @@
-import { DiskError, type Ports } from "../ports/index.js";
+import type { Ports } from "../ports/index.js";
 import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "./file-names.js";
+import { readBytes } from "./meta-properties.js";
 import {
   applyProducerWindows,
   decodeProducerSnapshot,
@@ -14,6 +15,8 @@ import type { ProducerState } from "./producer-state.js";
  * producers' older batches.
  */
 export class ProducerSnapshots {
+  /** Whether the producer state is incomplete, so that no snapshot may be taken of it. */
+  isSuspended: boolean;
   private readonly ports: Ports;
   private readonly directory: string;
   private readonly expirationMs: number;
@@ -25,6 +28,7 @@ export class ProducerSnapshots {
     this.directory = directory;
     this.expirationMs = expirationMs;
     this.offsets = [];
+    this.isSuspended = false;
   }
 
   /** Finds the existing snapshots in a directory listing. */
@@ -63,6 +67,7 @@ export class ProducerSnapshots {
 
   /** Writes a snapshot of the state, without syncing it. Throws DiskError. */
   take(state: ProducerState): void {
+    if (this.isSuspended) return;
     const offset = state.endOffset;
     const bytes = encodeProducerSnapshot(this.ports.digest, state);
     writeFileWithoutSync(this.ports, this.windowsPath(offset), encodeProducerWindows(this.ports.digest, state, bytes));
@@ -113,14 +118,14 @@ export class ProducerSnapshots {
       const at = this.offsets[i];
       if (at > offset) continue;
       if (at < logStartOffset) break;
-      const snapshot = this.ports.disk.readFile(this.path(at));
-      const entries = decodeProducerSnapshot(this.ports.digest, snapshot);
-      if (entries === null) {
+      const snapshot = readBytes(this.ports.disk, this.path(at));
+      const entries = snapshot === null ? null : decodeProducerSnapshot(this.ports.digest, snapshot);
+      if (snapshot === null || entries === null) {
         this.ports.logger.warn("A damaged producer snapshot was removed.", { path: this.path(at) });
         this.remove(at);
         continue;
       }
-      const windows = this.readWindows(at);
+      const windows = readBytes(this.ports.disk, this.windowsPath(at));
       if (windows !== null && !applyProducerWindows(this.ports.digest, windows, at, snapshot, entries)) {
         this.ports.logger.warn("A producer snapshot with a damaged .producers file was removed.", {
           path: this.path(at),
@@ -132,15 +137,6 @@ export class ProducerSnapshots {
       return;
     }
     state.clear(logStartOffset);
-  }
-
-  private readWindows(offset: number): Uint8Array | null {
-    try {
-      return this.ports.disk.readFile(this.windowsPath(offset));
-    } catch (error) {
-      if (error instanceof DiskError && error.code === "ENOENT") return null;
-      throw error;
-    }
   }
 }
 

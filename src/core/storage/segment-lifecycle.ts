@@ -63,10 +63,16 @@ export function removeSegments(log: Log): void {
     segments: count,
     logStartOffset: log.logStartOffset,
   });
-  discardSegments(log, removed);
-  log.guard(() => {
-    for (const segment of removed) log.snapshots.remove(segment.baseOffset);
-  });
+  retireSegments(removed);
+  // The inventory must have the new start first, because missing files would look like a loss.
+  const discard = (): void => {
+    discardSegments(log, removed);
+    log.guard(() => {
+      for (const segment of removed) log.snapshots.remove(segment.baseOffset);
+    });
+  };
+  if (log.context.onTruncated === null) discard();
+  else log.context.onTruncated(log, discard);
 }
 
 /**
@@ -88,6 +94,7 @@ export function countRemovable(log: Log, offset: number): number {
     const isTooOld =
       config.delete &&
       config.retentionMs >= 0 &&
+      log.context.isClockTrusted &&
       nowMs - clock.clusterTimeOf(segment.retentionTimestamp()) > config.retentionMs;
     const exceedsRetentionBytes = config.delete && config.retentionBytes >= 0 && excess - segment.size >= 0;
     if (!isBelowStart && !isTooOld && !exceedsRetentionBytes) break;

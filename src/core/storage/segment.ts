@@ -1,6 +1,6 @@
 import { readInt32, readInt64 } from "../base/bytes.js";
 import type { Clock } from "../ports/index.js";
-import { batchBytes, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
+import { baseOffset as baseOffsetOf, batchBytes, crc, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
@@ -38,6 +38,17 @@ export class Segment {
   offsetOfMaxTimestamp: number;
   /** Maximum timestamp of the first batch; −1 if there is none, −2 if it has not been read yet. */
   firstTimestamp: number;
+  /** CRC of the first batch; −1 if there is none. */
+  firstCrc: number;
+  /**
+   * Offset that continues the last batch. A batch that starts elsewhere always gets an index entry,
+   * which protects its offset. NaN if the next batch needs no entry for that reason.
+   */
+  nextOffset: number;
+  /** Whether the transaction index must be built again once the log has no more holes. */
+  needsReplay: boolean;
+  /** Role in a `SegmentSwap` that has begun: the first source is replaced, the others are merged. */
+  swapRole: "replaced" | "merged" | null;
   createdMs: number;
   modifiedMs: number;
   bytesSinceIndexEntry: number;
@@ -78,6 +89,10 @@ export class Segment {
     this.maxTimestamp = -1;
     this.offsetOfMaxTimestamp = baseOffset;
     this.firstTimestamp = -1;
+    this.firstCrc = -1;
+    this.nextOffset = baseOffset;
+    this.needsReplay = false;
+    this.swapRole = null;
     this.createdMs = nowMs;
     this.modifiedMs = nowMs;
     this.bytesSinceIndexEntry = 0;
@@ -115,12 +130,16 @@ export class Segment {
       this.maxTimestamp = newest;
       this.offsetOfMaxTimestamp = last;
     }
-    if (this.size === 0) this.firstTimestamp = newest;
-    if (this.bytesSinceIndexEntry > config.indexIntervalBytes) {
+    if (this.size === 0) {
+      this.firstTimestamp = newest;
+      this.firstCrc = crc(b, at);
+    }
+    if (this.bytesSinceIndexEntry > config.indexIntervalBytes || baseOffsetOf(b, at) > this.nextOffset) {
       this.offsetIndex.append(last, this.size);
       this.timeIndex.maybeAppend(this.maxTimestamp, this.offsetOfMaxTimestamp);
       this.bytesSinceIndexEntry = 0;
     }
+    this.nextOffset = last + 1;
     this.size += bytes;
     this.bytesSinceIndexEntry += bytes;
   }
@@ -226,7 +245,6 @@ export class Segment {
   releaseIndexes(): void {
     this.offsetIndex.release();
     this.timeIndex.release();
-    this.transactionIndex.release();
   }
 
   /**
@@ -238,11 +256,13 @@ export class Segment {
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
     this.size = position;
+    this.nextOffset = position === 0 ? this.baseOffset : offset;
     this.bytesSinceIndexEntry = 0;
     this.indexesDirty = true;
     if (position === 0) {
       this.createdMs = nowMs;
       this.firstTimestamp = -1;
+      this.firstCrc = -1;
     }
   }
 

@@ -36,10 +36,12 @@ export class TimeIndex extends IndexFile {
 
   /** Timestamp of the last entry; −1 if there is none. */
   get lastTimestamp(): number {
+    this.load();
     return this.count === 0 ? -1 : this.timestampAt(this.count - 1);
   }
 
   get lastOffset(): number {
+    this.load();
     return this.count === 0 ? this.baseOffset : this.offsetAt(this.count - 1);
   }
 
@@ -48,6 +50,7 @@ export class TimeIndex extends IndexFile {
    * timestamps.
    */
   offsetBefore(timestamp: number): number {
+    this.load();
     let low = 0;
     let high = this.count - 1;
     while (low <= high) {
@@ -61,6 +64,7 @@ export class TimeIndex extends IndexFile {
 
   /** Removes the entries at or above `offset`. */
   truncateTo(offset: number): void {
+    this.load();
     let keep = this.count;
     while (keep > 0 && this.offsetAt(keep - 1) >= offset) keep--;
     this.keepFirst(keep);

@@ -12,7 +12,8 @@ export interface IndexedTransaction extends AbortedTransaction {
 /**
  * The `.txnindex` file of a segment, which lists the aborted transactions whose marker is in the
  * segment. Each entry contains an int16 version (0), followed by four int64 values: producer id,
- * first offset, last offset and last stable offset.
+ * first offset, last offset and last stable offset. The entries decide what consumers see, so they
+ * stay in memory once they have been read.
  */
 export class TransactionIndex extends IndexFile {
   constructor(disk: Disk, path: string) {

@@ -307,6 +307,7 @@ export class TransactionShard implements CoordinatorShard, TurnTask {
 
   /** Returns tombstones for transactional ids that have been unused for too long. */
   private deleteExpired(): CoordinatorResult {
+    if (!this.context.isClockTrusted) return resultOf([], false);
     const dueMs = this.context.ports.clock.wallMs() - this.host.settings.idExpirationMs;
     const unused = [...this.transactions.values()].filter(
       (transaction) =>

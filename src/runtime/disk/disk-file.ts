@@ -4,6 +4,7 @@ import { type DiskCompletion, DiskError, type DiskFile, type DiskReadCompletion 
 import { setImmediate } from "../time/real-time.js";
 import type { Descriptors } from "./descriptors.js";
 import { captureDiskError, diskError, withDiskErrors } from "./disk-error.js";
+import { fileIdentity } from "./file-identity.js";
 import type { InlineWrites } from "./inline-writes.js";
 
 /**
@@ -48,6 +49,11 @@ export class NodeFile implements DiskFile {
 
   modifiedMs(): number {
     return Math.floor(this.stat().mtimeMs);
+  }
+
+  identity(): string {
+    this.requireOpen();
+    return withDiskErrors(this.path, () => fileIdentity(this.fd));
   }
 
   private stat(): fs.Stats {

@@ -109,6 +109,10 @@ export class ForwardingFile implements DiskFile {
     return this.inner.modifiedMs();
   }
 
+  identity(): string {
+    return this.inner.identity?.() ?? "";
+  }
+
   readSync(into: Uint8Array, at: number, length: number, position: number): number {
     return this.inner.readSync(into, at, length, position);
   }

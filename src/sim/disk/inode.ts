@@ -3,6 +3,12 @@ import type { SeededRandom } from "../../core/base/random.js";
 /** Size of a disk sector. A power loss keeps, loses or tears each unsynced sector separately. */
 const SECTOR_BYTES = 512;
 
+/**
+ * Number of inodes created so far. It spans simulations, because files move between them. Identities
+ * have a fixed length and are only compared, so their values do not affect a run.
+ */
+let inodeCount = 0;
+
 /** The byte range that a pending sync makes durable. */
 export interface SyncRange {
   readonly from: number;
@@ -16,6 +22,7 @@ export interface SyncRange {
  */
 export class Inode {
   readonly isDirectory = false;
+  readonly identity = (inodeCount++).toString(36).padStart(8, "0");
   live: Uint8Array;
   size: number;
   medium: Uint8Array;

@@ -283,6 +283,10 @@ class SimFile implements DiskFile {
     return this.inode.modifiedMs;
   }
 
+  identity(): string {
+    return this.inode.identity;
+  }
+
   readSync(into: Uint8Array, at: number, length: number, position: number): number {
     this.checkOpen();
     return this.inode.read(position, into, at, length);

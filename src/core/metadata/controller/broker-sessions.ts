@@ -1,5 +1,6 @@
 import type { Ports } from "../../ports/index.js";
 import type { BrokerRegistration } from "../image.js";
+import { BrokerClocks } from "./broker-clocks.js";
 import type { ControllerState } from "./state.js";
 
 /**
@@ -9,12 +10,14 @@ import type { ControllerState } from "./state.js";
  * controller resigns.
  */
 export class BrokerSessions {
+  readonly clocks: BrokerClocks;
   private readonly ports: Ports;
   private readonly timeoutMs: number;
   private readonly sessions: Map<number, Session>;
   private readonly brokers: Map<number, BrokerContact>;
 
   constructor(ports: Ports, timeoutMs: number) {
+    this.clocks = new BrokerClocks(ports.clock);
     this.ports = ports;
     this.timeoutMs = timeoutMs;
     this.sessions = new Map();

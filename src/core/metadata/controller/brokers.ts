@@ -7,7 +7,7 @@ import type { BrokerRegistration } from "../image.js";
 import { FENCE, IN_CONTROLLED_SHUTDOWN, UNFENCE } from "../registration.js";
 import { registrationChange } from "./broker-registration.js";
 import { handleOfflineDirectories } from "./directories.js";
-import { updateLeadersAndIsrs } from "./elections.js";
+import { electReportedLeaders, updateLeadersAndIsrs } from "./elections.js";
 import type { HandlerDecision, HandlerScope } from "./handler.js";
 import type { ControllerDecision } from "./options.js";
 
@@ -84,6 +84,7 @@ export function brokerHeartbeat(
     return { records: [], response: { errorCode: ErrorCode.STALE_BROKER_EPOCH } };
   }
   sessions.touch(brokerId, brokerEpoch);
+  state.evidence.onHeartbeat(brokerId, request.replicaReports);
   const before: BrokerControlState = sessions.isShuttingDown(brokerId)
     ? "controlled-shutdown"
     : broker.fenced
@@ -99,6 +100,7 @@ export function brokerHeartbeat(
     else if (next === "controlled-shutdown") startControlledShutdown(scope, broker, records);
     else if (!broker.fenced) pushAll(records, fenceBrokers(scope, [brokerId], stateChangeCause(next, request)));
   }
+  if (records.length === 0 && next === "unfenced") electReportedLeaders(scope, brokerId, records);
   sessions.setMetadataOffset(brokerId, request.currentMetadataOffset);
   // The broker is about to stop, so its next incarnation need not wait for the session to expire.
   if (next === "shutdown-now") sessions.end(brokerId);
@@ -116,6 +118,7 @@ export function brokerHeartbeat(
       isCaughtUp: request.currentMetadataOffset >= (state.registrationOffsets.get(brokerId) as number),
       isFenced: next === "fenced" || next === "shutdown-now",
       shouldShutDown: next === "shutdown-now",
+      clockVerdict: sessions.clocks.judge(brokerId, request.timeMs, scope.options.nodeId, state),
     },
     onAppended: (offset) => {
       if (next === "controlled-shutdown") sessions.enterShutdown(brokerId, offset);

@@ -95,7 +95,10 @@ export class Controller implements TimerTask {
     assert(this.scope === null, "the controller is already active");
     const state = new ControllerState(image);
     const sessions = new BrokerSessions(this.ports, this.options.sessionTimeoutMs);
-    for (const broker of state.brokers.values()) sessions.activate(broker);
+    for (const broker of state.brokers.values()) {
+      sessions.activate(broker);
+      state.evidence.expect(broker.id);
+    }
     this.scope = { ports: this.ports, options: this.options, state, sessions, nextOffset: () => this.nextOffset() };
     this.epoch = epoch;
     this.lastOffset = image.offset;

@@ -96,13 +96,16 @@ test("while the ISR has a live member, the leader is elected from the ISR, not f
   assert.equal(c.describe("t"), "3 | isr 3 | elr 1,2 | last -");
 });
 
-test("after an unclean restart of all eligible replicas, the last known leader is elected and recovers", () => {
+test("if Apache Kafka's brokers all restart uncleanly, the last known leader is elected and recovers", () => {
   const c = createCluster();
   c.createTopicWithReplicas("t", [1, 2, 3]);
   kill(c, 1, 2, 3);
-  restartUncleanly(c, 2);
-  assert.equal(c.describe("t"), "- | isr - | elr 3 | last 3");
-  restartUncleanly(c, 3);
+  // These brokers do not report their replicas.
+  for (const id of [2, 3]) {
+    assert.equal(c.partition("t").leader, -1);
+    c.join(id, { incarnationId: testUuid("back", id), unfence: false });
+    c.heartbeat(id, { replicaReports: null });
+  }
   assert.equal(c.describe("t"), "3 | isr 3 | elr - | last -");
   assert.equal(c.partition("t").leaderRecoveryState, 1);
 });

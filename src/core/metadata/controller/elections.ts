@@ -6,10 +6,11 @@ import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { ConfigResource, NO_LEADER, type PartitionImage } from "../image.js";
 import { directoryOf, hasPreferredLeader } from "../partition.js";
 import { hasOnlineDirectory } from "../registration.js";
+import { mostCompleteLeader, provenLeader } from "./evidence-election.js";
 import type { HandlerScope } from "./handler.js";
 import type { Input } from "./input.js";
 import { type ApiError, NO_ERROR } from "./options.js";
-import { changePartition, type Election } from "./partition-change.js";
+import { changePartition, type Election, type PartitionTargets } from "./partition-change.js";
 import type { PartitionKey } from "./partition-index.js";
 import type { TopicState } from "./state.js";
 
@@ -173,7 +174,9 @@ function electLeader(
     partition,
     effectiveMinIsr(scope, topic),
     leaderPredicate(scope, partition),
-    { election: electionType === UNCLEAN ? "unclean" : "preferred" },
+    electionType === UNCLEAN
+      ? (mostCompleteLeader(scope, topic.id, partition) ?? { election: "unclean" })
+      : { election: "preferred" },
   );
   if (record === null) {
     const code =
@@ -205,6 +208,29 @@ export function rebalanceLeaders(scope: HandlerScope): { records: MetadataRecord
     if (record !== null) records.push(record);
   }
   return { records, hasMore: false };
+}
+
+/**
+ * Elects leaders for the leaderless partitions of a broker whose heartbeat has just arrived, where
+ * the brokers' reports allow it.
+ */
+export function electReportedLeaders(scope: HandlerScope, brokerId: number, records: MetadataRecord[]): void {
+  const { state } = scope;
+  for (const key of state.leaderless.toArray()) {
+    const topic = state.topics.get(key.topicId) as TopicState;
+    const partition = topic.partitions[key.partition];
+    if (!partition.replicas.includes(brokerId)) continue;
+    const minIsr = effectiveMinIsr(scope, topic);
+    const change = (targets: PartitionTargets | null): MetadataRecord | null =>
+      targets === null
+        ? null
+        : changePartition(state, topic.id, partition, minIsr, leaderPredicate(scope, partition), targets);
+    const record =
+      change({}) ??
+      change(provenLeader(scope, topic.id, partition, minIsr)) ??
+      (isUncleanElectionEnabled(scope, topic.name) ? change(mostCompleteLeader(scope, topic.id, partition)) : null);
+    if (record !== null) records.push(record);
+  }
 }
 
 /** Elects leaders for leaderless partitions whose topics allow unclean elections. */

@@ -1,4 +1,4 @@
-import type { Uuid } from "../../base/uuid.js";
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import { bumpsLeaderEpochOnShrink, partitionRecordVersion, supportsDirectories } from "../feature-levels.js";
 import { type LeaderRecoveryState, NO_LEADER, type PartitionImage, RECOVERING } from "../image.js";
@@ -15,6 +15,8 @@ export interface PartitionTargets {
    * and any replica in the ISR or ELR; "unclean" allows any replica.
    */
   readonly election?: Election;
+  /** Replica to elect, which the caller has chosen from the brokers' reports. */
+  readonly leader?: number;
   readonly isr?: readonly number[];
   readonly replicas?: readonly number[];
   readonly removing?: readonly number[];
@@ -39,7 +41,8 @@ interface TargetState {
  * if nothing changes (Kafka: PartitionChangeBuilder; KIP-966 for the ELR). The current leader stays
  * if possible. Otherwise, the new leader comes from the ISR or, failing that, from the ELR. If
  * neither has a live replica, the new leader is the last known leader or, in an unclean election,
- * any live replica.
+ * any live replica. A broker that reports its replicas is not elected on trust: neither as the last
+ * known leader, nor from the ELR while its log is unverified. See `provenLeader`.
  */
 export function changePartition(
   state: ControllerState,
@@ -60,7 +63,9 @@ export function changePartition(
   };
   completeReassignment(target);
   if (isElrEnabled) target.elr = eligibleReplicas(partition, target, minIsr, targets.uncleanShutdown ?? []);
-  elect(record, partition, target, targets.election ?? "online", isElrEnabled, canLead);
+  const election = targets.election ?? "online";
+  const leader = targets.leader ?? chooseLeader(state, topicId, partition, target, election, canLead);
+  elect(record, partition, target, leader);
   // Start a new leader epoch when a replica is removed. Otherwise, that replica would continue to
   // fetch.
   if (record.leader === NO_LEADER_CHANGE && !containsAll(target.replicas, partition.replicas)) {
@@ -125,28 +130,30 @@ function eligibleReplicas(
   return eligible.sort((a, b) => a - b);
 }
 
-function elect(
-  record: PartitionChangeRecord,
+function chooseLeader(
+  { isElrEnabled, evidence }: ControllerState,
+  topicId: Uuid,
   partition: PartitionImage,
   target: TargetState,
   election: Election,
-  isElrEnabled: boolean,
   canLead: (brokerId: number) => boolean,
-): void {
-  const isValid = (id: number) =>
-    (target.isr.includes(id) || (target.isr.length === 0 && target.elr.includes(id))) && canLead(id);
-  let leader = NO_LEADER;
-  let unclean = false;
-  if (election === "preferred" && isValid(target.replicas[0])) leader = target.replicas[0];
-  else if (isValid(partition.leader)) leader = partition.leader;
-  else leader = target.replicas.find(isValid) ?? NO_LEADER;
-  if (leader === NO_LEADER) {
-    const last = isElrEnabled && target.isr.length === 0 && target.elr.length === 0 ? partition.lastKnownElr : [];
-    if (last.length === 1 && canLead(last[0])) leader = last[0];
-    else if (election === "unclean") leader = target.replicas.find(canLead) ?? NO_LEADER;
-    unclean = leader !== NO_LEADER;
-  }
+): number {
+  const isEligible = (id: number) =>
+    target.isr.length === 0 && target.elr.includes(id) && !evidence.isUnverified(id, topicId, partition.index);
+  const isValid = (id: number) => (target.isr.includes(id) || isEligible(id)) && canLead(id);
+  if (election === "preferred" && isValid(target.replicas[0])) return target.replicas[0];
+  const clean = isValid(partition.leader) ? partition.leader : target.replicas.find(isValid);
+  if (clean !== undefined) return clean;
+  const last = isElrEnabled && target.isr.length === 0 && target.elr.length === 0 ? partition.lastKnownElr : [];
+  if (last.length === 1 && canLead(last[0]) && !evidence.isReporting(last[0])) return last[0];
+  return election === "unclean" ? (target.replicas.find(canLead) ?? NO_LEADER) : NO_LEADER;
+}
+
+function elect(record: PartitionChangeRecord, partition: PartitionImage, target: TargetState, leader: number): void {
   if (leader === partition.leader) return;
+  const isEligible = target.isr.length === 0 && target.elr.includes(leader);
+  const isLost = directoryOf(partition, leader) === DIRECTORY_LOST;
+  const unclean = leader !== NO_LEADER && (isLost || !(target.isr.includes(leader) || isEligible));
   if (target.elr.includes(leader)) {
     target.isr = [leader];
     target.elr = target.elr.filter((id) => id !== leader);

@@ -25,6 +25,7 @@ import type { ClientQuotaRecord, ConfigRecord } from "../records.js";
 import { brokerFromRecord, controllerFromRecord, FENCE, mergeBrokerChange } from "../registration.js";
 import { AclState } from "./acls.js";
 import { PartitionIndex, PartitionSet } from "./partition-index.js";
+import { ReplicaEvidence } from "./replica-evidence.js";
 
 export interface TopicState {
   readonly name: string;
@@ -81,8 +82,11 @@ export class ControllerState {
   /** Partitions that are not led by their first replica, which is the preferred leader. */
   readonly imbalanced: PartitionSet;
   readonly reassigning: PartitionSet;
+  /** Reports from the brokers. Unlike the rest of the state, they do not come from records. */
+  readonly evidence: ReplicaEvidence;
 
   constructor(image: MetadataImage) {
+    this.evidence = new ReplicaEvidence();
     this.topics = new Map();
     this.topicsByName = new Map();
     this.brokers = new Map(image.cluster.brokers);

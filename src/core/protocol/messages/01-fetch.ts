@@ -21,9 +21,13 @@
  * - 16: response adds nodeEndpoints (tagged, KIP-951)
  * - 17: request adds replicaDirectoryId (tagged, KIP-853)
  * - 18: request adds highWatermark (tagged); followers report their high watermark (KIP-1166)
+ *
+ * `isRepair` is a Holdfast extension. With it, a replica fetches damaged batches again from any
+ * other replica, and the fetch says nothing about its progress. Apache Kafka ignores unknown tags.
  */
 import {
   array,
+  bool,
   INT64_MAX,
   int8,
   int16,
@@ -70,6 +74,7 @@ export const FetchRequest = message("FetchRequest", "4-18", "12+", {
     partitions: array("7+").of("int32"),
   }),
   rackId: string("11+", { ignorable: true }),
+  isRepair: bool("12+", { tag: 10_000 }),
 });
 export type FetchRequest = Value<typeof FetchRequest>;
 

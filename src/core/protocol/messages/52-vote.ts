@@ -5,8 +5,11 @@
  * - 1: request adds voterId, replicaDirectoryId and voterDirectoryId; response adds nodeEndpoints
  *   (tagged)
  * - 2: request adds preVote
+ *
+ * `voterLog` is a Holdfast extension for a voter that has lost its state (see `VoterPoll`). Apache
+ * Kafka ignores unknown tags.
  */
-import { array, bool, int16, int32, int64, message, string, uint16, uuid, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, struct, uint16, uuid, type Value } from "../schema.js";
 
 export const VoteRequest = message("VoteRequest", "0-2", "0+", {
   clusterId: string("0+", { nullable: "0+", default: null }),
@@ -43,6 +46,11 @@ export const VoteResponse = message("VoteResponse", "0-2", "0+", {
     nodeId: int32("1+"),
     host: string("1+"),
     port: uint16("1+"),
+  }),
+  voterLog: struct("0+", { tag: 10_000 }).of({
+    lastEpoch: int32("0+", { default: -1 }),
+    endOffset: int64("0+", { default: -1 }),
+    isReliable: bool("0+"),
   }),
 });
 export type VoteResponse = Value<typeof VoteResponse>;

@@ -6,10 +6,14 @@
  * - 1: request adds offlineLogDirs (tagged)
  * - 2: request adds cordonedLogDirs (tagged)
  *
- * `silentBrokers` is a Holdfast extension. It lists the brokers that the sender needs to reach but
- * that do not respond to it. Apache Kafka ignores unknown tags.
+ * The fields with tags from 10,000 are Holdfast extensions. Apache Kafka ignores unknown tags.
+ *
+ * - `silentBrokers`: the brokers that the sender needs to reach but that do not respond to it
+ * - `replicaReports`: the replicas that the controller must compare before it elects one of them.
+ *   `lostEndOffset` is −1 for an intact log, and otherwise the end that it had, or 0 if unknown.
+ * - `timeMs` and `clockVerdict`: the broker's wall clock, and how it compares with the others
  */
-import { array, bool, int16, int32, int64, message, type Value } from "../schema.js";
+import { array, bool, int8, int16, int32, int64, message, uuid, type Value } from "../schema.js";
 
 export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "0+", {
   brokerId: int32("0+"),
@@ -20,6 +24,18 @@ export const BrokerHeartbeatRequest = message("BrokerHeartbeatRequest", "0-2", "
   offlineLogDirs: array("1+", { tag: 0 }).of("uuid"),
   cordonedLogDirs: array("2+", { nullable: "2+", default: null, tag: 1 }).of("uuid"),
   silentBrokers: array("0+", { tag: 10_000 }).of("int32"),
+  replicaReports: array("0+", { nullable: "0+", default: null, tag: 10_001 }).of({
+    topicId: uuid("0+"),
+    partition: int32("0+"),
+    leaderEpoch: int32("0+"),
+    directoryId: uuid("0+"),
+    lastEpoch: int32("0+"),
+    endOffset: int64("0+"),
+    highWatermark: int64("0+"),
+    isUnverified: bool("0+"),
+    lostEndOffset: int64("0+"),
+  }),
+  timeMs: int64("0+", { default: -1, tag: 10_002 }),
 });
 export type BrokerHeartbeatRequest = Value<typeof BrokerHeartbeatRequest>;
 
@@ -29,5 +45,6 @@ export const BrokerHeartbeatResponse = message("BrokerHeartbeatResponse", "0-2",
   isCaughtUp: bool("0+"),
   isFenced: bool("0+", { default: true }),
   shouldShutDown: bool("0+"),
+  clockVerdict: int8("0+", { tag: 10_000 }),
 });
 export type BrokerHeartbeatResponse = Value<typeof BrokerHeartbeatResponse>;

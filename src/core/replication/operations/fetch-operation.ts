@@ -28,6 +28,8 @@ export class FetchPart extends LogRead {
   currentLeaderEpoch: number;
   lastFetchedEpoch: number;
   followerLogStart: number;
+  /** Whether the follower states that all its records below the fetch offset are committed. */
+  isWitness: boolean;
 
   errorCode: number;
   /** Whether the topic or partition is unknown and was also unknown in earlier fetches. */
@@ -76,6 +78,7 @@ export class FetchPart extends LogRead {
     this.currentLeaderEpoch = -1;
     this.lastFetchedEpoch = -1;
     this.followerLogStart = -1;
+    this.isWitness = false;
     this.errorCode = ErrorCode.NONE;
     this.isUnknown = false;
     this.highWatermark = -1;
@@ -194,7 +197,7 @@ const FIRST_WAIT_MS = 20;
 /**
  * A fetch by a consumer or follower. It returns the available data, waiting up to `maxWaitMs` for
  * `minBytes`. Pass it to `ReplicaManager.fetch`. `onFetched` is called once, during that call or in
- * a later turn.
+ * a later turn. Longer than 500 lines because a fetch and its parts share their state.
  */
 export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly version: number;
@@ -207,6 +210,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   readonly maxBytes: number;
   readonly readCommitted: boolean;
   readonly rackId: string;
+  /** Whether another replica wants batches for a hole in its log. Any replica may serve them. */
+  isRepair: boolean;
   /** Partitions to check, in the order in which they are read. */
   parts: readonly FetchPart[];
   /**
@@ -258,6 +263,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     this.maxBytes = maxBytes;
     this.readCommitted = readCommitted;
     this.rackId = rackId;
+    this.isRepair = false;
     this.parts = NO_PARTS;
     this.watched = null;
     this.bytes = 0;
@@ -302,7 +308,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
   /** Starts the fetch. Called once by the replica manager. */
   begin(manager: FetchReplicaContext): void {
     this.manager = manager;
-    if (this.isFromFollower) manager.followers.onFetch(this.replicaId);
+    if (this.isFromFollower && !this.isRepair) manager.followers.onFetch(this.replicaId);
     this.deadlineMs = manager.ports.clock.monotonicMs() + this.maxWaitMs;
     this.watched?.begin(this, manager.activeMs());
     if (this.maxWaitMs <= 0 || (this.watched?.isEmpty ?? this.parts.length === 0)) this.isOverdue = true;
@@ -406,7 +412,7 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
 
   private addResult(part: FetchPart): void {
     const partition = part.partition as Partition;
-    if (part.error !== 0) part.fail(part.error);
+    if (part.error !== 0) part.fail(this.readError(part, partition));
     else if (partition.leaderEpoch !== part.readEpoch || partition.log === null || partition.isRemoved) {
       // A new leader was elected during the read, and it may not have this data.
       part.clear();
@@ -425,6 +431,12 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
     if (part.mustRespondNow) this.mustRespondNow = true;
   }
 
+  /** Clients give up on CORRUPT_MESSAGE, so they get a retriable error while a repair may succeed. */
+  private readError({ error, startOffset }: FetchPart, { log }: Partition): number {
+    if (error !== ErrorCode.CORRUPT_MESSAGE || this.isRepair) return error;
+    return log?.holes.isIrreparableAt(startOffset) === true ? error : ErrorCode.KAFKA_STORAGE_ERROR;
+  }
+
   private completeOrWait(): void {
     const isEnough =
       this.bytesReadable >= Math.min(this.minBytes, this.maxReadBytes) || (this.bytes > 0 && !this.canGrow);
@@ -433,8 +445,8 @@ export abstract class FetchOperation implements TimerTask, WaitingFetch {
       this.onMemoryUsed(0);
       this.stopWaiting();
       this.watched?.updateDue();
-      if (this.isFromFollower) this.manager?.followers.onResponse(this.replicaId);
-      else this.updateStats();
+      if (!this.isFromFollower) this.updateStats();
+      else if (!this.isRepair) this.manager?.followers.onResponse(this.replicaId);
       this.onFetched();
       return;
     }

@@ -16,6 +16,7 @@ function request(
 ): FetchRequest {
   return {
     clusterId: null,
+    isRepair: false,
     replicaId: -1,
     replicaState: { replicaId: -1, replicaEpoch: -1 },
     maxWaitMs: 0,

@@ -162,6 +162,7 @@ function setRequestFields(part: FetchPart, data: RequestPartition): void {
   part.currentLeaderEpoch = data.currentLeaderEpoch;
   part.lastFetchedEpoch = data.lastFetchedEpoch;
   part.followerLogStart = data.logStartOffset;
+  part.isWitness = data.highWatermark === data.fetchOffset;
 }
 
 /**

@@ -46,6 +46,7 @@ export function preparePart(manager: FetchReplicaContext, operation: FetchOperat
     return null;
   }
   part.readEpoch = partition.leaderEpoch;
+  if (operation.isRepair) return prepareRepair(part, log);
   const readable = operation.isFromFollower
     ? prepareFollower(operation, part, partition, log)
     : prepareConsumer(manager, operation, part, partition, log);
@@ -87,6 +88,14 @@ function failAsNotLeader(partition: Partition, part: FetchPart): null {
   return null;
 }
 
+/** The other replica checks the epochs of the batches, so they need not be committed. */
+function prepareRepair(part: FetchPart, log: Log): Log | null {
+  setLogOffsets(part, log);
+  part.startOffset = part.fetchOffset;
+  part.maxOffset = log.appendEndOffset;
+  return part.fetchOffset < log.logStartOffset || part.fetchOffset >= log.appendEndOffset ? null : log;
+}
+
 function prepareFollower(operation: FetchOperation, part: FetchPart, partition: Partition, log: Log): Log | null {
   if (!partition.isLeader) return failAsNotLeader(partition, part);
   const replica = partition.replica(operation.replicaId);
@@ -110,6 +119,9 @@ function prepareFollower(operation: FetchOperation, part: FetchPart, partition: 
       return null;
     }
     if (end.epoch < part.lastFetchedEpoch || end.endOffset < offset) {
+      if (part.isWitness && partition.resignsFor(operation.replicaId, offset, end.endOffset)) {
+        return failAsNotLeader(partition, part);
+      }
       part.divergingEpoch = end.epoch;
       part.divergingEndOffset = end.endOffset;
       setLogOffsets(part, log);

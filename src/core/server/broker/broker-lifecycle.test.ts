@@ -45,6 +45,7 @@ class Bench {
         { path: "/b", id: "AAAAAAAAAAAAAAAAAAAAbb", online: false, error: null, syncFailed: false, cordoned: false },
       ],
       silentBrokers: () => [],
+      replicaReports: () => [],
       advertisedListeners: () => [{ name: "PLAINTEXT", host: "h", port: 9092, securityProtocol: 0 }],
       previousBrokerEpoch: 33,
       onRegistered: (epoch: number) => this.notifications.push(`registered ${epoch}`),

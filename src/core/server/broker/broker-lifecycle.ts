@@ -2,12 +2,14 @@ import type { Uuid } from "../../base/uuid.js";
 import type { ControllerChannel } from "../../client/controller-channel.js";
 import type { NoResponse } from "../../client/peer-link.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
+import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
 import { SUPPORTED_FEATURES, supportsCordonedDirectories } from "../../metadata/feature-levels.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorName } from "../../protocol/errors.js";
 import type { LogDirectoryInfo } from "../../storage/log-manager.js";
+import { ClockCheck } from "./clock-check.js";
 
 /** Heartbeat interval while the broker waits for a state change, in ms. */
 const EAGER_INTERVAL_MS = 10;
@@ -44,6 +46,8 @@ export interface LifecycleHost {
   directories(): readonly LogDirectoryInfo[];
   /** Returns the brokers that this broker needs but cannot reach. */
   silentBrokers(): readonly number[];
+  /** Returns the replicas that the controller must compare before it can elect one. */
+  replicaReports(): readonly ReplicaReport[];
   /** Returns the advertised listeners, with the ports that were actually bound. */
   advertisedListeners(): readonly ListenerConfig[];
   /** Broker epoch of the previous run; −1 if records may have been lost since then. */
@@ -64,6 +68,7 @@ export interface LifecycleHost {
 export class BrokerLifecycle implements TimerTask {
   state: LifecycleState;
   readonly incarnationId: Uuid;
+  readonly clockCheck: ClockCheck;
   /** Monotonic time of the last heartbeat response, in ms. */
   respondedMs: number;
   private readonly ports: Ports;
@@ -90,6 +95,7 @@ export class BrokerLifecycle implements TimerTask {
     this.channel = channel;
     this.host = host;
     this.incarnationId = incarnationId;
+    this.clockCheck = new ClockCheck(ports);
     this.state = "registering";
     this.respondedMs = 0;
     this.sessionMs = config.number("broker.session.timeout.ms");
@@ -237,8 +243,9 @@ export class BrokerLifecycle implements TimerTask {
 
   private heartbeat(): void {
     const { host, state } = this;
-    const offline = host.directories().filter((directory) => !directory.online);
-    const cordoned = host.directories().filter((directory) => directory.cordoned);
+    // A directory that could not be opened has no id, and is not part of the registration.
+    const offline = host.directories().filter(({ online, id }) => !online && id !== "");
+    const cordoned = host.directories().filter(({ cordoned, id }) => cordoned && id !== "");
     const reportsCordoned = state !== "catching-up" && state !== "recovering";
     this.channel.heartbeats.call(
       Apis.BrokerHeartbeat,
@@ -254,6 +261,8 @@ export class BrokerLifecycle implements TimerTask {
             ? cordoned.map(({ id }) => id)
             : null,
         silentBrokers: host.silentBrokers(),
+        replicaReports: host.replicaReports(),
+        timeMs: this.clockCheck.takeTime(),
       },
       { onResponse: (response) => this.onHeartbeat(response), onNoResponse: (why) => this.onHeartbeatNoResponse(why) },
       this.sessionMs,
@@ -269,6 +278,7 @@ export class BrokerLifecycle implements TimerTask {
       this.ports.logger.warn("The controller rejected a heartbeat.", { reason: errorName(errorCode) });
       this.scheduleNext(REGISTRATION_RETRY_MS);
     } else {
+      this.clockCheck.onVerdict(response.clockVerdict);
       this.scheduleNext(this.applyResponse(response));
     }
   }
@@ -287,7 +297,8 @@ export class BrokerLifecycle implements TimerTask {
         if (response.isFenced) return this.host.silentBrokers().length > 0 ? this.intervalMs : EAGER_INTERVAL_MS;
         this.state = "running";
         this.host.onFenced(false);
-        return this.intervalMs;
+        // The controller compares the replicas of unfenced brokers only.
+        return this.host.replicaReports().length > 0 ? 0 : this.intervalMs;
       case "running":
         if (!response.isFenced) return this.intervalMs;
         this.ports.logger.warn("The controller fenced this broker; requesting to be unfenced.");

@@ -4,6 +4,7 @@ import type { ControllerChannel } from "../../client/controller-channel.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import type { Coordinator } from "../../coordinator/coordinator.js";
 import { GroupCoordinator } from "../../groups/group-coordinator.js";
+import type { ReplicaReport } from "../../metadata/controller/replica-evidence.js";
 import type { MetadataDelta } from "../../metadata/delta.js";
 import type { MetadataImage } from "../../metadata/image.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -12,6 +13,7 @@ import type { Ports, Timer, TimerTask } from "../../ports/index.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import type { Partition } from "../../replication/partition.js";
 import { ReplicaManager } from "../../replication/replica-manager.js";
+import { replicaReports } from "../../replication/replica-reports.js";
 import type { LoadCompletion, LogDirectoryInfo, LogManager } from "../../storage/log-manager.js";
 import { countRemovable } from "../../storage/segment-lifecycle.js";
 import { Transactions } from "../../transactions/transactions.js";
@@ -95,6 +97,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
           if (why === "refused") host.onPeerRefused(brokerId);
         },
         onSilentBrokers: () => this.lifecycle.sendImmediately(),
+        onReportsChanged: () => this.lifecycle.sendImmediately(),
         onStarted: () => this.lifecycle.setReadyToUnfence(),
       },
       hasController: () => raft.hasLeader,
@@ -106,6 +109,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     this.transactions = new Transactions(ports, config, this.replicas, this.groups, takeProducerId, events);
     this.coordinators = [this.groups, this.transactions];
     this.lifecycle = new BrokerLifecycle(ports, config, channel, this, parts.incarnationId);
+    logs.context.clockCheck = this.lifecycle.clockCheck;
     this.isCaughtUp = false;
     this.isLoaded = false;
     this.isServing = false;
@@ -141,6 +145,10 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   runDueChecks(): string | null {
     if (!this.isServing || this.isStopped) return null;
     const { logs } = this.parts;
+    if (this.lifecycle.clockCheck.isUndecided) {
+      this.lifecycle.sendImmediately();
+      return "the controller has not compared the brokers' clocks";
+    }
     // The cleaner must roll old segments before the coordinators append to them.
     const isCompacted = logs.cleaner.cleanDueLogs();
     // Transactions come before offsets, because an offset does not expire while an open transaction
@@ -151,6 +159,7 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
     const unreplicated = this.replicas.partitions().find((each) => hasUnreplicatedOldSegments(each, logs));
     if (unreplicated !== undefined)
       return `old records of ${unreplicated.topic}-${unreplicated.index} are not replicated`;
+    if (logs.isCheckpointing) return "the files of old records have not been removed";
     return isCompacted ? null : "compaction has not finished";
   }
 
@@ -220,6 +229,10 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
 
   silentBrokers(): readonly number[] {
     return this.replicas.followers.silentBrokers;
+  }
+
+  replicaReports(): readonly ReplicaReport[] {
+    return replicaReports(this.replicas.partitions());
   }
 
   get previousBrokerEpoch(): number {

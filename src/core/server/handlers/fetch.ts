@@ -100,6 +100,7 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       body.isolationLevel === READ_COMMITTED,
       body.rackId,
     );
+    this.isRepair = replicaId >= 0 && body.isRepair;
     this.request = request;
     this.scope = scope;
     this.session = context.session;

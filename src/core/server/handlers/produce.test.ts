@@ -64,7 +64,6 @@ test("a transactional batch that arrives before this broker becomes the leader f
 test("the event feed reports why a produce request was rejected, even with acks=0", () => {
   const bench = new FrontBench();
   bench.startReplicas();
-  bench.cluster.join(1);
   bench.cluster.join(2);
   bench.cluster.createTopicWithReplicas("a", [1, 2]);
   bench.cluster.alterPartition("a", 0, [1]);

@@ -22,6 +22,8 @@ export interface CleaningPlan {
  */
 export function planCleaning(log: Log, nowMs: number, evenIfClean = false): CleaningPlan | null {
   if (!log.config.compact || log.failure !== null || log.damage !== null || log.isClosing) return null;
+  // A cleaning would drop tombstones by age, and must not merge a segment that is being repaired.
+  if (!log.context.isClockTrusted || log.holes.segments.length > 0) return null;
   if (log.pendingTruncations.length > 0) return null;
   const end = cleanableEnd(log, nowMs);
   const first = log.segmentList[0].baseOffset;

@@ -368,7 +368,7 @@ test("a wrong CRC is detected in a very large batch that is checked in steps", (
     };
     clean(opened);
     assert.ok(longest > 1_000_000 && longest < 5_000_000, `${longest} bytes in one turn`);
-    if (isDamaged) assert.match(log.damage?.detail ?? "", /bad CRC/);
+    if (isDamaged) assert.match(log.holes.all[0].detail, /bad CRC/);
     else assert.equal(contents(opened), "1:a=2");
   }
 });

@@ -14,7 +14,7 @@ import { CLEANED_FILE_SUFFIX } from "../file-names.js";
 import type { JobKind } from "../jobs/job-kind.js";
 import type { QueuedJob } from "../jobs/job-queue.js";
 import type { Log } from "../log.js";
-import { Segment } from "../segment.js";
+import type { Segment } from "../segment.js";
 import type { IndexedTransaction } from "../transaction-index.js";
 import { deleteHorizon } from "./batch-filter.js";
 import { CleanedTransactions } from "./cleaned-transactions.js";
@@ -104,7 +104,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.map = OffsetMap.createMemory(ports.random, config.cleaner.keyBytes, ports.worker);
     this.mapEndOffset = plan.end;
     this.nowMs = nowMs;
-    this.walk = new SegmentWalk(log.context, this, log.segmentList[0], config.cleaner.bufferBytes);
+    this.walk = new SegmentWalk(log, this, log.segmentList[0], config.cleaner.bufferBytes);
     this.cursor = new RecordCursor(ports.compression, config.decompressedBatchBytes);
     this.found = [];
     this.load = 0;
@@ -364,16 +364,11 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.log.context.ports.timers.schedule(0, { onTimer: () => this.startNextSegment() });
   }
 
-  onBadBytes(_segment: Segment, detail: string): void {
+  onBadBytes(segment: Segment, detail: string): void {
     if (this.isFinished) return;
     const { log } = this;
-    this.fail(detail);
-    log.markDamaged({
-      offset: this.plan.firstDirtyOffset,
-      reason: "bad bytes",
-      expectedEnd: log.flushedOffset,
-      detail,
-    });
+    this.interrupt(detail);
+    log.holes.add(segment, { from: segment.baseOffset, to: log.endOffsetOf(segment), detail }, false);
   }
 
   onSegmentRemoved(): void {
@@ -410,7 +405,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     this.phase = "records";
     this.group = group;
     this.hasChanged = group.length > 1;
-    const cleaned = new Segment(context.files, log.directory, group[0].baseOffset, log.config, group[0].createdMs, 0);
+    const cleaned = log.newSegment(group[0].baseOffset, group[0].createdMs);
     cleaned.setSuffix(CLEANED_FILE_SUFFIX);
     this.cleaned = cleaned;
     const isReady = log.guard(() => {
@@ -486,6 +481,7 @@ export class Compaction implements WalkVisitor, SwapOwner, DiskCompletion, Timer
     const { log } = this;
     const cleaned = this.cleaned as Segment;
     this.phase = "swap";
+    log.gapsEnd = Math.max(log.gapsEnd, log.endOffsetOf(this.group[this.group.length - 1]));
     cleaned.modifiedMs = this.group[this.group.length - 1].modifiedMs;
     this.swap = new SegmentSwap(log, this.group, cleaned, this);
     this.swap.start();

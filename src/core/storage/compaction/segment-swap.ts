@@ -5,6 +5,8 @@ import type { Segment } from "../segment.js";
 import { discardSegments, dropTailBelow } from "../segment-lifecycle.js";
 
 export interface SwapOwner {
+  /** Called just before the old files are removed. Throws DiskError. */
+  onReplacing?(): void;
   onSwapped(): void;
   /** Aborts the cleaning. Called if the log changes before the old segments are removed. */
   abort(): void;
@@ -13,7 +15,8 @@ export interface SwapOwner {
 /**
  * Replaces old segments with a cleaned one, whose files are already durable and have the suffix
  * `.cleaned`. The steps are:
- * 1. The checkpoint files are written, so that the whole segment is below the recovery point.
+ * 1. The checkpoint files are written, so that the whole segment is below the recovery point and
+ *    the inventory accepts both the old files and the new ones.
  * 2. The suffix `.cleaned` is changed to `.swap`, with the record file renamed last, and the
  *    directory is synced. From here on, a restart completes the swap.
  * 3. The old files get the suffix `.deleted`, and the directory is synced, so that no old segment
@@ -45,6 +48,7 @@ export class SegmentSwap implements DiskCompletion {
 
   start(): void {
     const { log } = this;
+    for (const source of this.sources) source.swapRole = source === this.sources[0] ? "replaced" : "merged";
     const next = (): void => this.renameToSwap();
     if (log.context.onTruncated === null) next();
     else log.context.onTruncated(log, next);
@@ -52,6 +56,7 @@ export class SegmentSwap implements DiskCompletion {
 
   cancel(): void {
     this.isCancelled = true;
+    for (const source of this.sources) source.swapRole = null;
   }
 
   private get isCurrent(): boolean {
@@ -118,6 +123,7 @@ export class SegmentSwap implements DiskCompletion {
     dropTailBelow(log, end);
     log.readHintOffset = -1;
     log.readHintSegment = null;
+    log.guard(() => this.owner.onReplacing?.());
     discardSegments(log, sources);
     if (log.failure === null) this.sync();
   }

@@ -1,5 +1,7 @@
 import { DiskError, type DiskReadCompletion, type TimerTask } from "../../ports/index.js";
 import { ATTRIBUTES_AT, batchBytes, batchFlaw, crc } from "../../protocol/records/batch.js";
+import { BatchPlacement } from "../damage/batch-placement.js";
+import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
 import type { Segment } from "../segment.js";
 
@@ -32,10 +34,12 @@ const CHECKED_BYTES = 4194304;
  * very large batch takes several turns.
  */
 export class SegmentWalk implements DiskReadCompletion, TimerTask {
+  private readonly log: Log;
   private readonly context: LogContext;
   private readonly visitor: WalkVisitor;
   private readonly pieceBytes: number;
   private segment: Segment;
+  private placement: BatchPlacement;
   private position: number;
   private memory: Uint8Array;
   /** The part of `memory` that the current read fills. */
@@ -47,8 +51,10 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
   private partialCrc: number;
   private checkedTo: number;
 
-  constructor(context: LogContext, visitor: WalkVisitor, segment: Segment, pieceBytes: number) {
-    this.context = context;
+  constructor(log: Log, visitor: WalkVisitor, segment: Segment, pieceBytes: number) {
+    this.log = log;
+    this.context = log.context;
+    this.placement = new BatchPlacement(log, segment, segment.baseOffset);
     this.visitor = visitor;
     this.pieceBytes = Math.max(1024, pieceBytes);
     this.segment = segment;
@@ -63,6 +69,7 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
 
   begin(segment: Segment): void {
     this.segment = segment;
+    this.placement = new BatchPlacement(this.log, segment, segment.baseOffset);
     this.position = 0;
     this.resume();
   }
@@ -78,7 +85,12 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
     }
     const remaining = this.segment.writtenBytes - this.position;
     if (remaining <= 0) {
-      this.visitor.onSegmentEnd();
+      const { log, segment } = this;
+      if (this.placement.isIncomplete(log.endOffsetOf(segment)) || log.holes.of(segment)?.isCut === true) {
+        this.visitor.onBadBytes(segment, `${segment.path} is incomplete`);
+      } else {
+        this.visitor.onSegmentEnd();
+      }
       return;
     }
     const length = Math.min(bytesToRead, remaining);
@@ -88,7 +100,8 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
       this.segment.file.open(false).read(this.position, this.buffer, this);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.visitor.onReadFailed(error);
+      if (error.code === "ENOENT") this.visitor.onBadBytes(this.segment, `${this.segment.path} is missing`);
+      else this.visitor.onReadFailed(error);
     }
   }
 
@@ -140,17 +153,31 @@ export class SegmentWalk implements DiskReadCompletion, TimerTask {
         flaw = "CRC";
         break;
       }
+      if (!this.isInPlace(at)) {
+        flaw = "offset or leader epoch";
+        break;
+      }
       if (!this.visitor.onBatch(buffer, at)) return;
       this.batchAt = end;
     }
     this.finishPiece(flaw);
   }
 
+  /** A rewrite would make a wrong offset permanent, because the new index would confirm it. */
+  private isInPlace(at: number): boolean {
+    const { log, segment, buffer, position } = this;
+    let flaw: string | null = null;
+    log.guard(() => {
+      flaw = this.placement.check(buffer, at, position + at, log.endOffsetOf(segment));
+    });
+    return flaw === null;
+  }
+
   private finishPiece(flaw: string | null): void {
     const { buffer, segment, bytesRead, batchAt: at } = this;
     const isEnd = this.position + bytesRead >= segment.writtenBytes;
-    if (flaw !== null && (flaw !== "incomplete" || isEnd || bytesRead < buffer.length)) {
-      const detail = flaw === "incomplete" ? "a batch is incomplete" : `a batch has a bad ${flaw}`;
+    if (bytesRead < buffer.length || (flaw !== null && (flaw !== "incomplete" || isEnd))) {
+      const detail = flaw === "incomplete" || flaw === null ? "a batch is incomplete" : `a batch has a bad ${flaw}`;
       this.visitor.onBadBytes(segment, `${detail}, in ${segment.path} at ${this.position + at}`);
       return;
     }

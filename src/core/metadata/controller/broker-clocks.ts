@@ -1,0 +1,45 @@
+import type { Clock } from "../../ports/index.js";
+import type { ControllerState } from "./state.js";
+
+/** How far a clock may be ahead of the others and still decide what is old, in ms. */
+export const CLOCK_TOLERANCE_MS = 300000;
+
+/** Values of `BrokerHeartbeatResponse.clockVerdict`. Apache Kafka's controller sends none. */
+export const ClockVerdict = { none: 0, undecided: 1, agrees: 2, ahead: 3 } as const;
+
+/** Returns the time that brokers compare. Time that a test has skipped is left out. */
+export function comparableTimeMs(clock: Clock): number {
+  return clock.wallMs() - clock.skippedMs();
+}
+
+/** Compares the wall clocks that brokers report in their heartbeats, and the controller's own. */
+export class BrokerClocks {
+  private readonly clock: Clock;
+  /** Each broker's time minus this node's monotonic time; null if the broker reports none. */
+  private readonly offsets: Map<number, number | null>;
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+    this.offsets = new Map();
+  }
+
+  /** Records a broker's time, which is −1 if it sent none. Returns the `ClockVerdict` for it. */
+  judge(brokerId: number, timeMs: number, controllerId: number, state: ControllerState): number {
+    const { clock, offsets } = this;
+    const now = clock.monotonicMs();
+    offsets.set(controllerId, comparableTimeMs(clock) - now);
+    offsets.set(brokerId, timeMs < 0 ? null : timeMs - now);
+    if (timeMs < 0) return ClockVerdict.none;
+    let agreeing = 0;
+    let behind = 0;
+    let unknown = 0;
+    for (const id of new Set([controllerId, ...state.brokers.keys()])) {
+      const offset = offsets.get(id);
+      if (offset === undefined) unknown += state.isActive(id) ? 1 : 0;
+      else if (offset !== null && offset < timeMs - now - CLOCK_TOLERANCE_MS) behind++;
+      else if (offset !== null) agreeing++;
+    }
+    if (agreeing > behind + unknown) return ClockVerdict.agrees;
+    return behind >= agreeing + unknown ? ClockVerdict.ahead : ClockVerdict.undecided;
+  }
+}

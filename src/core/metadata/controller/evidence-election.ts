@@ -1,0 +1,80 @@
+import { DIRECTORY_LOST, type Uuid } from "../../base/uuid.js";
+import type { PartitionImage } from "../image.js";
+import { directoryOf } from "../partition.js";
+import type { HandlerScope } from "./handler.js";
+import type { PartitionTargets } from "./partition-change.js";
+import type { ReplicaReport } from "./replica-evidence.js";
+
+/** A replica on an active broker, with its report from the current time without a leader. */
+interface Candidate extends ReplicaReport {
+  readonly brokerId: number;
+}
+
+/**
+ * Returns the change that elects the most complete replica of a partition without a leader, once
+ * the reports prove that no other can have more committed records. Returns null until then.
+ */
+export function provenLeader(
+  scope: HandlerScope,
+  topicId: Uuid,
+  partition: PartitionImage,
+  minIsr: number,
+): PartitionTargets | null {
+  const candidates = candidatesOf(scope, topicId, partition);
+  if (candidates.length === 0) return null;
+  const intact = candidates.filter(({ lostEndOffset }) => lostEndOffset < 0);
+  const eligible = [...partition.isr, ...partition.elr].filter((id) => directoryOf(partition, id) !== DIRECTORY_LOST);
+  if (eligible.length > 0) {
+    // Each eligible replica had every committed record, and only one of two can have a bad disk.
+    const compared = intact.filter(({ brokerId }) => eligible.includes(brokerId));
+    return compared.length >= Math.min(2, eligible.length) ? electionOf(partition, compared) : null;
+  }
+  const silent = partition.replicas.filter((id) => candidates.every(({ brokerId }) => brokerId !== id));
+  // Every committed record is on `minIsr` replicas, so any larger set than the rest includes one.
+  const isEnough = intact.length > partition.replicas.length - minIsr;
+  const hasLastLeader = intact.some(({ brokerId }) => partition.lastKnownElr.includes(brokerId));
+  if (isEnough || (hasLastLeader && (minIsr === 1 || silent.length === 0))) {
+    return silent.some((id) => isAboutToReport(scope, id, partition)) ? null : electionOf(partition, intact);
+  }
+  const isAllEmpty = candidates.every(({ endOffset, lostEndOffset }) => endOffset === 0 && lostEndOffset <= 0);
+  return silent.length === 0 && isAllEmpty ? electionOf(partition, candidates) : null;
+}
+
+/**
+ * Returns the change that elects the most complete replica that has reported, even a damaged one.
+ * Returns null if none has. This is for an unclean election, in which a loss is accepted.
+ */
+export function mostCompleteLeader(
+  scope: HandlerScope,
+  topicId: Uuid,
+  partition: PartitionImage,
+): PartitionTargets | null {
+  const candidates = candidatesOf(scope, topicId, partition);
+  return candidates.length === 0 ? null : electionOf(partition, candidates);
+}
+
+function candidatesOf({ state }: HandlerScope, topicId: Uuid, partition: PartitionImage): Candidate[] {
+  return partition.replicas.flatMap((brokerId) => {
+    const report = state.evidence.reportOf(brokerId, topicId, partition.index);
+    return report?.leaderEpoch === partition.leaderEpoch && state.isActive(brokerId) ? [{ ...report, brokerId }] : [];
+  });
+}
+
+/** Returns whether the broker is running or starting, and its replica is not offline. */
+function isAboutToReport({ state, sessions }: HandlerScope, brokerId: number, partition: PartitionImage): boolean {
+  const broker = state.brokers.get(brokerId);
+  if (broker === undefined || !state.evidence.isReporting(brokerId)) return false;
+  if (broker.fenced) return sessions.hasValidSession(brokerId, broker.epoch);
+  const directory = directoryOf(partition, brokerId);
+  return !broker.inControlledShutdown && (directory === DIRECTORY_LOST || broker.directories.includes(directory));
+}
+
+function electionOf(partition: PartitionImage, candidates: readonly Candidate[]): PartitionTargets {
+  // A leader may commit records of an earlier epoch, so the latest epoch alone proves nothing.
+  const committed = Math.max(...candidates.map(({ highWatermark }) => highWatermark));
+  const [{ brokerId, directoryId }] = candidates
+    .filter(({ endOffset }) => endOffset >= committed)
+    .sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || a.lostEndOffset - b.lostEndOffset);
+  const isLost = directoryOf(partition, brokerId) === DIRECTORY_LOST;
+  return isLost ? { leader: brokerId, directory: { brokerId, id: directoryId } } : { leader: brokerId };
+}

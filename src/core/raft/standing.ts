@@ -1,0 +1,273 @@
+import type { DiskCompletion, DiskError, Ports } from "../ports/index.js";
+import { asciiBytes } from "../storage/checkpoint-file.js";
+import { checksum } from "../storage/damage/checksum.js";
+import type { Log } from "../storage/log.js";
+import type { ElectionState } from "./election-state.js";
+import type { Quorum } from "./quorum.js";
+import type { RaftLog } from "./raft-log.js";
+import type { VoterMemory } from "./raft-options.js";
+import type { SnapshotKeeper } from "./snapshot-keeper.js";
+import {
+  EMPTY_VOTER_RECORD,
+  type LogPosition,
+  VoterFile,
+  type VoterFileOwner,
+  type VoterRecord,
+} from "./voter-file.js";
+
+/**
+ * How far a node can keep the promises that it made before its restart.
+ *
+ * | state    | the node                                   | votes for               | stands | fetches |
+ * |----------|--------------------------------------------|-------------------------|--------|---------|
+ * | whole    | has lost nothing                           | logs as long as its own | yes    | yes     |
+ * | blank    | is new, or has a new disk                  | empty logs              | yes    | no      |
+ * | short    | lacks records, but knows how far they went | logs that reach so far  | no     | yes     |
+ * | amnesiac | does not know what it promised             | nobody                  | no     | no      |
+ *
+ * A blank node becomes whole when it helps to found a cluster, and amnesiac when it meets an
+ * existing one. An amnesiac node becomes short once `VoterPoll` has learned what it may have
+ * promised. A short node becomes whole when it has caught up.
+ */
+export type StandingState = "whole" | "blank" | "short" | "amnesiac";
+
+/** The part of `RaftNode` that `Standing` uses. */
+export interface StandingOwner {
+  readonly ports: Ports;
+  readonly log: Log;
+  readonly raftLog: RaftLog;
+  readonly quorum: Quorum;
+  readonly keeper: SnapshotKeeper;
+  pollSoon(): void;
+  fail(error: DiskError): void;
+}
+
+/** Keeps a node that has lost its vote or a part of its log from breaking what it promised. */
+export class Standing implements VoterFileOwner {
+  /** Whether the log is damaged. It is replaced, and set aside, once a leader can send it again. */
+  isLogDamaged: boolean;
+  private readonly node: StandingOwner;
+  private readonly file: VoterFile;
+  private readonly memory: VoterMemory;
+  /** The record that was found at startup. */
+  private readonly stored: VoterRecord;
+  private election: ElectionState;
+  private isBlank: boolean;
+  private isAmnesiac: boolean;
+  /** End of the records that this node may have acknowledged but lacks; null if it lacks none. */
+  private claim: LogPosition | null;
+  /** Highest epoch in which this node may have cast a vote that it has forgotten. */
+  private votedUpTo: number;
+  private isSaving: boolean;
+
+  constructor(node: StandingOwner, memory: VoterMemory) {
+    this.memory = memory;
+    this.isLogDamaged = false;
+    this.node = node;
+    this.file = new VoterFile(node.ports.disk, node.log.parentDirectory, this);
+    this.stored = memory.record ?? EMPTY_VOTER_RECORD;
+    this.file.durable = this.stored;
+    this.election = this.stored.election;
+    this.isBlank = this.stored.isBlank;
+    this.isAmnesiac = this.stored.isAmnesiac;
+    this.claim = this.stored.claim;
+    this.votedUpTo = this.stored.votedUpTo;
+    this.isSaving = false;
+  }
+
+  get state(): StandingState {
+    if (this.isAmnesiac) return "amnesiac";
+    if (this.isBlank) return "blank";
+    return this.claim === null && !this.isLogDamaged ? "whole" : "short";
+  }
+
+  /** End of the log that this node answers for, which may be beyond the log that it has. */
+  get position(): LogPosition {
+    const { raftLog } = this.node;
+    const own = { epoch: raftLog.lastFetchedEpoch, offset: raftLog.endOffset };
+    return this.claim !== null && (this.isLogDamaged || isAhead(this.claim, own)) ? this.claim : own;
+  }
+
+  /** End of the records that this node may acknowledge, because the voter file has them too. */
+  get durableOffset(): number {
+    return Math.min(this.node.log.flushedOffset, this.file.durable.endOffset);
+  }
+
+  /** End of the records that this node knows to be committed, in this run or an earlier one. */
+  get committedOffset(): number {
+    const { raftLog } = this.node;
+    return Math.min(raftLog.endOffset, Math.max(raftLog.highWatermark, this.file.durable.highWatermark));
+  }
+
+  /**
+   * Compares the node's files with the voter file. `found` is the content of `quorum-state`, or null
+   * if that is damaged. Returns the election state to resume from.
+   */
+  load(found: ElectionState | null, isLogUsable: boolean): ElectionState {
+    const { stored, memory } = this;
+    const { log, raftLog } = this.node;
+    const hasOtherEpochs =
+      stored.epochsChecksum >= 0 &&
+      log.logStartOffset <= stored.startOffset &&
+      epochsChecksum(log, stored.startOffset, stored.endOffset) !== stored.epochsChecksum;
+    this.isLogDamaged = !isLogUsable || log.damage !== null || hasOtherEpochs;
+    if (memory.record === null) {
+      this.isBlank = found?.epoch === 0 && raftLog.endOffset === 0 && !this.isLogDamaged;
+      this.isAmnesiac = !this.isBlank && (memory.wasListed || found === null || this.isLogDamaged);
+    }
+    if (memory.isCopy && !this.isBlank && !stored.isTrusted) this.isAmnesiac = true;
+    if (this.isLogDamaged) this.raiseClaim({ epoch: stored.lastEpoch, offset: stored.endOffset });
+    this.election = newerElection(stored.election, found);
+    // With a stored leader, the node would not notice that nobody can send its log again.
+    return this.isLogDamaged ? { ...this.election, leaderId: null } : this.election;
+  }
+
+  /** Whether no other node can have what this one has lost. */
+  get isAlone(): boolean {
+    const { quorum } = this.node;
+    return quorum.voters.isVoter(quorum.local) && Math.max(quorum.voters.size, this.stored.voterCount) === 1;
+  }
+
+  /** Writes the voter file of this run. */
+  start(completion: DiskCompletion): void {
+    this.file.create(completion);
+  }
+
+  stop(): void {
+    this.file.close();
+  }
+
+  /** Returns whether this node may vote for a candidate with this log, if the log is up to date. */
+  mayVote(epoch: number, lastOffset: number, isPreVote: boolean): boolean {
+    if (this.isBlank && lastOffset > 0) this.forget();
+    return !this.isAmnesiac && (isPreVote || epoch > this.votedUpTo);
+  }
+
+  /** Calls `done` once the voter file has `election`. */
+  saveElection(election: ElectionState, done: () => void): void {
+    this.election = election;
+    if (this.isBlank && election.voted !== null) this.isBlank = false;
+    else if (this.isBlank && election.leaderId !== null) this.forget();
+    this.file.save(done);
+  }
+
+  private forget(): void {
+    this.isBlank = false;
+    this.isAmnesiac = true;
+    this.node.pollSoon();
+  }
+
+  /**
+   * Called when enough other voters have answered. This node has promised nothing beyond the longest
+   * of their logs, and has not voted after the highest of their epochs.
+   */
+  onPolled(longest: LogPosition, epoch: number): void {
+    this.isAmnesiac = false;
+    this.votedUpTo = Math.max(this.votedUpTo, epoch);
+    this.raiseClaim(longest);
+    this.save();
+  }
+
+  private raiseClaim(position: LogPosition): void {
+    if (this.claim === null || isAhead(position, this.claim)) this.claim = position;
+  }
+
+  /** Called after a fetch. A leader that knows its high watermark has everything that was committed. */
+  onFetched(leaderHighWatermark: number): void {
+    const { quorum } = this.node;
+    if (this.state === "whole" || leaderHighWatermark <= 0 || this.durableOffset < leaderHighWatermark) return;
+    // An observer has no promises to keep.
+    if (!quorum.voters.isVoter(quorum.local)) this.isAmnesiac = false;
+    if (!this.isAmnesiac) this.becomeWhole();
+  }
+
+  private becomeWhole(): void {
+    this.claim = null;
+    this.save();
+  }
+
+  /** Saves the end of the log once it is synced. Called at the end of a turn. */
+  poll(): void {
+    const { log, raftLog } = this.node;
+    if (this.isLogDamaged) return;
+    if (this.isBlank && raftLog.endOffset > 0) this.forget();
+    const isSynced = this.durableOffset === raftLog.endOffset;
+    if (this.claim !== null && !this.isAmnesiac && isSynced && this.position !== this.claim) this.becomeWhole();
+    if (this.isSaving || log.flushedOffset <= this.file.durable.endOffset) return;
+    this.isSaving = true;
+    this.file.save(() => {
+      this.isSaving = false;
+      this.node.pollSoon();
+    });
+  }
+
+  private save(): void {
+    this.file.save(() => this.node.pollSoon());
+  }
+
+  /** Called before the log is cut at `offset`, because a shorter log would look like a loss. */
+  beforeTruncation(offset: number): void {
+    const highWatermark = Math.min(offset, this.committedOffset);
+    this.file.saveNow({
+      ...this.currentRecord(),
+      ...this.describeLog(Math.min(offset, this.durableOffset)),
+      highWatermark,
+    });
+  }
+
+  /** Sets the damaged log aside, so that it can be fetched again from the latest snapshot on. */
+  replaceDamagedLog(): void {
+    const { log, keeper } = this.node;
+    const { highWatermark } = this.node.raftLog;
+    this.file.saveNow({ ...this.currentRecord(), ...this.describeLog(0), highWatermark });
+    this.isLogDamaged = false;
+    keeper.restartLog();
+    log.clearDamage();
+  }
+
+  currentRecord(): VoterRecord {
+    const { election, isBlank, isAmnesiac, claim, votedUpTo, stored } = this;
+    const { log, keeper, quorum, raftLog } = this.node;
+    const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, isTrusted: false };
+    if (this.isLogDamaged) return { ...stored, ...standing };
+    const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
+    return {
+      ...standing,
+      ...this.describeLog(log.flushedOffset),
+      highWatermark: Math.min(known, raftLog.endOffset),
+      snapshotOffset: keeper.latestStamp?.offset ?? -1,
+      snapshotTimestamp: keeper.latestStamp?.timestamp ?? -1,
+      voterCount: quorum.voters.size || stored.voterCount,
+    };
+  }
+
+  private describeLog(
+    endOffset: number,
+  ): Pick<VoterRecord, "startOffset" | "endOffset" | "lastEpoch" | "epochsChecksum"> {
+    const { log, raftLog } = this.node;
+    const startOffset = log.logStartOffset;
+    const epoch = log.epochs.epochForOffset(endOffset - 1);
+    const lastEpoch = epoch >= 0 ? epoch : endOffset === 0 ? 0 : (raftLog.snapshots.latest?.epoch ?? 0);
+    return { startOffset, endOffset, lastEpoch, epochsChecksum: epochsChecksum(log, startOffset, endOffset) };
+  }
+
+  onVoterFileFailed(error: DiskError): void {
+    this.node.fail(error);
+  }
+}
+
+/** Returns whether the log that ends at `a` is more up to date than the one that ends at `b`. */
+export function isAhead(a: LogPosition, b: LogPosition): boolean {
+  return a.epoch > b.epoch || (a.epoch === b.epoch && a.offset > b.offset);
+}
+
+function epochsChecksum(log: Log, after: number, end: number): number {
+  const entries = log.epochs.entries.filter(({ startOffset }) => startOffset > after && startOffset < end);
+  return checksum(asciiBytes(entries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`).join(" ")));
+}
+
+/** The two files are written at the same time, so either may be ahead. Only the first has a checksum. */
+function newerElection(checked: ElectionState, found: ElectionState | null): ElectionState {
+  if (found === null || found.epoch < checked.epoch) return checked;
+  return found.epoch > checked.epoch ? found : { ...checked, voted: checked.voted ?? found.voted };
+}

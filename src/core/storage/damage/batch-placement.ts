@@ -1,0 +1,99 @@
+import { baseOffset, crc, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
+import type { Log } from "../log.js";
+import type { Segment } from "../segment.js";
+
+export const FOREIGN_FILE = "the file belongs to another log";
+
+/**
+ * Checks that the batches of a segment are where they belong. A batch's CRC covers neither its
+ * offsets nor its leader epoch, so they are compared with the previous batch, the offset index and
+ * the log's epochs.
+ */
+export class BatchPlacement {
+  /** Offset after the previous batch; −1 if the check starts in the middle of the segment. */
+  nextOffset: number;
+  /** Last offset that the index gives for the next batch; −1 if the index was not used. */
+  private indexedOffset: number;
+  private readonly log: Log;
+  private readonly segment: Segment;
+  /** The epoch that was last looked up, the offsets that it covers, and the epoch after it. */
+  private epoch: number;
+  private epochFrom: number;
+  private epochTo: number;
+  private nextEpoch: number;
+
+  constructor(log: Log, segment: Segment, nextOffset: number, indexedOffset = -1) {
+    this.nextOffset = nextOffset;
+    this.indexedOffset = indexedOffset;
+    this.log = log;
+    this.segment = segment;
+    this.epoch = -1;
+    this.epochFrom = 0;
+    this.epochTo = 0;
+    this.nextEpoch = 0;
+  }
+
+  /**
+   * Returns why the batch at `position` of the file does not belong there. Otherwise moves past the
+   * batch and returns null. `endOffset` is the end of the segment. Throws DiskError.
+   */
+  check(bytes: Uint8Array, at: number, position: number, endOffset: number): string | null {
+    const { log, segment, nextOffset } = this;
+    const first = baseOffset(bytes, at);
+    const last = lastOffset(bytes, at);
+    if (position === 0 && segment.firstCrc >= 0 && crc(bytes, at) !== segment.firstCrc) return FOREIGN_FILE;
+    if (first < Math.max(nextOffset, segment.baseOffset) || last >= endOffset) return misplaced(first);
+    const isChecked = first >= log.checkedFrom;
+    if (nextOffset < 0 && this.indexedOffset >= 0) {
+      // An entry from Apache Kafka may have the last offset of a later batch.
+      if (this.indexedOffset >= log.checkedFrom ? last !== this.indexedOffset : last > this.indexedOffset) {
+        return misplaced(first);
+      }
+    }
+    const isAfterGap = nextOffset >= 0 && first > nextOffset && first > log.logStartOffset;
+    if (isAfterGap && !log.mayHaveGapAt(nextOffset)) return misplaced(first);
+    const isCompacted = Math.min(first, nextOffset < 0 ? first : nextOffset) < log.gapsEnd;
+    if (isCompacted && isChecked && !this.matchesIndex(position, last, isAfterGap)) return misplaced(first);
+    const epoch = partitionLeaderEpoch(bytes, at);
+    if (!this.isEpochValid(epoch, first, isChecked, isCompacted)) return `a batch has the wrong leader epoch ${epoch}`;
+    this.nextOffset = last + 1;
+    return null;
+  }
+
+  /** Returns whether records are missing if the segment's file ends here. */
+  isIncomplete(endOffset: number): boolean {
+    const { log, nextOffset } = this;
+    return nextOffset >= 0 && nextOffset < endOffset && endOffset > log.logStartOffset && !log.mayHaveGapAt(nextOffset);
+  }
+
+  /** Each batch that follows a gap has an index entry, so an offset cannot move within the gap. */
+  private matchesIndex(position: number, last: number, isAfterGap: boolean): boolean {
+    const { offsetIndex } = this.segment;
+    const indexed = offsetIndex.offsetAtPosition(position);
+    return indexed < 0 ? !isAfterGap || offsetIndex.isDamaged : indexed === last;
+  }
+
+  private isEpochValid(epoch: number, first: number, isChecked: boolean, isCompacted: boolean): boolean {
+    const { log } = this;
+    if (epoch < -1) return false;
+    if (!isChecked || first < log.logStartOffset) return epoch <= log.latestEpoch || log.latestEpoch < 0;
+    if (first < this.epochFrom || first >= this.epochTo) this.findEpoch(first);
+    if (epoch === this.epoch || this.epoch < 0 || epoch < 0) return true;
+    // A repair may bring back an epoch whose records this replica had lost to compaction.
+    return isCompacted && epoch > this.epoch && epoch < this.nextEpoch;
+  }
+
+  private findEpoch(offset: number): void {
+    const { entries } = this.log.epochs;
+    const index = entries.findLastIndex(({ startOffset }) => startOffset <= offset);
+    this.epoch = entries[index]?.epoch ?? -1;
+    this.epochFrom = entries[index]?.startOffset ?? 0;
+    // The last epoch ends when the next one is added, so it is looked up again for later appends.
+    this.epochTo = entries[index + 1]?.startOffset ?? this.log.appendEndOffset;
+    this.nextEpoch = entries[index + 1]?.epoch ?? this.epoch + 1;
+  }
+}
+
+function misplaced(offset: number): string {
+  return `a batch has the wrong offset ${offset}`;
+}

@@ -1,0 +1,21 @@
+import type { Disk } from "../../ports/index.js";
+import { readBytes } from "../meta-properties.js";
+import { identityOf } from "./identified-write.js";
+import { decodeInventory, encodeInventory, formatListedLog, INVENTORY_FILE, type Inventory } from "./inventory.js";
+
+/** Reads the inventory of a log directory. Returns null if it is missing or damaged. Throws DiskError. */
+export function readInventory(disk: Disk, directory: string): Inventory | null {
+  const bytes = readBytes(disk, `${directory}/${INVENTORY_FILE}`);
+  return bytes === null ? null : decodeInventory(bytes);
+}
+
+/** Returns whether the inventory is a copy of the file that the node wrote. Throws DiskError. */
+export function isCopied(disk: Disk, directory: string, { head }: Inventory): boolean {
+  return head.identity !== "" && head.identity !== identityOf(disk, `${directory}/${INVENTORY_FILE}`);
+}
+
+/** Replaces the inventory with one that any copy of the file may use. Throws DiskError. */
+export function replaceInventory(disk: Disk, directory: string, { head, logs }: Inventory): void {
+  const bytes = encodeInventory({ ...head, identity: "" }, [...logs.values()].map(formatListedLog).join(""));
+  disk.writeFileAtomicallySync(`${directory}/${INVENTORY_FILE}`, bytes);
+}

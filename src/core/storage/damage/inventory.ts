@@ -1,0 +1,159 @@
+import type { Uuid } from "../../base/uuid.js";
+import { partitionDirectoryName } from "../file-names.js";
+import type { IndexSeal } from "../index-file.js";
+import type { EpochEntry } from "../leader-epochs.js";
+import type { MetaProperties } from "../meta-properties.js";
+import { decodeCheckedText, encodeCheckedText } from "./checked-text.js";
+
+/** The file in which a log directory lists what it contains, so that it can notice a loss. */
+export const INVENTORY_FILE = "holdfast.inventory";
+
+export interface InventoryHead extends MetaProperties {
+  /** Whether the node stopped cleanly, in which case all offsets are exact. */
+  readonly isStopped: boolean;
+  /** Broker epoch of the run that wrote the file; −1 if unknown. */
+  readonly brokerEpoch: number;
+  /** Boot of the operating system during which the written points are valid. */
+  readonly bootId: string;
+  /** `DiskFile.identity` of the file itself; empty if unknown. A copy has another identity. */
+  readonly identity: string;
+}
+
+export interface Inventory {
+  readonly head: InventoryHead;
+  /** Logs by the name of their directory. */
+  readonly logs: Map<string, ListedLog>;
+}
+
+/** A log as the inventory lists it. The fields have the same meaning as in `Log`. */
+export interface ListedLog {
+  readonly topic: string;
+  readonly partition: number;
+  readonly topicId: Uuid;
+  readonly logStartOffset: number;
+  readonly recoveryPoint: number;
+  readonly writtenPoint: number;
+  readonly highWatermark: number;
+  readonly cleanedOffset: number;
+  readonly gapsEnd: number;
+  readonly checkedFrom: number;
+  readonly isUnverified: boolean;
+  readonly epochs: readonly EpochEntry[];
+  readonly segments: readonly ListedSegment[];
+}
+
+export interface ListedSegment {
+  readonly baseOffset: number;
+  /** Description of the segment's files; null while compaction or a repair replaces them. */
+  readonly seal: SegmentSeal | null;
+}
+
+export interface SegmentSeal {
+  /** Size of the record file in bytes; −1 if the segment has a hole. */
+  readonly size: number;
+  /** CRC of the first batch, which tells this file from another log's; −1 if there is no batch. */
+  readonly firstCrc: number;
+  readonly maxTimestamp: number;
+  readonly offsetOfMaxTimestamp: number;
+  readonly offsetIndex: IndexSeal;
+  readonly timeIndex: IndexSeal;
+  readonly transactionIndex: IndexSeal;
+}
+
+const VERSION = "1";
+
+/** Formats the lines of a log: `log …`, `epochs …`, and `segment …` for each segment. */
+export function formatListedLog(log: ListedLog): string {
+  let text =
+    `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
+    `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}\nepochs`;
+  for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
+  for (const { baseOffset, seal } of log.segments) {
+    text += `\nsegment ${baseOffset}`;
+    if (seal === null) continue;
+    text += ` ${seal.size} ${seal.firstCrc} ${seal.maxTimestamp} ${seal.offsetOfMaxTimestamp}`;
+    for (const index of [seal.offsetIndex, seal.timeIndex, seal.transactionIndex]) {
+      text += ` ${index.count} ${index.checksum}`;
+    }
+  }
+  return `${text}\n`;
+}
+
+/** Encodes the file. `logs` holds the lines from `formatListedLog`. */
+export function encodeInventory(head: InventoryHead, logs: string): Uint8Array {
+  const { clusterId, nodeId, directoryId, isStopped, brokerEpoch, bootId, identity } = head;
+  const fields = [
+    VERSION,
+    clusterId,
+    nodeId,
+    directoryId,
+    isStopped ? "stopped" : "running",
+    brokerEpoch,
+    bootId,
+    identity,
+  ];
+  return encodeCheckedText(`${fields.map(encodeURIComponent).join(" ")}\n${logs}`);
+}
+
+/** Decodes the file. Returns null if it is damaged or has another version. */
+export function decodeInventory(bytes: Uint8Array): Inventory | null {
+  const lines = decodeCheckedText(bytes)?.split("\n");
+  if (lines === undefined) return null;
+  const [version, clusterId, nodeId, directoryId, state, brokerEpoch, bootId, identity] = lines[0]
+    .split(" ")
+    .map(decodeURIComponent);
+  if (version !== VERSION) return null;
+  const logs = new Map<string, ListedLog>();
+  let epochs: EpochEntry[] = [];
+  let segments: ListedSegment[] = [];
+  for (let i = 1; i < lines.length; i++) {
+    const words = lines[i].split(" ");
+    if (words[0] === "log") {
+      epochs = [];
+      segments = [];
+      const log = parseLog(words, epochs, segments);
+      logs.set(partitionDirectoryName(log.topic, log.partition), log);
+    } else if (words[0] === "epochs") {
+      for (let at = 1; at < words.length; at += 2) {
+        epochs.push({ epoch: Number(words[at]), startOffset: Number(words[at + 1]) });
+      }
+    } else if (words[0] === "segment") {
+      segments.push(parseSegment(words.slice(1).map(Number)));
+    }
+  }
+  const numbers = { nodeId: Number(nodeId), brokerEpoch: Number(brokerEpoch) };
+  return { head: { clusterId, directoryId, isStopped: state === "stopped", bootId, identity, ...numbers }, logs };
+}
+
+function parseLog(words: readonly string[], epochs: EpochEntry[], segments: ListedSegment[]): ListedLog {
+  const [logStartOffset, recoveryPoint, writtenPoint, highWatermark, cleanedOffset, gapsEnd, checkedFrom, unverified] =
+    words.slice(4).map(Number);
+  return {
+    topic: words[1],
+    partition: Number(words[2]),
+    topicId: words[3],
+    logStartOffset,
+    recoveryPoint,
+    writtenPoint,
+    highWatermark,
+    cleanedOffset,
+    gapsEnd,
+    checkedFrom,
+    isUnverified: unverified === 1,
+    epochs,
+    segments,
+  };
+}
+
+function parseSegment(numbers: readonly number[]): ListedSegment {
+  const [baseOffset, size, firstCrc, maxTimestamp, offsetOfMaxTimestamp] = numbers;
+  if (numbers.length === 1) return { baseOffset, seal: null };
+  const [offsetIndex, timeIndex, transactionIndex] = [5, 7, 9].map((at) => ({
+    count: numbers[at],
+    checksum: numbers[at + 1],
+  }));
+  return {
+    baseOffset,
+    seal: { size, firstCrc, maxTimestamp, offsetOfMaxTimestamp, offsetIndex, timeIndex, transactionIndex },
+  };
+}

@@ -1,0 +1,101 @@
+import { DAMAGED_FILE_SUFFIX } from "../file-names.js";
+import type { Log } from "../log.js";
+import type { Segment } from "../segment.js";
+import type { ListedLog, ListedSegment } from "./inventory.js";
+
+/**
+ * Compares the segments of a log that is being loaded with those in the inventory. The comparison
+ * covers the offsets below `validEnd`, which the loader does not read again.
+ */
+export class ListedSegments {
+  private readonly log: Log;
+  private readonly listed: readonly ListedSegment[];
+  private readonly validEnd: number;
+
+  constructor(log: Log, listed: ListedLog, validEnd: number) {
+    this.log = log;
+    this.listed = listed.segments.filter(({ baseOffset }) => baseOffset <= validEnd);
+    this.validEnd = validEnd;
+  }
+
+  /**
+   * Returns the base offsets of the log's segments, given those of the files. Creates an empty file
+   * for each missing segment. Renames files that overlap a listed segment, such as those of an
+   * older version of the directory. Throws DiskError.
+   */
+  reconcile(found: readonly number[]): number[] {
+    const { log, listed, validEnd } = this;
+    const bases = new Set(found);
+    let next = 0;
+    for (const base of found) {
+      while (next < listed.length && listed[next].baseOffset <= base) next++;
+      const owner = listed[next - 1];
+      if (owner === undefined || owner.seal === null || owner.baseOffset === base || base >= validEnd) continue;
+      log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
+      bases.delete(base);
+    }
+    listed.forEach(({ baseOffset }, index) => {
+      const end = listed[index + 1]?.baseOffset ?? validEnd;
+      if (bases.has(baseOffset) || end <= Math.max(log.logStartOffset, baseOffset)) return;
+      const segment = log.newSegment(baseOffset, 0);
+      segment.file.open(true);
+      segment.closeFile();
+      bases.add(baseOffset);
+    });
+    return [...bases].sort((a, b) => a - b);
+  }
+
+  /**
+   * Compares each segment with its seal, and records the holes. Returns the index of the first
+   * segment whose indexes must be rebuilt, or −1. Throws DiskError.
+   */
+  compare(isIndexed: (segment: Segment) => boolean): number {
+    const { log, listed } = this;
+    const positions = new Map(listed.map(({ baseOffset }, index) => [baseOffset, index]));
+    let firstUnindexed = -1;
+    log.segmentList.forEach((segment, at) => {
+      const index = positions.get(segment.baseOffset) ?? -1;
+      const isSealed = listed[index]?.seal != null && segment.baseOffset < this.validEnd;
+      const isUsable = isSealed ? this.compareSegment(segment, index) : isIndexed(segment) || segment.size === 0;
+      if (!isUsable && firstUnindexed < 0) firstUnindexed = at;
+    });
+    return firstUnindexed;
+  }
+
+  private compareSegment(segment: Segment, index: number): boolean {
+    const { log } = this;
+    const { seal } = this.listed[index];
+    if (seal === null) return true;
+    const end = this.listed[index + 1]?.baseOffset;
+    const isSameFile = segment.firstCrc === seal.firstCrc;
+    segment.firstCrc = seal.firstCrc;
+    const { offsetIndex, timeIndex, transactionIndex } = segment;
+    if (end === undefined) {
+      // The last segment may have grown since. The loader reads its indexes anyway.
+      const matches = [
+        offsetIndex.startsWith(seal.offsetIndex),
+        timeIndex.startsWith(seal.timeIndex),
+        transactionIndex.startsWith(seal.transactionIndex),
+      ];
+      return isSameFile && !matches.includes(false);
+    }
+    const isIntact = segment.size === seal.size && isSameFile;
+    if (!isIntact) {
+      if (end <= log.logStartOffset) return true;
+      const problem = segment.size === 0 ? "is missing or empty" : "differs from the file that this broker wrote";
+      const hole = { from: segment.baseOffset, to: end, detail: `${segment.path} ${problem}` };
+      log.holes.add(segment, hole, segment.size !== seal.size);
+    }
+    const hasTransactions = transactionIndex.expect(seal.transactionIndex) && transactionIndex.verify();
+    // If one of these two is damaged, the segment is rebuilt in the background.
+    offsetIndex.expect(seal.offsetIndex);
+    timeIndex.expect(seal.timeIndex);
+    if (seal.maxTimestamp >= -1) {
+      segment.maxTimestamp = seal.maxTimestamp;
+      segment.offsetOfMaxTimestamp = seal.offsetOfMaxTimestamp;
+    }
+    if (isIntact) return hasTransactions;
+    segment.needsReplay = !hasTransactions;
+    return true;
+  }
+}

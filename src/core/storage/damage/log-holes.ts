@@ -1,0 +1,107 @@
+import type { Log } from "../log.js";
+import type { Segment } from "../segment.js";
+
+/** Offsets `[from, to)` of a log whose records are damaged or missing on this replica. */
+export interface LogHole {
+  readonly from: number;
+  readonly to: number;
+  readonly detail: string;
+}
+
+/** The damage of one segment. */
+export interface SegmentFlaw {
+  /**
+   * The holes. Until the segment is surveyed, there is one, which extends to the segment's end. If
+   * only an index is damaged, there is none.
+   */
+  holes: readonly LogHole[];
+  isSurveyed: boolean;
+  /** Whether the file is missing or has the wrong size, so that its end cannot be trusted. */
+  isCut: boolean;
+  /** Whether every other replica has reported that it cannot fill a hole. */
+  isIrreparable: boolean;
+}
+
+/**
+ * The segments of a log that must be repaired. The rest of the log stays readable, and the log
+ * still knows its end, so the replica can stay in service.
+ */
+export class LogHoles {
+  private readonly log: Log;
+  private flaws: Map<Segment, SegmentFlaw> | null;
+
+  constructor(log: Log) {
+    this.log = log;
+    this.flaws = null;
+  }
+
+  /** The holes above the log start offset, in order. */
+  get all(): readonly LogHole[] {
+    const { logStartOffset, appendEndOffset } = this.log;
+    return this.segments
+      .flatMap((segment) => this.of(segment)?.holes ?? [])
+      .map((hole) => ({ ...hole, from: Math.max(hole.from, logStartOffset), to: Math.min(hole.to, appendEndOffset) }))
+      .filter(({ from, to }) => from < to);
+  }
+
+  /** The segments that must be repaired, in order. */
+  get segments(): readonly Segment[] {
+    if (this.flaws === null) return NO_SEGMENTS;
+    for (const segment of this.flaws.keys()) if (segment.isRemoved) this.flaws.delete(segment);
+    return [...this.flaws.keys()].sort((a, b) => a.baseOffset - b.baseOffset);
+  }
+
+  /** Whether the producer state or a transaction index was built from a log with holes. */
+  get needsReplay(): boolean {
+    return this.log.segmentList.some(({ needsReplay }) => needsReplay);
+  }
+
+  of(segment: Segment): SegmentFlaw | undefined {
+    return this.flaws?.get(segment);
+  }
+
+  /** Returns whether a read at `offset` fails until an operator gives up the damaged records. */
+  isIrreparableAt(offset: number): boolean {
+    const { log } = this;
+    return this.of(log.segmentList[log.segmentIndexFor(offset)])?.isIrreparable === true;
+  }
+
+  /** Records a hole in `segment`. Further reports about the same segment add nothing. */
+  add(segment: Segment, hole: LogHole, isCut: boolean): void {
+    const known = this.of(segment);
+    if (known !== undefined && known.holes.length > 0) {
+      known.isCut ||= isCut;
+      return;
+    }
+    const { context, topic, partition } = this.log;
+    context.repairStats.holesFound++;
+    const { from: offset, detail } = hole;
+    context.ports.logger.error("Records of a log are damaged or missing; they must be fetched from another replica.", {
+      topic,
+      partition,
+      offset,
+      detail,
+    });
+    if (context.events?.active) context.events.emit({ kind: "damaged", topic, partition, offset, cause: detail });
+    this.flag(segment, { holes: [hole], isSurveyed: false, isCut, isIrreparable: false });
+  }
+
+  /** Records that the files of `segment` must be written again, although its records are intact. */
+  addRebuild(segment: Segment, path: string): void {
+    if (segment.isRemoved || this.of(segment) !== undefined) return;
+    this.log.context.ports.logger.warn("A file of a segment is damaged or missing, and will be rebuilt.", { path });
+    this.flag(segment, { holes: [], isSurveyed: false, isCut: false, isIrreparable: false });
+  }
+
+  remove(segment: Segment): void {
+    this.flaws?.delete(segment);
+  }
+
+  private flag(segment: Segment, flaw: SegmentFlaw): void {
+    this.flaws ??= new Map();
+    this.flaws.set(segment, flaw);
+    this.log.listener?.onLogHole?.(this.log);
+  }
+}
+
+const NO_SEGMENTS: readonly Segment[] = [];

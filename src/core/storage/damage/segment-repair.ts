@@ -1,0 +1,208 @@
+import { writeInt32 } from "../../base/bytes.js";
+import {
+  BATCH_HEADER_BYTES,
+  baseOffset,
+  batchBytes,
+  CRC_AT,
+  computeCrc,
+  lastOffset,
+  MAGIC_AT,
+  setBaseOffset,
+  setPartitionLeaderEpoch,
+} from "../../protocol/records/batch.js";
+import type { Log } from "../log.js";
+import type { Segment } from "../segment.js";
+import type { LogHole, SegmentFlaw } from "./log-holes.js";
+import { SegmentRewrite } from "./segment-rewrite.js";
+import { type IntactRun, SegmentSurvey } from "./segment-survey.js";
+
+const COPY_BYTES = 1048576;
+
+/** Batches for the start of a hole, which cover the offsets below `nextOffset`. */
+export interface Filling {
+  readonly batches: Uint8Array;
+  readonly nextOffset: number;
+  /** Whether the records are given up, so that `batches` only stands in for their offsets. */
+  readonly isLost?: boolean;
+}
+
+/** Fetches batches for the offsets `[from, to)`. Calls `done` with null if there are none now. */
+export type HoleSource = (from: number, to: number, done: (filling: Filling | null) => void) => void;
+
+/** A step of the repair. It calls `resume` when it has finished, with false to end the repair. */
+type Step = (resume: (succeeded: boolean) => void) => void;
+type Steps<T> = Generator<Step, T, void>;
+
+/**
+ * Repairs one segment: finds its intact batches, fetches the others, and replaces the segment. If
+ * the source cannot fill a hole, nothing changes.
+ */
+export class SegmentRepair {
+  private readonly log: Log;
+  private readonly segment: Segment;
+  private readonly flaw: SegmentFlaw;
+  private readonly source: HoleSource;
+  private rewrite: SegmentRewrite | null;
+  private fetchedBytes: number;
+  private lostOffsets: number;
+
+  constructor(log: Log, segment: Segment, source: HoleSource) {
+    this.log = log;
+    this.segment = segment;
+    this.flaw = log.holes.of(segment) as SegmentFlaw;
+    this.source = source;
+    this.rewrite = null;
+    this.fetchedBytes = 0;
+    this.lostOffsets = 0;
+  }
+
+  /** Starts the repair. Calls `done` in a later turn, with whether the segment is now intact. */
+  start(done: (isRepaired: boolean) => void): void {
+    const { log, segment } = this;
+    const steps = this.repair();
+    const { truncations } = log;
+    const resume = (succeeded: boolean): void => {
+      const isSwapped = this.rewrite !== null && log.segmentList.includes(this.rewrite.target);
+      const isCurrent = isSwapped || (!segment.isRemoved && log.truncations === truncations && !log.isClosing);
+      let next: IteratorResult<Step, void> | undefined;
+      if (succeeded && isCurrent && log.failure === null) log.guard(() => (next = steps.next()));
+      if (next !== undefined && next.done !== true) {
+        next.value(resume);
+        return;
+      }
+      if (next === undefined) this.rewrite?.abort();
+      done(next !== undefined);
+    };
+    this.nextTurn(resume);
+  }
+
+  private readonly nextTurn: Step = (resume) => {
+    this.log.context.ports.timers.schedule(0, { onTimer: () => resume(true) });
+  };
+
+  private *repair(): Steps<void> {
+    const { log, segment, flaw } = this;
+    if (log.pendingTruncations.length > 0) yield (resume) => resume(false);
+    if (segment === log.activeSegment) {
+      if (segment.baseOffset === log.appendEndOffset) {
+        log.holes.remove(segment);
+        return;
+      }
+      log.roll();
+    }
+    if (log.flushedOffset < log.endOffsetOf(segment)) yield (resume) => log.flush({ onLogDone: () => resume(true) });
+    // The cleaner does not start on a log with holes, but it may still be running.
+    log.compaction?.abort();
+    if (log.compaction !== null) yield (resume) => resume(false);
+    // Ask for the known holes first, so that a retry does not read the segment again in vain.
+    if (flaw.isSurveyed) for (const hole of flaw.holes) yield* this.fetch(hole.from, hole.to);
+    const survey = new SegmentSurvey(log, segment, flaw.isCut);
+    while (!survey.step()) yield this.nextTurn;
+    flaw.holes = survey.holes;
+    flaw.isSurveyed = true;
+    const rewrite = new SegmentRewrite(log, segment);
+    this.rewrite = rewrite;
+    for (const part of survey.parts) yield* "from" in part ? this.fill(rewrite, part) : this.copy(rewrite, part);
+    const reason = this.lostOffsets > 0 ? "an operator gave up its damaged records" : null;
+    yield (resume) => rewrite.finish(reason, resume);
+    this.report();
+  }
+
+  private *copy(rewrite: SegmentRewrite, { position, end }: IntactRun): Steps<void> {
+    for (let at = position; at < end; ) {
+      let bytes = this.read(at, Math.min(COPY_BYTES, end - at));
+      let length = 0;
+      while (length + BATCH_HEADER_BYTES <= bytes.length) {
+        const size = batchBytes(bytes, length);
+        if (size < BATCH_HEADER_BYTES || length + size > bytes.length) break;
+        length += size;
+      }
+      if (length === 0) {
+        length = batchBytes(bytes, 0);
+        // The file has changed since the survey.
+        if (length < BATCH_HEADER_BYTES || at + length > end) yield (resume) => resume(false);
+        bytes = this.read(at, length);
+      }
+      yield (resume) => rewrite.append(bytes.subarray(0, length), resume);
+      at += length;
+    }
+  }
+
+  private read(position: number, length: number): Uint8Array {
+    const bytes = new Uint8Array(length);
+    this.segment.file.open(false).readSync(bytes, 0, length, position);
+    return bytes;
+  }
+
+  private *fill(rewrite: SegmentRewrite, hole: LogHole): Steps<void> {
+    const { log } = this;
+    for (let offset = hole.from; offset < hole.to; ) {
+      const { batches, nextOffset, isLost } = yield* this.fetch(offset, hole.to);
+      if (isLost === true) this.lostOffsets += nextOffset - offset;
+      else this.fetchedBytes += batches.length;
+      if (batches.length > 0) yield (resume) => rewrite.append(batches, resume);
+      // The other replica has compacted these offsets.
+      if (nextOffset > log.logStartOffset && hasGap(batches, Math.max(offset, log.logStartOffset), nextOffset)) {
+        log.gapsEnd = Math.max(log.gapsEnd, nextOffset);
+      }
+      offset = nextOffset;
+    }
+  }
+
+  private *fetch(from: number, to: number): Steps<Filling> {
+    const start = Math.max(from, this.log.logStartOffset);
+    let filling: Filling | null = { batches: new Uint8Array(0), nextOffset: to };
+    if (start < to) {
+      yield (resume) =>
+        this.source(start, to, (result) => {
+          filling = result;
+          resume(result !== null);
+        });
+    }
+    return filling;
+  }
+
+  private report(): void {
+    const { log, segment, flaw, fetchedBytes, lostOffsets } = this;
+    const { repairStats, ports, events } = log.context;
+    const { topic, partition } = log;
+    const offset = flaw.holes[0]?.from ?? segment.baseOffset;
+    if (flaw.holes.length === 0) repairStats.indexesRebuilt++;
+    else if (lostOffsets === 0) repairStats.holesRepaired++;
+    repairStats.repairedBytes += fetchedBytes;
+    const fields = { topic, partition, offset, path: segment.path, fetchedBytes };
+    if (lostOffsets === 0) ports.logger.info("A damaged segment was repaired.", fields);
+    else ports.logger.error("Damaged records were given up at an operator's request.", { ...fields, lostOffsets });
+    if (flaw.holes.length === 0 || events?.active !== true) return;
+    const cause = lostOffsets === 0 ? "fetched from another replica" : "given up by an operator";
+    events.emit({ kind: "repaired", topic, partition, offset, cause });
+  }
+}
+
+function hasGap(batches: Uint8Array, from: number, to: number): boolean {
+  let next = from;
+  for (let at = 0; at < batches.length; at += batchBytes(batches, at)) {
+    if (baseOffset(batches, at) > next) return true;
+    next = lastOffset(batches, at) + 1;
+  }
+  return next < to;
+}
+
+/**
+ * Returns a batch without records in place of the offsets from `from` to `to` or to the end of
+ * their leader epoch. Compaction leaves such batches too, so readers and followers continue after
+ * it.
+ */
+export function lostFilling(log: Log, from: number, to: number): Filling {
+  const nextEpoch = log.epochs.entries.find(({ startOffset }) => startOffset > from);
+  const nextOffset = Math.min(to, nextEpoch?.startOffset ?? to);
+  // The timestamps and the producer's id, epoch and sequence are all −1.
+  const batches = new Uint8Array(BATCH_HEADER_BYTES).fill(0xff, 27, 57);
+  setBaseOffset(batches, 0, from);
+  writeInt32(batches, 8, BATCH_HEADER_BYTES - 12);
+  setPartitionLeaderEpoch(batches, 0, log.epochs.epochForOffset(from));
+  batches[MAGIC_AT] = 2;
+  writeInt32(batches, 23, nextOffset - from - 1);
+  writeInt32(batches, CRC_AT, computeCrc(log.context.ports.digest, batches, 0));
+  return { batches, nextOffset, isLost: true };
+}

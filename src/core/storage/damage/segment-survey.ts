@@ -1,0 +1,119 @@
+import { baseOffset, computeCrc, crc } from "../../protocol/records/batch.js";
+import type { Log } from "../log.js";
+import { SegmentScan } from "../log-scan.js";
+import type { Segment } from "../segment.js";
+import { BatchPlacement, FOREIGN_FILE } from "./batch-placement.js";
+import type { LogHole } from "./log-holes.js";
+import { findNextBatch } from "./next-batch.js";
+
+/** Number of bytes to check in one step. This amount takes a few milliseconds. */
+const STEP_BYTES = 2097152;
+
+/** Intact batches at `[position, end)` of a segment's file. */
+export interface IntactRun {
+  readonly position: number;
+  end: number;
+}
+
+/**
+ * Divides a closed segment into runs of intact batches and holes. Call `step()` until it returns
+ * true. Throws DiskError.
+ */
+export class SegmentSurvey {
+  /** The runs and holes, in the order of their offsets. */
+  readonly parts: (IntactRun | LogHole)[];
+  private readonly log: Log;
+  private readonly segment: Segment;
+  private readonly endOffset: number;
+  private readonly limit: number;
+  private readonly isCut: boolean;
+  private placement: BatchPlacement;
+  private position: number;
+  /** Offset after the last intact batch. */
+  private intactEnd: number;
+  /** Why the bytes after the last intact batch are not usable; null if there are none. */
+  private flaw: string | null;
+
+  constructor(log: Log, segment: Segment, isCut: boolean) {
+    this.parts = [];
+    this.log = log;
+    this.segment = segment;
+    this.endOffset = log.endOffsetOf(segment);
+    const exists = segment.file.file !== null || log.context.ports.disk.exists(segment.path);
+    const fileBytes = exists ? segment.file.open(false).size() : 0;
+    this.limit = Math.min(fileBytes, segment.size);
+    this.isCut = isCut || fileBytes < segment.size;
+    this.placement = new BatchPlacement(log, segment, segment.baseOffset);
+    this.position = 0;
+    this.intactEnd = segment.baseOffset;
+    this.flaw = null;
+  }
+
+  get holes(): LogHole[] {
+    return this.parts.filter((part) => "from" in part);
+  }
+
+  step(): boolean {
+    const { log, segment, endOffset } = this;
+    const scan = new SegmentScan(log.context, segment, this.position, this.limit);
+    const until = this.position + STEP_BYTES;
+    while (this.position < until) {
+      if (!scan.next()) return scan.flaw === null ? this.finish() : this.skipDamage(scan.flaw);
+      const { bytes, at } = scan;
+      if (crc(bytes, at) !== computeCrc(log.context.ports.digest, bytes, at)) {
+        return this.skipDamage("a batch does not match its CRC");
+      }
+      const flaw = this.placement.check(bytes, at, this.position, endOffset);
+      if (flaw !== null) return this.skipDamage(flaw);
+      this.addHole(baseOffset(bytes, at));
+      const run = this.parts.at(-1);
+      if (run !== undefined && "end" in run && run.end === this.position) run.end = scan.nextPosition;
+      else this.parts.push({ position: this.position, end: scan.nextPosition });
+      this.position = scan.nextPosition;
+      this.intactEnd = this.placement.nextOffset;
+    }
+    return false;
+  }
+
+  private skipDamage(flaw: string): boolean {
+    const { log, segment, position, limit, intactEnd } = this;
+    this.flaw ??= `${flaw}, in ${segment.path} at ${position}`;
+    if (flaw === FOREIGN_FILE) return this.finish();
+    const search = { position, limit, minOffset: intactEnd, maxOffset: this.endOffset - 1 };
+    const next = this.followsGap() ?? findNextBatch(log.context, segment, search);
+    if (next === null) return this.finish();
+    this.position = next.position;
+    this.placement = new BatchPlacement(log, segment, next.baseOffset);
+    return false;
+  }
+
+  /**
+   * Returns the current batch if it is intact and the batches before it are missing. A wrong offset
+   * looks the same, but then the next batch does not continue it.
+   */
+  private followsGap(): { position: number; baseOffset: number } | null {
+    const { log, segment, position, endOffset } = this;
+    const scan = new SegmentScan(log.context, segment, position, this.limit);
+    if (!scan.next()) return null;
+    const first = baseOffset(scan.bytes, scan.at);
+    if (first <= this.placement.nextOffset || first < log.gapsEnd) return null;
+    if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return null;
+    const placement = new BatchPlacement(log, segment, first);
+    if (placement.check(scan.bytes, scan.at, position, endOffset) !== null) return null;
+    const next = scan.next() ? baseOffset(scan.bytes, scan.at) : endOffset;
+    return next === placement.nextOffset ? { position, baseOffset: first } : null;
+  }
+
+  private finish(): true {
+    if (this.isCut || this.placement.isIncomplete(this.endOffset)) this.flaw ??= `${this.segment.path} is incomplete`;
+    this.addHole(this.endOffset);
+    return true;
+  }
+
+  /** Ends the damaged part, if there is one, at offset `to`. */
+  private addHole(to: number): void {
+    const { flaw, intactEnd } = this;
+    if (flaw !== null && to > intactEnd) this.parts.push({ from: intactEnd, to, detail: flaw });
+    this.flaw = null;
+  }
+}

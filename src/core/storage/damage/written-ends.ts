@@ -1,0 +1,165 @@
+import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
+import type { Uuid } from "../../base/uuid.js";
+import type { Disk, DiskFile } from "../../ports/index.js";
+import { asciiBytes } from "../checkpoint-file.js";
+import { readBytes } from "../meta-properties.js";
+import { checksum } from "./checksum.js";
+
+export const WRITTEN_ENDS_FILE = "holdfast.ends";
+
+/**
+ * A slot has a checksum, two hashes that identify the log, an epoch and an end offset. The first
+ * slot identifies the boot instead.
+ */
+const SLOT_BYTES = 24;
+
+/** How far a log was written when its process ended. */
+export interface WrittenEnd {
+  readonly offset: number;
+  /** Upper bound for the leader epochs of the log's batches. */
+  readonly epoch: number;
+}
+
+/**
+ * The file in which a log directory notes the end of each log after every write. The inventory lags
+ * by seconds, so without this file a killed broker would not notice that its last records were
+ * lost. The file is never synced, and is valid only until the operating system restarts.
+ */
+export class WrittenEnds {
+  /** Whether the file was written during this boot. */
+  isCurrent: boolean;
+  private readonly disk: Disk;
+  private readonly path: string;
+  private readonly slots: Map<string, EndSlot>;
+  private readonly freePositions: number[];
+  private size: number;
+  private file: DiskFile | null;
+
+  constructor(disk: Disk, directory: string) {
+    this.isCurrent = false;
+    this.disk = disk;
+    this.path = `${directory}/${WRITTEN_ENDS_FILE}`;
+    this.slots = new Map();
+    this.freePositions = [];
+    this.size = SLOT_BYTES;
+    this.file = null;
+  }
+
+  /** Reads the ends that an earlier process noted during this boot. Throws DiskError. */
+  load(): void {
+    const bytes = readBytes(this.disk, this.path);
+    if (bytes === null || keyAt(bytes, 0) !== keyAt(newSlot(this.disk.bootId()), 0)) return;
+    this.isCurrent = true;
+    this.size = bytes.length - (bytes.length % SLOT_BYTES);
+    for (let at = SLOT_BYTES; at < this.size; at += SLOT_BYTES) {
+      const key = keyAt(bytes, at);
+      if (key === null) this.freePositions.push(at);
+      else this.slots.set(key, new EndSlot(this, at, Uint8Array.from(bytes.subarray(at, at + SLOT_BYTES))));
+    }
+  }
+
+  /** Opens the file for writing, and starts it anew unless it is current. Throws DiskError. */
+  open(): void {
+    if (!this.isCurrent) this.disk.remove(this.path);
+    this.file = this.disk.open(this.path, true);
+    if (!this.isCurrent) this.file.writeSync(newSlot(this.disk.bootId()), 0);
+  }
+
+  /** Returns the noted end of a log; null if there is none. */
+  endOf(topicId: Uuid, partition: number): WrittenEnd | null {
+    return this.slots.get(keyOf(topicId, partition))?.end ?? null;
+  }
+
+  /** Returns the slot in which a log notes its end. */
+  slotOf(topicId: Uuid, partition: number): EndSlot {
+    const key = keyOf(topicId, partition);
+    let slot = this.slots.get(key);
+    if (slot === undefined) {
+      const position = this.freePositions.pop() ?? this.size;
+      this.size = Math.max(this.size, position + SLOT_BYTES);
+      slot = new EndSlot(this, position, newSlot(`${topicId} ${partition}`));
+      this.slots.set(key, slot);
+    }
+    return slot;
+  }
+
+  /** Frees the slot of a deleted log. Throws DiskError. */
+  forget(topicId: Uuid, partition: number): void {
+    const key = keyOf(topicId, partition);
+    const slot = this.slots.get(key);
+    if (slot === undefined) return;
+    this.slots.delete(key);
+    this.freePositions.push(slot.position);
+    if (slot.end.offset > 0) this.write(new Uint8Array(SLOT_BYTES), slot.position);
+  }
+
+  write(bytes: Uint8Array, position: number): void {
+    this.file?.writeSync(bytes, position);
+  }
+
+  close(): void {
+    this.file?.close();
+    this.file = null;
+  }
+
+  /** Removes the file after a clean stop. Throws DiskError. */
+  remove(): void {
+    this.close();
+    this.disk.remove(this.path);
+  }
+
+  /** Makes the file of a copied directory valid during the current boot. Throws DiskError. */
+  adoptCopy(): void {
+    const bytes = readBytes(this.disk, this.path);
+    if (bytes === null || bytes.length < SLOT_BYTES) return;
+    const copy = Uint8Array.from(bytes);
+    copy.set(newSlot(this.disk.bootId()));
+    this.disk.writeFileAtomicallySync(this.path, copy);
+  }
+}
+
+/** The place of one log in `WrittenEnds`. */
+export class EndSlot {
+  readonly position: number;
+  private readonly file: WrittenEnds;
+  private readonly bytes: Uint8Array;
+
+  constructor(file: WrittenEnds, position: number, bytes: Uint8Array) {
+    this.position = position;
+    this.file = file;
+    this.bytes = bytes;
+  }
+
+  get end(): WrittenEnd {
+    return { offset: readInt64(this.bytes, 16), epoch: readInt32(this.bytes, 12) };
+  }
+
+  /** Notes the log's end. Throws DiskError. */
+  note(offset: number, epoch: number): void {
+    const { bytes } = this;
+    if (offset === readInt64(bytes, 16)) return;
+    writeInt32(bytes, 12, epoch);
+    writeInt64(bytes, 16, offset);
+    writeInt32(bytes, 0, checksum(bytes, 4));
+    this.file.write(bytes, this.position);
+  }
+}
+
+function newSlot(name: string): Uint8Array {
+  const text = asciiBytes(name);
+  const bytes = new Uint8Array(SLOT_BYTES);
+  writeInt32(bytes, 4, checksum(text));
+  writeInt32(bytes, 8, checksum(text.reverse()));
+  writeInt32(bytes, 0, checksum(bytes, 4));
+  return bytes;
+}
+
+function keyOf(topicId: Uuid, partition: number): string {
+  return keyAt(newSlot(`${topicId} ${partition}`), 0) as string;
+}
+
+/** Returns the key of the slot at `at`, or null if the slot is free or damaged. */
+function keyAt(bytes: Uint8Array, at: number): string | null {
+  if (at + SLOT_BYTES > bytes.length || readUint32(bytes, at) !== checksum(bytes, at + 4, at + SLOT_BYTES)) return null;
+  return `${readInt32(bytes, at + 4)} ${readInt32(bytes, at + 8)}`;
+}

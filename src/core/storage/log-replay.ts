@@ -1,0 +1,121 @@
+import { baseOffset, batchBytes, computeCrc, crc, producerId } from "../protocol/records/batch.js";
+import type { Log } from "./log.js";
+import { SegmentScan } from "./log-scan.js";
+import { ProducerState } from "./producer-state.js";
+import type { Segment } from "./segment.js";
+
+/**
+ * Rebuilds the producer state up to the end of the log, from the newest snapshot and the batches
+ * after it. If some of these are damaged, the log is damaged until they are repaired.
+ */
+export function rebuildProducers(log: Log): void {
+  const end = log.appendEndOffset;
+  const { producers, snapshots, context } = log;
+  snapshots.removeAbove(end);
+  snapshots.load(producers, end, log.logStartOffset);
+  const from = producers.endOffset;
+  for (let i = log.segmentIndexFor(from); i < log.segmentList.length; i++) {
+    const segment = log.segmentList[i];
+    if (segment.baseOffset >= end) break;
+    const isIntact = visitBatches(
+      log,
+      segment,
+      from > segment.baseOffset ? segment.offsetIndex.positionFor(from) : 0,
+      (bytes, at) => {
+        if (baseOffset(bytes, at) >= from && producerId(bytes, at) >= 0) producers.update(bytes, at, context.cursor);
+      },
+    );
+    if (!isIntact) requireReplay(log, i);
+  }
+  producers.endOffset = end;
+  producers.onHighWatermark(log.highWatermark);
+}
+
+/** Records that the state from the segment at `index` on lacks batches that could not be read. */
+function requireReplay(log: Log, index: number): void {
+  const segment = log.segmentList[index];
+  const detail = `a batch that the producer state needs is damaged, in ${segment.path}`;
+  for (const each of log.segmentList.slice(index)) each.needsReplay = true;
+  log.snapshots.isSuspended = true;
+  log.holes.add(segment, { from: segment.baseOffset, to: log.endOffsetOf(segment), detail }, false);
+  const offset = segment.baseOffset;
+  if (log.damage === null) log.markDamaged({ offset, reason: "holes", expectedEnd: 0, detail });
+}
+
+/**
+ * Builds the transaction indexes and the producer state that were incomplete because of holes.
+ * Call this function once the log has no more holes. Throws DiskError.
+ */
+export function replayRepaired(log: Log): void {
+  const state = new ProducerState();
+  let hasState = false;
+  for (let index = 0; index < log.segmentList.length; index++) {
+    const segment = log.segmentList[index];
+    if (!segment.needsReplay) {
+      hasState = false;
+      continue;
+    }
+    segment.needsReplay = false;
+    let first = index;
+    if (!hasState) {
+      log.snapshots.load(state, segment.baseOffset, log.logStartOffset);
+      first = Math.min(index, log.segmentIndexFor(state.endOffset));
+    }
+    hasState = true;
+    segment.transactionIndex.reset();
+    for (let i = first; i <= index; i++) {
+      if (replaySegment(log, log.segmentList[i], state, i === index)) continue;
+      requireReplay(log, i);
+      return;
+    }
+    segment.saveIndexes();
+  }
+  log.snapshots.isSuspended = false;
+  log.checkpointedOffset = -1;
+  rebuildProducers(log);
+}
+
+function replaySegment(log: Log, segment: Segment, state: ProducerState, isIndexed: boolean): boolean {
+  const from = isIndexed ? 0 : state.endOffset;
+  return visitBatches(log, segment, 0, (bytes, at) => {
+    if (baseOffset(bytes, at) < from || producerId(bytes, at) < 0) return;
+    const ended = state.update(bytes, at, log.context.cursor);
+    if (!isIndexed || ended?.isAborted !== true) return;
+    segment.transactionIndex.append(ended.producerId, ended.firstOffset, ended.lastOffset, ended.lastStableOffset);
+  });
+}
+
+/**
+ * Visits the batches of a segment from `position` onwards: first those that exist only in the file,
+ * then those in memory. Returns false if it stopped at a damaged batch. Throws DiskError.
+ */
+export function visitBatches(
+  log: Log,
+  segment: Segment,
+  position: number,
+  visit: (bytes: Uint8Array, at: number) => void,
+): boolean {
+  let memoryFrom = -1;
+  for (let i = 0; i < log.tail.length && memoryFrom < 0; i++) if (log.tail.at(i).segment === segment) memoryFrom = i;
+  const fileEnd =
+    memoryFrom < 0
+      ? Math.min(segment.size, segment.readableBytes)
+      : Math.min(log.tail.at(memoryFrom).position, segment.size);
+  if (position < fileEnd) {
+    const scan = new SegmentScan(log.context, segment, position, fileEnd);
+    while (scan.next()) {
+      if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return false;
+      visit(scan.bytes, scan.at);
+    }
+    if (scan.flaw !== null) return false;
+  }
+  if (memoryFrom < 0) return true;
+  for (let i = memoryFrom; i < log.tail.length; i++) {
+    const entry = log.tail.at(i);
+    if (entry.segment !== segment) break;
+    for (let at = 0; at < entry.bytes.length; at += batchBytes(entry.bytes, at)) {
+      if (entry.position + at >= position) visit(entry.bytes, at);
+    }
+  }
+  return true;
+}
