@@ -70,14 +70,16 @@ export interface LoadOptions {
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;
 const REWRITE_BYTES = 1048576;
+const WRONG_OFFSET = "a batch has the wrong offset";
 const MAX_RELATIVE_OFFSET = 2147483647;
 
 /**
  * Loads a log from its directory. After a clean shutdown, the loader reads only the end of the last
  * segment. Otherwise it checks every batch above the recovery point, rebuilds the indexes and the
  * producer state, and truncates an incomplete tail. Damaged data that was durable is not truncated.
- * It becomes a hole if intact batches follow it, and otherwise the log is marked as damaged. Call `step()` until it returns true. Throws DiskError.
- * Longer than 500 lines because all recovery steps share the current position in the log.
+ * It becomes a hole if intact batches follow it, and otherwise the log is marked as damaged. Call
+ * `step()` until it returns true. Throws DiskError. Longer than 500 lines because all recovery
+ * steps share the current position in the log.
  */
 export class LogLoader implements DiskCompletion {
   readonly log: Log;
@@ -174,7 +176,7 @@ export class LogLoader implements DiskCompletion {
     this.readDamageFile(present);
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     log.logStartOffset = options.logStartOffset;
-    log.gapsEnd = options.listed?.gapsEnd ?? 0;
+    log.gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
     log.checkedFrom = options.listed?.checkedFrom ?? Number.MAX_SAFE_INTEGER;
     this.restoreEpochs();
     log.snapshots.attach(names);
@@ -455,7 +457,7 @@ export class LogLoader implements DiskCompletion {
       indexedOffset < 0
         ? first === nextOffset || this.mayHaveGap(first)
         : last === indexedOffset || (last < indexedOffset && indexedOffset < log.checkedFrom);
-    if (!isInPlace) return `a batch has the wrong offset ${first}`;
+    if (!isInPlace) return `${WRONG_OFFSET} ${first}`;
     if (epoch < this.lastEpoch) return "a leader epoch decreases";
     const isListed =
       listed !== undefined &&
@@ -472,9 +474,7 @@ export class LogLoader implements DiskCompletion {
     const { log, nextOffset, options } = this;
     if (offset <= log.logStartOffset) return true;
     if (options.isMetadata === true) return false;
-    // A follower that was copying a compacted log may have reached gaps that are not listed yet.
-    const isUnlisted = nextOffset >= this.savedEnd && (log.gapsEnd > 0 || nextOffset >= this.durableEnd);
-    return offset <= log.gapsEnd || nextOffset < log.checkedFrom || isUnlisted;
+    return offset <= log.gapsEnd || nextOffset < log.checkedFrom;
   }
 
   /**
@@ -640,7 +640,11 @@ export class LogLoader implements DiskCompletion {
     const at = log.segmentList.indexOf(segment);
     const later = log.segmentList.splice(at + 1);
     const lost = this.fileBytes - position;
-    const isDamage = this.nextOffset < this.durableEnd;
+    // No torn write leaves an intact batch after a gap. It was moved by damage, or this follower was
+    // copying a compacted log and had not listed the gap yet.
+    const { knownEnd, isMetadata } = this.options;
+    const isSuspect = flaw.startsWith(WRONG_OFFSET) && knownEnd === undefined && isMetadata !== true;
+    const isDamage = this.nextOffset < this.durableEnd || isSuspect;
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
     if (kept.length > 0) {
       // The damage file comes first, because the log will look complete without these segments.

@@ -175,7 +175,7 @@ export class Log {
     this.listener = null;
     this.epochs = new LeaderEpochs();
     this.producers = new ProducerState();
-    this.snapshots = new ProducerSnapshots(context.ports, identity.directory, context.config.producerIdExpirationMs);
+    this.snapshots = new ProducerSnapshots(context, identity);
     this.recovery = { clean: true, truncatedBytes: 0, truncatedFrom: -1, needsSync: false };
     this.damage = null;
     this.holes = new LogHoles(this);
@@ -405,7 +405,7 @@ export class Log {
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
   noteEnd(): void {
     try {
-      this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch);
+      this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.fail(error, false);

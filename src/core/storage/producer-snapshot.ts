@@ -61,10 +61,16 @@ export function decodeProducerSnapshot(digest: Digest, bytes: Uint8Array): Produ
  * last five batches is still recognized after a restart. Format: int16 version 1, uint32 CRC-32C of
  * the rest, the snapshot's int64 offset and uint32 CRC, and an int32 producer count. Each producer
  * has an int64 id and an int8 batch count. Each batch has an int32 last sequence, int64 last
- * offset, int32 offset delta and int64 timestamp. Apache Kafka ignores the file.
+ * offset, int32 offset delta and int64 timestamp. An int32 `owner` at the end tells the file from
+ * another log's; earlier releases did not write it. Apache Kafka ignores the file.
  */
-export function encodeProducerWindows(digest: Digest, state: ProducerState, snapshot: Uint8Array): Uint8Array {
-  let size = 22;
+export function encodeProducerWindows(
+  digest: Digest,
+  state: ProducerState,
+  snapshot: Uint8Array,
+  owner: number,
+): Uint8Array {
+  let size = 26;
   for (const entry of state.producers()) size += 9 + entry.batches.length * 24;
   const bytes = new Uint8Array(size);
   writeInt16(bytes, 0, 1);
@@ -84,6 +90,7 @@ export function encodeProducerWindows(digest: Digest, state: ProducerState, snap
       at += 24;
     }
   }
+  writeInt32(bytes, at, owner);
   writeInt32(bytes, 2, digest.crc32c(bytes, 6, bytes.length));
   return bytes;
 }
@@ -98,6 +105,7 @@ export function applyProducerWindows(
   offset: number,
   snapshot: Uint8Array,
   entries: ProducerEntry[],
+  owner: number,
 ): boolean {
   if (bytes.length < 22 || readInt16(bytes, 0) !== 1) return false;
   if (readUint32(bytes, 2) !== digest.crc32c(bytes, 6, bytes.length)) return false;
@@ -118,5 +126,5 @@ export function applyProducerWindows(
       });
     }
   }
-  return true;
+  return at === bytes.length || readUint32(bytes, at) === owner;
 }

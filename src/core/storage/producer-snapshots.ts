@@ -1,5 +1,8 @@
 import type { Ports } from "../ports/index.js";
+import { asciiBytes } from "./checkpoint-file.js";
+import { checksum } from "./damage/checksum.js";
 import { offsetName, parseOffsetName, SNAPSHOT_SUFFIX, WINDOWS_SUFFIX } from "./file-names.js";
+import type { LogContext, LogIdentity } from "./log-context.js";
 import { readBytes } from "./meta-properties.js";
 import {
   applyProducerWindows,
@@ -19,14 +22,17 @@ export class ProducerSnapshots {
   isSuspended: boolean;
   private readonly ports: Ports;
   private readonly directory: string;
-  private readonly expirationMs: number;
+  private readonly context: LogContext;
+  /** Checksum of the log's name. */
+  private readonly owner: number;
   /** End offsets of the existing snapshots, in increasing order. */
   private offsets: number[];
 
-  constructor(ports: Ports, directory: string, expirationMs: number) {
-    this.ports = ports;
+  constructor(context: LogContext, { topic, partition, directory }: LogIdentity) {
+    this.ports = context.ports;
     this.directory = directory;
-    this.expirationMs = expirationMs;
+    this.context = context;
+    this.owner = checksum(asciiBytes(`${topic} ${partition}`));
     this.offsets = [];
     this.isSuspended = false;
   }
@@ -70,7 +76,11 @@ export class ProducerSnapshots {
     if (this.isSuspended) return;
     const offset = state.endOffset;
     const bytes = encodeProducerSnapshot(this.ports.digest, state);
-    writeFileWithoutSync(this.ports, this.windowsPath(offset), encodeProducerWindows(this.ports.digest, state, bytes));
+    writeFileWithoutSync(
+      this.ports,
+      this.windowsPath(offset),
+      encodeProducerWindows(this.ports.digest, state, bytes, this.owner),
+    );
     writeFileWithoutSync(this.ports, this.path(offset), bytes);
     if (this.offsets.includes(offset)) return;
     this.offsets.push(offset);
@@ -126,14 +136,20 @@ export class ProducerSnapshots {
         continue;
       }
       const windows = readBytes(this.ports.disk, this.windowsPath(at));
-      if (windows !== null && !applyProducerWindows(this.ports.digest, windows, at, snapshot, entries)) {
+      if (windows !== null && !applyProducerWindows(this.ports.digest, windows, at, snapshot, entries, this.owner)) {
         this.ports.logger.warn("A producer snapshot with a damaged .producers file was removed.", {
           path: this.path(at),
         });
         this.remove(at);
         continue;
       }
-      state.restore(entries, at, this.ports.clock, this.expirationMs);
+      const { isClockTrusted, config } = this.context;
+      state.restore(
+        entries,
+        at,
+        this.ports.clock,
+        isClockTrusted ? config.producerIdExpirationMs : Number.POSITIVE_INFINITY,
+      );
       return;
     }
     state.clear(logStartOffset);

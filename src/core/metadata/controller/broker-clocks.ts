@@ -4,6 +4,9 @@ import type { ControllerState } from "./state.js";
 /** How far a clock may be ahead of the others and still decide what is old, in ms. */
 export const CLOCK_TOLERANCE_MS = 300000;
 
+/** How long a new controller waits for the clocks of fenced brokers, in ms. */
+const FENCED_WAIT_MS = 60000;
+
 /** Values of `BrokerHeartbeatResponse.clockVerdict`. Apache Kafka's controller sends none. */
 export const ClockVerdict = { none: 0, undecided: 1, agrees: 2, ahead: 3 } as const;
 
@@ -17,10 +20,12 @@ export class BrokerClocks {
   private readonly clock: Clock;
   /** Each broker's time minus this node's monotonic time; null if the broker reports none. */
   private readonly offsets: Map<number, number | null>;
+  private readonly activatedMs: number;
 
   constructor(clock: Clock) {
     this.clock = clock;
     this.offsets = new Map();
+    this.activatedMs = clock.monotonicMs();
   }
 
   /** Records a broker's time, which is −1 if it sent none. Returns the `ClockVerdict` for it. */
@@ -30,12 +35,14 @@ export class BrokerClocks {
     offsets.set(controllerId, comparableTimeMs(clock) - now);
     offsets.set(brokerId, timeMs < 0 ? null : timeMs - now);
     if (timeMs < 0) return ClockVerdict.none;
+    // After a restart of the cluster, the first broker must not confirm its own clock.
+    const awaitsFenced = now - this.activatedMs < FENCED_WAIT_MS;
     let agreeing = 0;
     let behind = 0;
     let unknown = 0;
     for (const id of new Set([controllerId, ...state.brokers.keys()])) {
       const offset = offsets.get(id);
-      if (offset === undefined) unknown += state.isActive(id) ? 1 : 0;
+      if (offset === undefined) unknown += awaitsFenced || state.isActive(id) ? 1 : 0;
       else if (offset !== null && offset < timeMs - now - CLOCK_TOLERANCE_MS) behind++;
       else if (offset !== null) agreeing++;
     }

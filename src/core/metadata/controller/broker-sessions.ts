@@ -15,6 +15,8 @@ export class BrokerSessions {
   private readonly timeoutMs: number;
   private readonly sessions: Map<number, Session>;
   private readonly brokers: Map<number, BrokerContact>;
+  /** Monotonic times of the registrations that this controller has accepted. */
+  private readonly registeredMs: Map<number, number>;
 
   constructor(ports: Ports, timeoutMs: number) {
     this.clocks = new BrokerClocks(ports.clock);
@@ -22,6 +24,7 @@ export class BrokerSessions {
     this.timeoutMs = timeoutMs;
     this.sessions = new Map();
     this.brokers = new Map();
+    this.registeredMs = new Map();
   }
 
   /**
@@ -41,8 +44,19 @@ export class BrokerSessions {
     }
   }
 
+  onRegistered(brokerId: number): void {
+    this.registeredMs.set(brokerId, this.ports.clock.monotonicMs());
+  }
+
+  /** Returns whether the broker has a session, or has just registered and is about to get one. */
+  isAlive(brokerId: number, epoch: number): boolean {
+    if (this.sessions.get(brokerId)?.epoch === epoch) return this.hasValidSession(brokerId, epoch);
+    return this.ports.clock.monotonicMs() < (this.registeredMs.get(brokerId) ?? Number.NaN) + this.timeoutMs;
+  }
+
   /** Records a heartbeat, regardless of the state that the broker requests. */
   touch(brokerId: number, epoch: number): void {
+    this.registeredMs.delete(brokerId);
     this.sessions.set(brokerId, {
       epoch,
       contactMs: this.ports.clock.monotonicMs(),

@@ -64,7 +64,7 @@ function candidatesOf({ state }: HandlerScope, topicId: Uuid, partition: Partiti
 function isAboutToReport({ state, sessions }: HandlerScope, brokerId: number, partition: PartitionImage): boolean {
   const broker = state.brokers.get(brokerId);
   if (broker === undefined || !state.evidence.isReporting(brokerId)) return false;
-  if (broker.fenced) return sessions.hasValidSession(brokerId, broker.epoch);
+  if (broker.fenced) return sessions.isAlive(brokerId, broker.epoch);
   const directory = directoryOf(partition, brokerId);
   return !broker.inControlledShutdown && (directory === DIRECTORY_LOST || broker.directories.includes(directory));
 }

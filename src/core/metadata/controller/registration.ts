@@ -43,6 +43,8 @@ export function registerBroker(
   if (!isAmendment) {
     const isClean = version >= PREVIOUS_EPOCH_MIN_VERSION && existing?.epoch === request.previousBrokerEpoch;
     removeIncarnation(scope, request.brokerId, isClean, records);
+    state.evidence.expect(request.brokerId);
+    scope.sessions.onRegistered(request.brokerId);
   }
   const epoch = isAmendment ? existing.epoch : scope.nextOffset();
   records.push({

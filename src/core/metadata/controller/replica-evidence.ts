@@ -16,7 +16,7 @@ export class ReplicaEvidence {
     this.brokers = new Map();
   }
 
-  /** Notes a broker that may have reported something to an earlier controller. */
+  /** Notes a broker that has just registered, or may have reported to an earlier controller. */
   expect(brokerId: number): void {
     this.brokers.set(brokerId, null);
   }

@@ -129,10 +129,12 @@ export class SegmentSwap implements DiskCompletion {
   }
 
   private finish(): void {
-    const { cleaned } = this;
+    const { cleaned, log } = this;
     if (!cleaned.isRemoved) {
       cleaned.releaseIndexes();
       cleaned.closeFile();
+      // Until the inventory describes the new files, it accepts any.
+      log.context.onTruncated?.(log, () => {});
     }
     this.owner.onSwapped();
   }

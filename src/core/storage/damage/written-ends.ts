@@ -8,16 +8,18 @@ import { checksum } from "./checksum.js";
 export const WRITTEN_ENDS_FILE = "holdfast.ends";
 
 /**
- * A slot has a checksum, two hashes that identify the log, an epoch and an end offset. The first
+ * A slot has a checksum, two hashes that identify the log, an epoch and two offsets. The first
  * slot identifies the boot instead.
  */
-const SLOT_BYTES = 24;
+const SLOT_BYTES = 32;
 
 /** How far a log was written when its process ended. */
 export interface WrittenEnd {
   readonly offset: number;
   /** Upper bound for the leader epochs of the log's batches. */
   readonly epoch: number;
+  /** See `Log.gapsEnd`. */
+  readonly gapsEnd?: number;
 }
 
 /**
@@ -131,15 +133,16 @@ export class EndSlot {
   }
 
   get end(): WrittenEnd {
-    return { offset: readInt64(this.bytes, 16), epoch: readInt32(this.bytes, 12) };
+    return { offset: readInt64(this.bytes, 16), epoch: readInt32(this.bytes, 12), gapsEnd: readInt64(this.bytes, 24) };
   }
 
   /** Notes the log's end. Throws DiskError. */
-  note(offset: number, epoch: number): void {
+  note(offset: number, epoch: number, gapsEnd: number): void {
     const { bytes } = this;
     if (offset === readInt64(bytes, 16)) return;
     writeInt32(bytes, 12, epoch);
     writeInt64(bytes, 16, offset);
+    writeInt64(bytes, 24, gapsEnd);
     writeInt32(bytes, 0, checksum(bytes, 4));
     this.file.write(bytes, this.position);
   }
