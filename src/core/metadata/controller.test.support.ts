@@ -371,6 +371,7 @@ interface Heartbeat {
 }
 
 interface HeartbeatReply {
+  clockVerdict?: number;
   errorCode: number;
   isCaughtUp: boolean;
   isFenced: boolean;

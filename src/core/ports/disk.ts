@@ -14,8 +14,11 @@ export interface Disk {
   /** Creates the directory and its parents. Does nothing if the directory already exists. */
   makeDirectory(path: string): void;
   rename(from: string, to: string): void;
-  /** Removes a file. Does nothing if it is missing. */
-  remove(path: string): void;
+  /**
+   * Removes a file. Does nothing if it is missing. Its space may be freed later, unless `freesNow`
+   * is true.
+   */
+  remove(path: string, freesNow?: boolean): void;
   /**
    * Removes a directory recursively, over several turns of the event loop. Does nothing if the
    * directory is missing.

@@ -39,6 +39,7 @@ import type { ServerScope } from "./front/scope.js";
 import { ServerFront } from "./front/server-front.js";
 import type { ServerMetrics } from "./front/server-metrics.js";
 import { FrontServices } from "./front-services.js";
+import { freeFullDisks } from "./full-disk.js";
 import { HANDLERS } from "./handlers/registry.js";
 import { type LogLevelName, LogLevels } from "./log-levels.js";
 import { MetadataSnapshots } from "./metadata-snapshots.js";
@@ -177,6 +178,7 @@ export class HoldfastNode
   start(): void {
     assert(this.phase === "new", "a node can be started only once");
     const { config, ports } = this;
+    if (config.isBroker) freeFullDisks(ports, config);
     const { logs, metadataLogs } = this.openLogs();
     let parts: NodeParts;
     try {

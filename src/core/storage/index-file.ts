@@ -68,7 +68,7 @@ export class IndexFile {
   }
 
   get seal(): IndexSeal {
-    return { count: this.savedCount, checksum: this.savedChecksum };
+    return this.isDamaged ? UNMATCHED_SEAL : { count: this.savedCount, checksum: this.savedChecksum };
   }
 
   /**
@@ -230,3 +230,6 @@ export class IndexFile {
 }
 
 const EMPTY = new Uint8Array(0);
+
+/** A seal that no file matches, so that the next start rebuilds the index. */
+export const UNMATCHED_SEAL: IndexSeal = { count: Number.MAX_SAFE_INTEGER, checksum: 0 };

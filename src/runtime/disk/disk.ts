@@ -59,9 +59,10 @@ export class NodeDisk implements Disk {
     withDiskErrors(from, () => renameWithOpenFiles(from, to));
   }
 
-  remove(path: string): void {
+  remove(path: string, freesNow = false): void {
     try {
-      unlinkNow(path, this.descriptors);
+      if (freesNow) retryWhileHeld(() => fs.unlinkSync(path));
+      else unlinkNow(path, this.descriptors);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw diskError(error, path);
     }

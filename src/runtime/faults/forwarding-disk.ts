@@ -48,8 +48,8 @@ export abstract class ForwardingDisk implements Disk {
     this.inner.rename(from, to);
   }
 
-  remove(path: string): void {
-    this.inner.remove(path);
+  remove(path: string, freesNow?: boolean): void {
+    this.inner.remove(path, freesNow);
   }
 
   removeTree(path: string, completion: DiskCompletion): void {

@@ -1,4 +1,5 @@
 import type { SeededRandom } from "../../core/base/random.js";
+import type { DiskSpace } from "../../core/ports/index.js";
 import {
   type DirectoryEntry,
   type Disk,
@@ -247,8 +248,10 @@ class SimDiskPort implements Disk, ProcessResource {
     return this.disk.lock(directory, this.process);
   }
 
-  space(): null {
-    return null;
+  space(): DiskSpace | null {
+    const totalBytes = this.disk.behaviour.capacityBytes;
+    if (totalBytes >= Number.MAX_SAFE_INTEGER) return null;
+    return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes) };
   }
 
   bootId(): string {

@@ -1,6 +1,6 @@
 import type { Disk } from "../../ports/index.js";
 import { readBytes } from "../meta-properties.js";
-import { identityOf } from "./identified-write.js";
+import { identityOf, writeIdentifiedNow } from "./identified-write.js";
 import { decodeInventory, encodeInventory, formatListedLog, INVENTORY_FILE, type Inventory } from "./inventory.js";
 
 /** Reads the inventory of a log directory. Returns null if it is missing or damaged. Throws DiskError. */
@@ -18,4 +18,14 @@ export function isCopied(disk: Disk, directory: string, { head }: Inventory): bo
 export function replaceInventory(disk: Disk, directory: string, { head, logs }: Inventory): void {
   const bytes = encodeInventory({ ...head, identity: "" }, [...logs.values()].map(formatListedLog).join(""));
   disk.writeFileAtomicallySync(`${directory}/${INVENTORY_FILE}`, bytes);
+}
+
+/** Replaces the inventory of a node that is not running. A copy remains one. Throws DiskError. */
+export function updateInventory(disk: Disk, directory: string, inventory: Inventory): void {
+  const { head, logs } = inventory;
+  const isCopy = isCopied(disk, directory, inventory);
+  const text = [...logs.values()].map(formatListedLog).join("");
+  writeIdentifiedNow(disk, `${directory}/${INVENTORY_FILE}`, (identity) =>
+    encodeInventory(isCopy ? head : { ...head, identity }, text),
+  );
 }

@@ -1,3 +1,4 @@
+import { UNMATCHED_SEAL } from "../index-file.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import type { ListedLog, ListedSegment } from "./inventory.js";
@@ -43,10 +44,7 @@ function listSegment(log: Log, segment: Segment): ListedSegment {
       offsetOfMaxTimestamp: segment.offsetOfMaxTimestamp,
       offsetIndex: segment.offsetIndex.seal,
       timeIndex: segment.timeIndex.seal,
-      transactionIndex: segment.needsReplay ? INCOMPLETE_INDEX : segment.transactionIndex.seal,
+      transactionIndex: segment.needsReplay ? UNMATCHED_SEAL : segment.transactionIndex.seal,
     },
   };
 }
-
-/** A seal that no file matches, so that the next start rebuilds the index. */
-const INCOMPLETE_INDEX = { count: Number.MAX_SAFE_INTEGER, checksum: 0 };

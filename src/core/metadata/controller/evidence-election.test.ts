@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { TestCluster, testUuid } from "../controller.test.support.js";
+import { ClockVerdict } from "./broker-clocks.js";
+import type { ReplicaReport } from "./replica-evidence.js";
+
+/** Returns a cluster whose three brokers have died, the leader of `t` last. */
+function afterOutage(): TestCluster {
+  const c = new TestCluster();
+  for (const id of [1, 2, 3]) c.join(id);
+  c.createTopicWithReplicas("t", [1, 2, 3]);
+  for (const id of [1, 2, 3]) c.controller.fenceDead(id);
+  c.commit();
+  return c;
+}
+
+function register(c: TestCluster, id: number): void {
+  c.join(id, { incarnationId: testUuid("back", id), unfence: false });
+}
+
+/** Sends the heartbeat that unfences the broker, and the one after it. Returns the leader. */
+function report(c: TestCluster, id: number, log: Partial<ReplicaReport>): number {
+  for (let i = 0; i < 2; i++) {
+    const { leaderEpoch, directories } = c.partition("t");
+    const topicId = c.image.topics.byName.get("t")?.id ?? "";
+    const intact = { lastEpoch: 0, endOffset: 0, highWatermark: 0, isUnverified: true, lostEndOffset: -1 };
+    const place = { topicId, partition: 0, leaderEpoch, directoryId: directories[id - 1] };
+    c.heartbeat(id, { replicaReports: [{ ...place, ...intact, ...log }] });
+  }
+  return c.partition("t").leader;
+}
+
+test("after an outage, the longest log is elected, not the last leader", () => {
+  const c = afterOutage();
+  for (const id of [1, 2, 3]) register(c, id);
+  assert.equal(report(c, 3, { endOffset: 0 }), -1);
+  assert.equal(report(c, 1, { endOffset: 90 }), -1, "broker 2 has registered and is about to report");
+  assert.equal(report(c, 2, { endOffset: 100 }), 2);
+});
+
+test("a later epoch wins, unless its log lacks records that another replica knows to be committed", () => {
+  for (const [highWatermark, leader] of [
+    [50, 3],
+    [80, 2],
+  ]) {
+    const c = afterOutage();
+    for (const id of [2, 3]) register(c, id);
+    report(c, 2, { lastEpoch: 1, endOffset: 100, highWatermark });
+    assert.equal(report(c, 3, { lastEpoch: 2, endOffset: 60 }), leader);
+  }
+});
+
+test("a damaged replica does not count towards the replicas that prove an election", () => {
+  const c = afterOutage();
+  for (const id of [2, 3]) register(c, id);
+  report(c, 3, { endOffset: 10, lostEndOffset: 100 });
+  assert.equal(report(c, 2, { endOffset: 90 }), -1);
+  register(c, 1);
+  assert.equal(report(c, 1, { endOffset: 100 }), 1);
+});
+
+test("a clock is confirmed only by a majority", () => {
+  const c = new TestCluster();
+  for (const id of [1, 2, 3]) c.join(id, { unfence: false });
+  const verdict = (id: number, aheadMs: number) => c.heartbeat(id, { timeMs: c.ports.nowMs + aheadMs }).clockVerdict;
+  assert.notEqual(verdict(2, 86_400_000), ClockVerdict.agrees);
+  verdict(1, 0);
+  assert.equal(verdict(3, 1000), ClockVerdict.agrees);
+  assert.equal(verdict(2, 86_400_000), ClockVerdict.ahead);
+});

@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ErrorCode } from "../../protocol/errors.js";
+import { offsetsOf, readNow } from "../testing/batches.js";
+import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { type HoleSource, lostFilling, SegmentRepair } from "./segment-repair.js";
+
+const CONFIG = { segmentBytes: 1000 };
+
+/** Returns a log of 40 single-record batches in several segments, after a clean restart. */
+function restartedLog(damage: (closed: OpenedLog) => void = () => {}): OpenedLog {
+  const opened = openLog(CONFIG);
+  for (let i = 0; i < 40; i++) appendTexts(opened.log, `record ${10 + i}`);
+  opened.ports.settle();
+  closeCleanly(opened);
+  damage(opened);
+  return openLog(CONFIG, {}, opened.ports);
+}
+
+/** Repairs the first damaged segment. Returns whether that succeeded. */
+function repair({ ports, log }: OpenedLog, source: HoleSource): boolean {
+  const results: boolean[] = [];
+  const later: HoleSource = (from, to, done) => ports.timers.schedule(0, { onTimer: () => source(from, to, done) });
+  new SegmentRepair(log, log.holes.segments[0], later).start((isRepaired) => results.push(isRepaired));
+  while (results.length === 0) ports.advance(1);
+  return results[0];
+}
+
+/** Returns a source that reads from an intact copy, and notes each range in `asked`. */
+function intactSource(asked: number[][]): HoleSource {
+  const { ports, log } = restartedLog();
+  return (from, to, done) => {
+    asked.push([from, to]);
+    done({ batches: readNow(ports, log, from, 1).chunks[0].slice(), nextOffset: from + 1 });
+  };
+}
+
+function flipInThirdBatch({ ports, log }: OpenedLog, at: number): void {
+  const [first, second] = log.segmentList;
+  ports.disk.flip(first.path, (first.size / second.baseOffset) * 2 + at);
+}
+
+test("a bit that is flipped anywhere in a batch costs one fetch of that batch", () => {
+  const intact = restartedLog();
+  const [{ path, size }, next] = intact.log.segmentList;
+  for (let at = 0; at < size / next.baseOffset; at++) {
+    const opened = restartedLog((closed) => flipInThirdBatch(closed, at));
+    const { ports, log } = opened;
+    assert.deepEqual(offsetsOf(readNow(ports, log, 0)).at(-1), [1, 1], `byte ${at}`);
+    assert.equal(readNow(ports, log, 2).error, ErrorCode.CORRUPT_MESSAGE, `byte ${at}`);
+    const asked: number[][] = [];
+    assert.equal(repair(opened, intactSource(asked)), true);
+    assert.deepEqual(asked, [[2, 3]], `byte ${at}`);
+    assert.deepEqual(ports.disk.readFile(path), intact.ports.disk.readFile(path));
+    assert.deepEqual([log.damage, reopenAfterCrash(opened, CONFIG).log.holes.all], [null, []]);
+  }
+});
+
+test("a missing first segment is a hole, not a new start of the log", () => {
+  const opened = restartedLog(({ ports, log }) => ports.disk.remove(log.segmentList[0].path));
+  const { ports, log } = opened;
+  assert.equal(log.logStartOffset, 0);
+  assert.equal(readNow(ports, log, 0).error, ErrorCode.CORRUPT_MESSAGE);
+  assert.equal(repair(opened, intactSource([])), true);
+  assert.deepEqual(offsetsOf(readNow(ports, log, 0))[0], [0, 0]);
+});
+
+test("a hole that nobody can fill changes nothing until its records are given up", () => {
+  const opened = restartedLog((closed) => flipInThirdBatch(closed, 70));
+  const { ports, log } = opened;
+  const { path } = log.segmentList[0];
+  const before = ports.disk.readFile(path);
+  readNow(ports, log, 0);
+  assert.equal(
+    repair(opened, (_from, _to, done) => done(null)),
+    false,
+  );
+  assert.deepEqual(ports.disk.readFile(path), before);
+  assert.equal(
+    repair(opened, (from, to, done) => done(lostFilling(log, from, to))),
+    true,
+  );
+  assert.deepEqual(offsetsOf(readNow(ports, log, 0)).at(3), [3, 3]);
+  const kept = [...ports.disk.files.keys()].filter((name) => /-stray\/0+\.log$/.test(name));
+  assert.deepEqual(
+    kept.map((name) => ports.disk.readFile(name)),
+    [before],
+  );
+});
+
+test("a clean restart reads the same amount of a log whatever the size of its segments", () => {
+  const readsOf = (batches: number): number => {
+    const opened = openLog({ segmentBytes: batches * 1000 });
+    for (let i = 0; i < batches * 3; i++) appendTexts(opened.log, "x".repeat(900));
+    opened.ports.settle();
+    closeCleanly(opened);
+    let bytes = 0;
+    for (const { path } of opened.log.segmentList) {
+      const node = opened.ports.disk.node(path);
+      const read = node.read.bind(node);
+      node.read = (...range) => {
+        const count = read(...range);
+        bytes += count;
+        return count;
+      };
+    }
+    assert.equal(openLog({}, {}, opened.ports).log.appendEndOffset, batches * 3);
+    return bytes;
+  };
+  for (const batches of [100, 1000]) {
+    const bytes = readsOf(batches);
+    assert.ok(bytes > 0 && bytes < 10_000, `${bytes} bytes of ${batches * 3} kB`);
+  }
+});
+
+test("the scrubber finds a bad batch that nobody reads", () => {
+  const { ports, log } = restartedLog((closed) => flipInThirdBatch(closed, 70));
+  assert.equal(log.holes.all.length, 0);
+  for (let i = 0; i < 70; i++) ports.advance(1000);
+  assert.equal(log.holes.all.at(0)?.from, 2);
+});
