@@ -5,6 +5,7 @@ import { nodeConfigOf } from "../core/config/node-config-from.js";
 import { HoldfastNode } from "../core/server/node.js";
 import { StorageError } from "../core/storage/storage-error.js";
 import type { SimCluster } from "./cluster.js";
+import { DATA_DIRECTORIES } from "./data-directories.js";
 import { createSimPorts } from "./ports.js";
 import type { Program, RunningProgram, SimNode } from "./sim-node.js";
 import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
@@ -12,7 +13,6 @@ import type { WorkerObserver, WorkerPlan } from "./sim-worker.js";
 export const CLUSTER_ID: Uuid = "c2ltdWxhdGVkLWNsdXN0ZA";
 export const BROKER_PORT = 9092;
 const CONTROLLER_PORT = 9093;
-const DATA_DIRECTORY = "/data";
 
 export interface BrokerOptions {
   /** Broker properties other than the node id and the addresses. */
@@ -44,7 +44,7 @@ export class BrokerProgram implements Program {
   format(node: SimNode): void {
     const { simulation } = this.cluster;
     const formatter = simulation.startProcess(node.machine, "format");
-    node.disk.portFor(formatter).makeDirectory(DATA_DIRECTORY);
+    node.disk.portFor(formatter).makeDirectory(DATA_DIRECTORIES[0]);
     node.disk.root.sync();
     simulation.killProcess(formatter, false);
   }
@@ -101,6 +101,6 @@ function identityProperties(node: SimNode, nodes: readonly SimNode[]): Record<st
     "controller.listener.names": "CONTROLLER",
     "inter.broker.listener.name": "PLAINTEXT",
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-    "log.dirs": DATA_DIRECTORY,
+    "log.dirs": DATA_DIRECTORIES[0],
   };
 }

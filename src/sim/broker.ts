@@ -2,6 +2,7 @@ import { EventFeed } from "../core/base/events.js";
 import { BrokerProgram } from "./broker-program.js";
 import { ClusterChecker } from "./checkers/cluster-checker.js";
 import { OFFSETS_PARTITIONS } from "./checkers/group-checker.js";
+import { DATA_DIRECTORIES } from "./data-directories.js";
 import { listenToLogs } from "./hooks.js";
 import type { Recorder } from "./recorder.js";
 import type { Scenario } from "./scenario.js";
@@ -62,10 +63,17 @@ function skipsAtLeastOneDay({ faults }: Scenario): boolean {
   return faults.reduce((minutes, { kind, a }) => minutes + (kind === "skip-time" ? a : 0), 0) >= 24 * 60;
 }
 
+function damagesFiles({ faults }: Scenario): boolean {
+  return faults.some(({ kind }) => kind === "rot" || kind.startsWith("damage-"));
+}
+
 function brokerProperties(scenario: Scenario): Record<string, string> {
   return {
+    "log.dirs": DATA_DIRECTORIES.slice(0, scenario.logDirectories ?? 1).join(","),
     "holdfast.ack.after": scenario.ackAfter,
     ...(skipsAtLeastOneDay(scenario) ? LONG_LIVED : {}),
+    // Damage that no client reads must be found before the run ends.
+    ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
     ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in

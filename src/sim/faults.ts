@@ -1,4 +1,5 @@
 import { SeededRandom } from "../core/base/random.js";
+import { DamageInjector } from "./damage-faults.js";
 import type { SimProcess } from "./kernel/process.js";
 import { START_WALL_MS } from "./kernel/simulation.js";
 import { describeFault, type Fault } from "./scenario.js";
@@ -18,6 +19,7 @@ const DUE_WORK_TIMEOUT_MS = 15_000;
 /** Injects a scenario's faults, skipping those that Holdfast is not guaranteed to survive. */
 export class FaultInjector {
   private readonly world: World;
+  private readonly damage: DamageInjector;
   applied: number;
   skipped: number;
   private isHealed: boolean;
@@ -26,10 +28,16 @@ export class FaultInjector {
 
   constructor(world: World) {
     this.world = world;
+    this.damage = new DamageInjector(world);
     this.applied = 0;
     this.skipped = 0;
     this.isHealed = false;
     this.stopping = new Map();
+  }
+
+  schedule(fault: Fault, index: number): void {
+    this.damage.prepare(fault);
+    this.world.later(fault.atMs * 1000, () => this.apply(fault, index));
   }
 
   apply(fault: Fault, index: number): void {
@@ -127,8 +135,8 @@ export class FaultInjector {
         });
         return true;
       case "disk-errors":
-        if (!this.mayDamage(node)) return false;
-        this.markDamaged(node);
+        if (!this.damage.isAllowed(node)) return false;
+        this.damage.mark(node);
         this.degradeDisk(node, Math.min(fault.durationMs, 3000), () => {
           node.disk.behaviour.failOneOf = 3 + (fault.a % 30);
           node.disk.behaviour.failOnlySyncs = fault.b % 2 === 0;
@@ -137,7 +145,20 @@ export class FaultInjector {
       case "wipe":
         return this.wipe(node, fault.durationMs);
       case "rot":
-        return this.corruptAndCrash(node, random, fault.durationMs);
+        return node.running && this.damage.rot(node, random) && this.crash(node, fault.durationMs, "crashed");
+      case "damage-running":
+        return this.damage.damageFiles(fault, node, random);
+      case "damage-stopped":
+        if (!this.damage.isAllowed(node)) return false;
+        this.stopThen(node, random.chance(0.5), () => {
+          this.damage.damageFiles(fault, node, random);
+          this.restartAfter(node, fault.durationMs);
+        });
+        return true;
+      case "damage-in-outage":
+        return this.outage(fault, random, () => this.damage.damageFiles(fault, node, random));
+      case "outage":
+        return this.outage(fault, random, () => {});
       case "clock-jump":
         node.machine.wallOffsetMs += (fault.b % 2 === 0 ? 1 : -1) * fault.a * 60;
         return true;
@@ -175,8 +196,8 @@ export class FaultInjector {
   private losePower(node: SimNode, downMs: number): boolean {
     if (!node.machine.powered) return false;
     if (this.world.scenario.ackAfter === "write") {
-      if (!this.mayDamage(node)) return false;
-      this.markDamaged(node);
+      if (!this.damage.isAllowed(node)) return false;
+      this.damage.mark(node);
     }
     this.world.stopNode(node, "lost power", true);
     this.restartAfter(node, downMs + 200);
@@ -314,33 +335,56 @@ export class FaultInjector {
 
   private wipe(node: SimNode, downMs: number): boolean {
     const { world } = this;
-    if (!this.mayDamage(node) || !world.survivesWithout(node)) return false;
-    this.markDamaged(node);
+    if (!this.damage.isAllowed(node)) return false;
+    this.damage.mark(node);
     world.wipeNode(node, "lost its directory");
     this.restartAfter(node, downMs);
     return true;
   }
 
   /**
-   * Corrupts a record on the node's disk and crashes the node. The broker detects the damage at its
-   * next start or when it reads the record.
+   * Stops all nodes in a random order, calls `whileDown`, and starts them in another random order.
+   * The gaps are long enough for the remaining nodes to commit records and metadata.
    */
-  private corruptAndCrash(node: SimNode, random: SeededRandom, downMs: number): boolean {
-    if (!node.running || !this.mayDamage(node) || !this.world.checker.corruptRecord(node, random)) return false;
-    this.markDamaged(node);
-    return this.crash(node, downMs, "crashed, and a record on its disk was corrupted");
+  private outage({ durationMs }: Fault, random: SeededRandom, whileDown: () => void): boolean {
+    const { world } = this;
+    const areClean = random.chance(0.5);
+    const gapMs = (): number => (random.chance(0.3) ? 0 : random.below(durationMs + 1));
+    const stopEach = ([node, ...others]: readonly SimNode[]): void => {
+      if (this.isHealed) return;
+      if (node !== undefined) {
+        this.stopThen(node, areClean, () => world.later(gapMs() * 1000, () => stopEach(others)));
+        return;
+      }
+      whileDown();
+      let downMs = 0;
+      for (const each of random.shuffle([...world.nodes])) {
+        this.restartAfter(each, downMs);
+        downMs += gapMs();
+      }
+    };
+    stopEach(random.shuffle([...world.nodes]));
+    return true;
   }
 
-  /**
-   * Returns whether the node may lose data. Only one node may be damaged at a time, because an
-   * acknowledged record is only guaranteed to be on a majority of the replicas.
-   */
-  private mayDamage(node: SimNode): boolean {
-    return this.world.nodes.every((each) => each === node || !each.damaged);
-  }
-
-  private markDamaged(node: SimNode): void {
-    node.damaged = true;
-    this.world.checker.onDamaged(node);
+  /** Stops a node, cleanly if possible and asked for, and cancels any pending restart. */
+  private stopThen(node: SimNode, isClean: boolean, then: () => void): void {
+    const { world } = this;
+    const { process, program } = node;
+    const onStopped = (): void => {
+      node.restartTicket++;
+      if (this.isHealed) this.restartAfter(node, 0);
+      else then();
+    };
+    if (process === null || program === null) {
+      onStopped();
+      return;
+    }
+    world.onceStopped(node, onStopped);
+    if (isClean && !process.stalled) {
+      this.stopping.set(node, process);
+      world.simulation.runAs(process, () => program.shutdown());
+      this.killIfStuck(node, SHUTDOWN_MS);
+    } else world.stopNode(node, "crashed", false);
   }
 }

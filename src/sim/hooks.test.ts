@@ -48,7 +48,7 @@ function openWatchedLog() {
   ports.disk.makeDirectory("/data");
   const calls: string[] = [];
   const checker = {
-    onLogSeen: (log: LogProbe) => calls.push(`seen with end ${log.appendEndOffset}`),
+    beforeTruncation: (log: LogProbe) => calls.push(`seen with end ${log.appendEndOffset}`),
     onLogAppend: (_log: LogProbe, batches: readonly ShadowBatch[], asLeader: boolean) => {
       for (const batch of batches) {
         calls.push(`${asLeader ? "leader" : "follower"} ${batch.base}..${batch.last} of ${batch.epoch}`);

@@ -83,7 +83,7 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
       if (currentChecker === null || !isInUse(this)) return original.call(this, offset as never);
       const { appendEndOffset: end, damage } = this;
       const start = this.segmentList[0].baseOffset;
-      currentChecker.onLogSeen(this);
+      currentChecker.beforeTruncation(this, offset);
       const result = original.call(this, offset as never);
       if (this.failure !== null) return result;
       // A replica truncates damaged records only when it has received replacements from the leader.
@@ -96,7 +96,7 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
   replaceMethod(Log, "truncateFullyAndStartAt", (original) => {
     return function truncateFullyAndStartAt(this: Log, offset: number): unknown {
       if (currentChecker === null || !isInUse(this)) return original.call(this, offset as never);
-      currentChecker.onLogSeen(this);
+      currentChecker.beforeTruncation(this, offset);
       const result = original.call(this, offset as never);
       if (this.failure === null) currentChecker.onLogTruncate(this, offset, "restart");
       return result;

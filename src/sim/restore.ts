@@ -1,16 +1,15 @@
 import type { MetadataImage } from "../core/metadata/image.js";
 import { MetadataFloors } from "../core/metadata/restored-metadata.js";
 import { BOOTSTRAP_FILE, encodeBootstrap } from "../core/server/bootstrap-file.js";
-import { METADATA_TOPIC, partitionDirectoryName } from "../core/storage/file-names.js";
 import { adoptCopy } from "../core/storage/log-directory.js";
 import type { PartitionChecker } from "./checkers/partition-checker.js";
 import { Violation } from "./checkers/violation.js";
+import { DATA_DIRECTORIES, METADATA_FOLDER } from "./data-directories.js";
 import type { Directory } from "./disk/directory.js";
 import { SIM_CODECS } from "./ports.js";
 import type { History } from "./workload/history.js";
 import type { World } from "./world.js";
 
-const DATA_DIRECTORY = "/data";
 /** Polling interval while waiting for the first metadata after a restore, in µs. */
 const POLL_INTERVAL_US = 20_000;
 
@@ -62,11 +61,11 @@ export class Restorer {
     const bootstrap = encodeBootstrap([...floors.restore(snapshot.image)], now, SIM_CODECS);
     world.nodes.forEach(({ disk, machine }, index) => {
       disk.replaceFiles(snapshot.disks[index]);
-      disk.removeTree(`${DATA_DIRECTORY}/${partitionDirectoryName(METADATA_TOPIC, 0)}`);
+      disk.removeTree(METADATA_FOLDER);
       const restorer = world.simulation.startProcess(machine, "restore");
       const port = disk.portFor(restorer);
-      port.writeFileAtomicallySync(`${DATA_DIRECTORY}/${BOOTSTRAP_FILE}`, bootstrap);
-      adoptCopy(port, DATA_DIRECTORY);
+      port.writeFileAtomicallySync(`${DATA_DIRECTORIES[0]}/${BOOTSTRAP_FILE}`, bootstrap);
+      for (const path of DATA_DIRECTORIES) if (port.exists(path)) adoptCopy(port, path);
       disk.root.sync();
       world.simulation.killProcess(restorer, false);
     });

@@ -1,5 +1,6 @@
 import { SeededRandom } from "../core/base/random.js";
 import type { NetworkBehaviour } from "./network/sim-network.js";
+import { drawDamage } from "./scenario-damage.js";
 import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
 
 /**
@@ -56,6 +57,10 @@ export interface Scenario {
   readonly restore?: { readonly takenAtMs: number; readonly atMs: number };
   /** Behaviour of the brokers' worker threads. */
   readonly worker: WorkerPlan;
+  /** Number of log directories of each node: 1 (the default) or 2. */
+  readonly logDirectories?: number;
+  /** Number of partitions to which a producer writes at once; 1 by default. */
+  readonly partitionsPerRequest?: number;
 }
 
 /** The plan for the transactional producers, which write to their own topic. */
@@ -134,6 +139,10 @@ export type FaultKind =
   | "disk-errors"
   | "wipe"
   | "rot"
+  | "damage-running"
+  | "damage-stopped"
+  | "damage-in-outage"
+  | "outage"
   | "clock-jump"
   | "shutdown"
   | "rolling-restart"
@@ -267,6 +276,7 @@ function baseScenario(seed: number): Scenario {
     faults: [
       ...drawFaults(random, chaosFromMs, chaosToMs),
       ...drawLeaderSuccessions(seed, chaosFromMs, chaosToMs),
+      ...drawDamage(seed, chaosFromMs, chaosToMs),
     ].sort((x, y) => x.atMs - y.atMs),
     groups: [
       ...drawGroups(seed, topics, chaosFromMs, chaosToMs),
@@ -277,6 +287,8 @@ function baseScenario(seed: number): Scenario {
     hasAuthorizer: new SeededRandom(seed + 6_000_003).fork().chance(0.2),
     hasQuotas: new SeededRandom(seed + 7_000_003).fork().chance(0.2),
     worker: new SeededRandom(seed + 5_000_011).fork().pick(WORKERS),
+    logDirectories: new SeededRandom(seed + 14_000_029).fork().chance(0.3) ? 2 : 1,
+    partitionsPerRequest: new SeededRandom(seed + 15_000_017).fork().pick([1, 1, 2, 4]),
   };
 }
 
@@ -442,7 +454,16 @@ function drawLeaderSuccessions(seed: number, fromMs: number, toMs: number): Faul
   return faults;
 }
 
-const DAMAGING: ReadonlySet<FaultKind> = new Set(["wipe", "rot", "disk-errors", "power-loss", "power-loss-all"]);
+const DAMAGING: ReadonlySet<FaultKind> = new Set([
+  "wipe",
+  "rot",
+  "damage-running",
+  "damage-stopped",
+  "damage-in-outage",
+  "disk-errors",
+  "power-loss",
+  "power-loss-all",
+]);
 
 /**
  * Returns the scenario with a restore added. Removes faults that lose data, because the new
@@ -537,6 +558,7 @@ export function describeScenario(scenario: Scenario): string[] {
     `network ${net.latencyMinUs}–${net.latencyMinUs + net.latencySpreadUs} µs, spikes of up to ${net.spikeUs} µs (1 of ${net.spikeOneOf}), splits (1 of ${net.splitOneOf})`,
     `disk: read ${scenario.disk.readUs} µs, write ${scenario.disk.writeUs} µs, sync ${scenario.disk.syncUs} µs`,
     `${scenario.producers} producers (${scenario.inFlight} in flight), ${scenario.consumers} consumers, ${scenario.batchesPerSecond} batches/s`,
+    `${scenario.logDirectories ?? 1} log directories, up to ${scenario.partitionsPerRequest ?? 1} partitions written at once`,
     ...scenario.groups.map(describeGroup),
     ...(scenario.hasAuthorizer ? ["access control entries are created and deleted"] : []),
     ...(scenario.hasQuotas ? ["client quotas are set and removed"] : []),

@@ -112,11 +112,9 @@ function counterParts(counts: Map<number, number>): WorldParts {
         onWiped() {},
         onDamaged() {},
         afterEvent() {},
-        survivesWithout: () => true,
         controllerNode: () => null,
         leaderNode: () => null,
         followerNode: () => null,
-        corruptRecord: () => true,
       }) as unknown as ClusterChecker,
     workload: () =>
       ({
@@ -127,6 +125,11 @@ function counterParts(counts: Map<number, number>): WorldParts {
         createExtraTopic: () => true,
       }) as unknown as Workload,
   };
+}
+
+/** The counter cannot repair its file. */
+function withoutFileDamage(scenario: Scenario): Scenario {
+  return { ...scenario, faults: scenario.faults.filter(({ kind }) => !kind.startsWith("damage-")) };
 }
 
 function run(scenario: Scenario) {
@@ -140,7 +143,7 @@ function run(scenario: Scenario) {
 test("two runs with the same seed produce identical events despite faults", () => {
   const kinds = new Set<string>();
   for (let seed = 1; seed <= 60; seed++) {
-    const scenario = scenarioFromSeed(seed);
+    const scenario = withoutFileDamage(scenarioFromSeed(seed));
     const first = run(scenario);
     const second = run(scenario);
     assert.equal(first.world.simulation.trace.hex(), second.world.simulation.trace.hex());
@@ -156,6 +159,6 @@ test("two runs with the same seed produce identical events despite faults", () =
 });
 
 test("different seeds produce different runs", () => {
-  const hash = (seed: number) => run(scenarioFromSeed(seed)).world.simulation.trace.hex();
+  const hash = (seed: number) => run(withoutFileDamage(scenarioFromSeed(seed))).world.simulation.trace.hex();
   assert.notEqual(hash(1), hash(2));
 });

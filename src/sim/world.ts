@@ -66,7 +66,7 @@ export class World extends SimCluster implements SimulationObserver {
       this.startAll();
       this.workload.start();
       scenario.faults.forEach((fault, place) => {
-        this.later(fault.atMs * 1000, () => this.faults.apply(fault, place));
+        this.faults.schedule(fault, place);
       });
       this.later(scenario.chaosToMs * 1000, () => {
         this.note("HEAL: all links, disks and nodes work");
@@ -135,21 +135,6 @@ export class World extends SimCluster implements SimulationObserver {
     this.later(1_500_000, () => {
       if (node.restartTicket === ticket && !node.running) this.startNode(node);
     });
-  }
-
-  /**
-   * Returns whether committed records and votes would survive if this node's directory were lost
-   * now.
-   */
-  survivesWithout(node: SimNode): boolean {
-    for (const other of this.nodes) {
-      if (other === node) continue;
-      if (other.process === null || other.process.stalled) return false;
-      for (const third of this.nodes) {
-        if (third !== other && this.network.isCut(other.machine, third.machine)) return false;
-      }
-    }
-    return this.checker.survivesWithout(node);
   }
 
   controllerNode(): SimNode | null {

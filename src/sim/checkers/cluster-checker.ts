@@ -1,20 +1,21 @@
-import type { SeededRandom } from "../../core/base/random.js";
 import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
+import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimEvent } from "../kernel/event-queue.js";
 import type { SimNode } from "../sim-node.js";
 import { LEDGER } from "../workload/transactional-producer.js";
 import type { World } from "../world.js";
-import { readLogDirectory } from "./disk-log.js";
+import { DamageChecker } from "./damage-checker.js";
 import { GroupChecker } from "./group-checker.js";
 import { ImageChecker } from "./image-checker.js";
+import { reconcileLoadedLog } from "./loaded-log.js";
 import { MarkerChecker } from "./marker-checker.js";
 import { MetadataChecker } from "./metadata-checker.js";
 import type { NodeState, TrackedReplica } from "./node-state.js";
 import { PartitionChecker } from "./partition-checker.js";
 import type { BrokerProbe, LogProbe, PartitionProbe } from "./probes.js";
+import { checkRepairs, hasRecovered } from "./recovery.js";
 import { ReplayChecker } from "./replay-checker.js";
-import { corruptOneByte } from "./rot.js";
 import type { ShadowBatch } from "./shadow-log.js";
 import { Violation } from "./violation.js";
 
@@ -24,7 +25,6 @@ import { Violation } from "./violation.js";
  */
 const UNLISTED_TOPICS: ReadonlySet<string> = new Set([GROUP_COORDINATOR.topic, TRANSACTION_COORDINATOR.topic, LEDGER]);
 const METADATA_TOPIC = "__cluster_metadata";
-const DATA_DIRECTORY = "/data";
 
 /**
  * Checks all brokers from the outside. After each event, the checker inspects the node that
@@ -53,8 +53,7 @@ export class ClusterChecker {
       known: new WeakMap(),
       epochAtStop: -1,
       lostPower: false,
-      wiped: false,
-      corruptedBytes: [],
+      damage: new DamageChecker(node),
     }));
     this.partitions = new Map();
     this.images = new ImageChecker(world, this);
@@ -90,6 +89,7 @@ export class ClusterChecker {
 
   finish(): void {
     this.sweep();
+    for (const state of this.states) checkRepairs(state, this.metadata.log);
   }
 
   onStarting(node: SimNode): void {
@@ -117,26 +117,35 @@ export class ClusterChecker {
     state.epochAtStop = this.committed?.cluster.brokers.get(node.id)?.epoch ?? -1;
     if (powerLost) state.lostPower = true;
     else if (everyLogSeen) state.lostPower = false;
+    state.damage.onStopped();
     this.metadata.onStopped(node);
   }
 
-  /**
-   * Flips a bit in a durable record on the node's disk. Returns false if the node has no such
-   * record.
-   */
-  corruptRecord(node: SimNode, random: SeededRandom): boolean {
-    const byte = corruptOneByte(node, this.partitions.values(), random);
-    if (byte === null) return false;
-    this.states[node.index].corruptedBytes.push(byte);
-    this.world.note(`node ${node.id}: corrupted the byte at position ${byte.position} of ${byte.path}`);
-    return true;
+  /** Called when a fault has changed files or folders on the node's disk. */
+  onFilesDamaged(node: SimNode, paths: readonly string[]): void {
+    const state = this.states[node.index];
+    state.damage.onDamaged(paths);
+    if (node.running) state.epochAtStop = this.committed?.cluster.brokers.get(node.id)?.epoch ?? -1;
+    this.metadata.onDamaged(node, paths);
+    this.onDamaged(node);
   }
 
   onWiped(node: SimNode): void {
-    this.states[node.index].wiped = true;
-    this.states[node.index].corruptedBytes = [];
-    for (const checker of this.partitions.values()) checker.shadow(node.id).restartAt(0);
-    this.metadata.onWiped(node);
+    this.onFilesDamaged(node, DATA_DIRECTORIES);
+    for (const checker of [...this.partitions.values(), this.metadata.log]) checker.shadow(node.id).restartAt(0);
+  }
+
+  /** Gives up the damaged records of a partition's leader that no other replica has. */
+  acceptLoss(leader: number, topicId: string, index: number): void {
+    const { node, probe, tracked } = this.states[leader - 1];
+    const replica = tracked.find(({ partition }) => partition.topicId === topicId && partition.index === index);
+    if (node.process === null || replica === undefined || !replica.log?.holes.all.length) return;
+    replica.checker.hasGivenUpRecords = true;
+    this.world.simulation.runAs(node.process, () => {
+      probe?.replicas?.repairs.acceptLoss(replica.partition, (error) => {
+        if (error === 0) this.world.count("loss accepted by an operator");
+      });
+    });
   }
 
   /**
@@ -187,19 +196,27 @@ export class ClusterChecker {
   }
 
   /**
-   * Called before a log is truncated. A log that was just loaded is first compared with the
+   * Called before a log is truncated to `offset`. A log that was just loaded is first compared with the
    * checker's copy.
    */
-  onLogSeen(log: LogProbe): void {
+  beforeTruncation(log: LogProbe, offset: number): void {
     const state = this.currentState();
-    if (state !== null) this.checkerForLog(state, log);
+    state?.damage.beforeTruncation(this.checkerForLog(state, log), log, offset);
   }
 
   onLogAppend(log: LogProbe, batches: readonly ShadowBatch[], asLeader: boolean): void {
     const state = this.currentState();
     if (state === null) return;
     const checker = this.checkerForLog(state, log);
-    for (const batch of batches) checker.onAppend(state.node.id, batch, asLeader);
+    for (const batch of batches) {
+      if (!asLeader && !checker.hasGivenUpRecords && !checker.wasAppended(batch)) {
+        checker.fail(
+          5,
+          `node ${state.node.id} copied offset ${batch.base} of epoch ${batch.epoch}, which no leader appended`,
+        );
+      }
+      checker.onAppend(state.node.id, batch, asLeader);
+    }
   }
 
   onLogTruncate(log: LogProbe, offset: number, why: "truncate" | "refetch" | "restart"): void {
@@ -240,63 +257,8 @@ export class ClusterChecker {
     const isMetadata = log.topic === METADATA_TOPIC;
     const checker = isMetadata ? this.metadata.log : this.checkerOf(log.topicId, log.topic, log.partition);
     state.known.set(log, checker);
-    this.reconcileLoadedLog(state, log, checker);
+    reconcileLoadedLog(this.world, state, log, checker);
     return checker;
-  }
-
-  /**
-   * Compares a log that was just loaded with the checker's copy. The log must contain every durable
-   * record, and no record that was never written.
-   */
-  private reconcileLoadedLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
-    const { node } = state;
-    const shadow = checker.shadow(node.id);
-    const found = readLogDirectory(node.disk, `${DATA_DIRECTORY}/${log.topic}-${log.partition}`, log.logEndOffset);
-    const lossy = state.lostPower || node.damaged;
-    let required = state.wiped ? 0 : lossy ? shadow.flushed : shadow.written;
-    // A log that was emptied to restart at a higher offset has nothing to lose until its next
-    // write. If the disk failed while the log was being emptied, the old records may still exist.
-    if (shadow.batches.length === 0 || shadow.batches[0].base >= required) required = 0;
-    if (log.damage !== null && state.corruptedBytes.length > 0) {
-      this.world.count("corruption found");
-      required = Math.min(required, log.damage.offset);
-    }
-    if (log.logEndOffset < required) {
-      checker.fail(
-        14,
-        `node ${node.id} restarted with log end ${log.logEndOffset}, but had ${lossy ? "fsynced" : "written"} up to ${required}`,
-      );
-    }
-    const before = shadow.batches.slice();
-    const oldEnd = shadow.end;
-    const { flushed, highWatermark } = shadow;
-    shadow.restartAt(log.logStartOffset);
-    for (const batch of found) {
-      if (batch.last < log.logStartOffset) continue;
-      if (shadow.batches.length === 0) shadow.end = batch.base;
-      if (batch.base < required) {
-        const old = before.find((each) => each.base === batch.base);
-        if (old !== undefined && (old.crc !== batch.crc || old.epoch !== batch.epoch)) {
-          checker.fail(14, `node ${node.id} restarted with different bytes at offset ${batch.base}`);
-        }
-      }
-      checker.onAppend(node.id, batch, false);
-    }
-    shadow.start = log.logStartOffset;
-    shadow.highWatermark = highWatermark;
-    if (shadow.end !== log.logEndOffset) {
-      if (found.length > 0) {
-        checker.fail(
-          14,
-          `node ${node.id} restarted with log end ${log.logEndOffset}, but its files end at ${shadow.end}`,
-        );
-      }
-      shadow.end = log.logEndOffset;
-    }
-    shadow.written = shadow.end;
-    shadow.flushed = Math.min(Math.max(log.flushedOffset, state.wiped ? 0 : flushed), shadow.end);
-    if (shadow.end < oldEnd) this.world.count("log tail lost in a restart");
-    if (before.length > 0) this.world.count("log recovered");
   }
 
   // ---- Called after each event
@@ -331,11 +293,25 @@ export class ClusterChecker {
       this.metadata.onImage(state.node, image);
       this.replay.onImage(state.node, image);
       this.images.onImage(image);
+      if (state.node.damaged) this.checkRecovery(state);
     }
+    if (state.damage.checkRemovals() > 0) this.world.count("committed records set aside");
     const partitions = probe.partitions();
     if (partitions !== state.partitions) this.trackReplicas(state, partitions);
     for (const tracked of state.tracked) this.inspectReplica(state, tracked);
     if (this.pendingMemberChecks.length > 0) this.runPendingMemberChecks();
+  }
+
+  /** Allows faults to damage other nodes again once this node has recovered. */
+  private checkRecovery(state: NodeState): void {
+    if (!hasRecovered(state, this.committed as MetadataImage, this.metadata.log)) return;
+    const { node } = state;
+    node.damaged = false;
+    state.lostPower = false;
+    state.damage.onRecovered();
+    this.metadata.onRecovered(node);
+    this.world.count("damaged node recovered");
+    this.world.note(`node ${node.id} has recovered all data`);
   }
 
   private trackReplicas(state: NodeState, partitions: readonly PartitionProbe[]): void {
@@ -507,8 +483,8 @@ export class ClusterChecker {
 
   // ---- Queries from the fault injector
 
-  survivesWithout(node: SimNode): boolean {
-    return this.metadata.survivesWithout(node) && this.images.survivesWithout(node);
+  otherVotersHaveEverything(node: SimNode): boolean {
+    return this.metadata.othersHaveEverything(node);
   }
 
   controllerNode(): SimNode | null {

@@ -1,4 +1,5 @@
 import { readInt32, readInt64 } from "../../core/base/bytes.js";
+import { crc32c } from "../../core/base/crc32c.js";
 import type { SimDisk } from "../disk/sim-disk.js";
 import type { ShadowBatch } from "./shadow-log.js";
 
@@ -30,9 +31,25 @@ export function readLogDirectory(disk: SimDisk, path: string, endOffset: number)
   const batches: ShadowBatch[] = [];
   for (const [name, inode] of disk.filesBelow(path)) {
     if (!name.endsWith(".log")) continue;
-    const bytes = new Uint8Array(inode.size);
-    inode.read(0, bytes, 0, bytes.length);
-    for (const batch of readBatches(bytes, [])) if (batch.last < endOffset) batches.push(batch);
+    for (const batch of readBatches(inode.contents(), [])) if (batch.last < endOffset) batches.push(batch);
+  }
+  return batches;
+}
+
+/** Returns the batches with a correct CRC in a folder's segment files, skipping any other bytes. */
+export function readIntactBatches(disk: SimDisk, path: string): ShadowBatch[] {
+  const batches: ShadowBatch[] = [];
+  for (const [name, inode] of disk.filesBelow(path)) {
+    if (!name.endsWith(".log")) continue;
+    const bytes = inode.contents();
+    for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+      const end = at + 12 + readInt32(bytes, at + 8);
+      const isPlausible = bytes[at + 16] === 2 && end >= at + HEADER_BYTES && end <= bytes.length;
+      if (isPlausible && readInt32(bytes, at + 17) >>> 0 === crc32c(bytes, at + 21, end)) {
+        readBatches(bytes.subarray(at, end), batches);
+        at = end;
+      } else at++;
+    }
   }
   return batches;
 }

@@ -5,7 +5,6 @@ import type { World } from "../world.js";
 import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { PartitionProbe } from "./probes.js";
-import { isStillCorrupted } from "./rot.js";
 import { Violation } from "./violation.js";
 
 const NO_LEADER = { leader: -1, leaderEpoch: -1 };
@@ -110,7 +109,6 @@ export class ImageChecker {
       }
     }
     if (before !== null) this.onBrokersChanged(before, image);
-    this.clearDamage();
   }
 
   private onPartitionChanged(topic: TopicImage, previous: PartitionImage | null, now: PartitionImage): void {
@@ -173,45 +171,6 @@ export class ImageChecker {
       if (broker.fenced && !previous.fenced) this.world.count("broker fenced");
       if (!broker.fenced && previous.fenced) this.world.count("broker unfenced");
     }
-  }
-
-  /** Marks a damaged node as recovered once it is in the ISR of all its partitions. */
-  private clearDamage(): void {
-    const image = this.committed as MetadataImage;
-    for (const state of this.owner.states) {
-      if (!state.node.damaged || !state.node.running) continue;
-      if (state.node.disk.behaviour.failOneOf > 0) continue;
-      state.corruptedBytes = state.corruptedBytes.filter((byte) => isStillCorrupted(state.node, byte));
-      if (state.corruptedBytes.length > 0) continue;
-      const id = state.node.id;
-      const registration = image.cluster.brokers.get(id);
-      if (registration === undefined || registration.fenced || registration.epoch === state.epochAtStop) continue;
-      let isComplete = true;
-      for (const topic of image.topics.byId.values()) {
-        for (const partition of topic.partitions) {
-          if (partition.replicas.includes(id) && !partition.isr.includes(id)) isComplete = false;
-        }
-      }
-      if (!isComplete || state.tracked.length === 0 || !state.tracked.every((each) => each.log !== null)) continue;
-      state.node.damaged = false;
-      state.lostPower = false;
-      state.wiped = false;
-      this.world.note(`node ${id} has recovered all data`);
-    }
-  }
-
-  survivesWithout(node: SimNode): boolean {
-    const image = this.committed;
-    if (image === null) return false;
-    // The cluster still needs the node if it has the only complete replica of a partition.
-    for (const topic of image.topics.byId.values()) {
-      for (const partition of topic.partitions) {
-        if (!partition.replicas.includes(node.id)) continue;
-        const others = [...partition.isr, ...partition.elr].filter((id) => id !== node.id);
-        if (others.length === 0) return false;
-      }
-    }
-    return true;
   }
 
   leaderNode(choice: number): SimNode | null {

@@ -45,4 +45,6 @@ export const INVARIANTS: ReadonlyMap<number, string> = new Map([
   [30, "clients never see a duplicate, a lost write, an inconsistent offset or a step back"],
   [31, "after healing, leaders, high watermarks, groups and clients all make progress"],
   [32, "after a restore, leader epochs are higher than all earlier ones"],
+  [33, "a broker never deletes an intact committed batch on another broker's word, but sets it aside"],
+  [34, "after healing, every damaged file of a log is repaired without an operator"],
 ]);

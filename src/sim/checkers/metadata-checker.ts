@@ -1,10 +1,13 @@
 import type { MetadataImage } from "../../core/metadata/image.js";
+import { METADATA_FOLDER } from "../data-directories.js";
 import type { Inode } from "../disk/inode.js";
 import type { SimNode } from "../sim-node.js";
 import type { World } from "../world.js";
 import { PartitionChecker } from "./partition-checker.js";
 import type { RaftProbe } from "./probes.js";
 import { Violation } from "./violation.js";
+
+const QUORUM_STATE = `${METADATA_FOLDER}/quorum-state`;
 
 /**
  * Checks the metadata quorum: votes, leaders, the log, and the images built from the log
@@ -17,6 +20,10 @@ export class MetadataChecker {
   private latestLeaderEpoch: number;
   private readonly lastStates: { epoch: number; isLeader: boolean; highWatermark: number; leaderId: number | null }[];
   private readonly storedVotes: { epoch: number; votedId: number }[];
+  /** Candidate that got each vote, by voter and epoch. Unlike a disk, this map forgets nothing. */
+  private readonly grantedVotes: Map<string, number>;
+  /** End of the records that each node had fsynced when its log was damaged; −1 while it is whole. */
+  private readonly endsBeforeDamage: number[];
   private readonly lastRenameCounts: number[];
   private readonly lastQuorumStateFiles: (Inode | null)[];
   private readonly deletedTopics: Map<string, number>;
@@ -30,6 +37,8 @@ export class MetadataChecker {
     this.latestLeaderEpoch = 0;
     this.lastStates = world.nodes.map(() => ({ epoch: 0, isLeader: false, highWatermark: 0, leaderId: null }));
     this.storedVotes = world.nodes.map(() => ({ epoch: 0, votedId: -1 }));
+    this.grantedVotes = new Map();
+    this.endsBeforeDamage = world.nodes.map(() => -1);
     this.lastRenameCounts = world.nodes.map(() => 0);
     this.lastQuorumStateFiles = world.nodes.map(() => null);
     this.deletedTopics = new Map();
@@ -52,7 +61,8 @@ export class MetadataChecker {
       }
       shadow.written = log.logEndOffset;
       shadow.onFlushed(log.flushedOffset);
-      if (log.logStartOffset > shadow.start) this.checkSnapshot(node, log.logStartOffset);
+      if (log.logStartOffset > shadow.start && this.endsBeforeDamage[node.index] < 0)
+        this.checkSnapshot(node, log.logStartOffset);
       shadow.start = log.logStartOffset;
     }
     if (raft.isLeader && (!last.isLeader || last.epoch !== raft.epoch)) this.onLeader(node, raft);
@@ -74,7 +84,7 @@ export class MetadataChecker {
    * the log start offset.
    */
   private checkSnapshot(node: SimNode, start: number): void {
-    for (const [path] of node.disk.filesBelow("/data/__cluster_metadata-0")) {
+    for (const [path] of node.disk.filesBelow(METADATA_FOLDER)) {
       const found = /\/(\d{20})-\d{10}\.checkpoint$/.exec(path);
       if (found !== null && Number(found[1]) >= start) {
         this.world.count("metadata log begins at a snapshot");
@@ -121,7 +131,10 @@ export class MetadataChecker {
     if (to > shadow.end)
       throw new Violation(26, `quorum leader ${node.id} has high watermark ${to} beyond its end ${shadow.end}`);
     let holders = 0;
-    for (const each of this.world.nodes) if (this.log.shadow(each.id).flushed >= to) holders++;
+    // The leader may count a report that a voter sent before its log was damaged.
+    for (const { id, index } of this.world.nodes) {
+      if (Math.max(this.log.shadow(id).flushed, this.endsBeforeDamage[index]) >= to) holders++;
+    }
     if (holders * 2 <= this.world.nodes.length) {
       throw new Violation(
         26,
@@ -147,13 +160,11 @@ export class MetadataChecker {
    */
   private checkQuorumStateFile(node: SimNode): void {
     this.lastRenameCounts[node.index] = node.disk.renames;
-    const inode = node.disk.find("/data/__cluster_metadata-0/quorum-state");
+    const inode = node.disk.find(QUORUM_STATE);
     // Each write replaces the file, so an unchanged inode means unchanged contents.
     if (inode === null || inode.isDirectory || inode === this.lastQuorumStateFiles[node.index]) return;
     this.lastQuorumStateFiles[node.index] = inode;
-    const bytes = new Uint8Array(inode.size);
-    inode.read(0, bytes, 0, bytes.length);
-    const text = String.fromCharCode(...bytes);
+    const text = String.fromCharCode(...inode.contents());
     const state = JSON.parse(text) as { leaderEpoch: number; votedId?: number };
     const before = this.storedVotes[node.index];
     const votedId = state.votedId ?? -1;
@@ -174,8 +185,15 @@ export class MetadataChecker {
   /** Called when a node grants its vote in a response. Checks that the vote is on disk. */
   onVoteGranted(node: SimNode, epoch: number, candidate: number): void {
     this.world.count("vote granted");
+    const earlier = this.grantedVotes.get(`${node.id}/${epoch}`);
+    this.grantedVotes.set(`${node.id}/${epoch}`, candidate);
+    if (earlier !== undefined && earlier !== candidate) {
+      throw new Violation(25, `node ${node.id} granted its vote of epoch ${epoch} to ${earlier} and to ${candidate}`);
+    }
+    // A running voter may repeat a vote that it stored before its file was damaged.
     const stored = this.storedVotes[node.index];
     this.checkQuorumStateFile(node);
+    if (node.damaged && stored.epoch === 0) return;
     if (stored.epoch < epoch || (stored.epoch === epoch && stored.votedId !== candidate)) {
       throw new Violation(
         25,
@@ -219,10 +237,21 @@ export class MetadataChecker {
     last.leaderId = null;
   }
 
-  onWiped(node: SimNode): void {
-    this.log.shadow(node.id).restartAt(0);
-    this.storedVotes[node.index].epoch = 0;
-    this.storedVotes[node.index].votedId = -1;
+  /** Called when a fault has changed files or folders on the node's disk. */
+  onDamaged(node: SimNode, paths: readonly string[]): void {
+    const { id, index } = node;
+    if (paths.some((path) => path.startsWith(METADATA_FOLDER) || METADATA_FOLDER.startsWith(path))) {
+      this.endsBeforeDamage[index] = Math.max(this.endsBeforeDamage[index], this.log.shadow(id).flushed);
+    }
+    if (paths.some((path) => QUORUM_STATE.startsWith(path))) {
+      const file = node.disk.find(QUORUM_STATE);
+      this.lastQuorumStateFiles[index] = file === null || file.isDirectory ? null : file;
+      this.storedVotes[index] = { epoch: 0, votedId: -1 };
+    }
+  }
+
+  onRecovered(node: SimNode): void {
+    this.endsBeforeDamage[node.index] = -1;
   }
 
   sweep(): void {
@@ -230,12 +259,11 @@ export class MetadataChecker {
   }
 
   /**
-   * Returns whether the quorum would survive the loss of the node's disk. All other voters must
-   * have all committed records and agree on the leader, so that the node's lost vote does not
-   * matter. The node's own synced records count as committed, because the node may already have
-   * reported them.
+   * Returns whether all other voters have all committed records and agree on the leader, so that
+   * nothing depends on the node's log or vote. The node's own synced records count as committed,
+   * because the node may already have reported them.
    */
-  survivesWithout(node: SimNode): boolean {
+  othersHaveEverything(node: SimNode): boolean {
     const needed = Math.max(this.log.trueHighWatermark, this.log.shadow(node.id).flushed);
     let epoch = -1;
     for (const each of this.world.nodes) {

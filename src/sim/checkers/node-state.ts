@@ -1,8 +1,8 @@
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { SimNode } from "../sim-node.js";
+import type { DamageChecker } from "./damage-checker.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { BrokerProbe, LogProbe, PartitionProbe } from "./probes.js";
-import type { CorruptedByte } from "./rot.js";
 
 /** The last observed state of one replica on one node. */
 export interface TrackedReplica {
@@ -25,10 +25,8 @@ export interface NodeState {
    * copies.
    */
   readonly known: WeakMap<object, PartitionChecker>;
-  /** Broker epoch of the node when it last stopped; −1 if it never stopped. */
+  /** Broker epoch of the node when it last stopped or was damaged; −1 if it never was. */
   epochAtStop: number;
   lostPower: boolean;
-  wiped: boolean;
-  /** Corrupted bytes that are still on the node's disk. */
-  corruptedBytes: CorruptedByte[];
+  readonly damage: DamageChecker;
 }

@@ -29,6 +29,8 @@ export class PartitionChecker {
    * tolerate.
    */
   tainted: boolean;
+  /** Whether an operator has given up damaged records, so that other batches replace them. */
+  hasGivenUpRecords: boolean;
   private readonly seenBatches: Map<string, SeenBatch>;
   private readonly leaderByEpoch: Map<number, number>;
   truncations: number;
@@ -42,6 +44,7 @@ export class PartitionChecker {
     this.truth = new ShadowLog(0);
     this.trueHighWatermark = 0;
     this.tainted = false;
+    this.hasGivenUpRecords = false;
     this.seenBatches = new Map();
     this.leaderByEpoch = new Map();
     this.truncations = 0;
@@ -88,8 +91,14 @@ export class PartitionChecker {
       );
     }
     if (asLeader) this.checkSingleLeader(node, batch);
-    this.checkAgainstSeenBatch(node, batch, previous);
+    if (!this.hasGivenUpRecords) this.checkAgainstSeenBatch(node, batch, previous);
     shadow.append(batch);
+  }
+
+  /** Returns whether a replica has ever appended exactly this batch. */
+  wasAppended(batch: ShadowBatch): boolean {
+    const seen = this.seenBatches.get(`${batch.base}/${batch.epoch}`);
+    return seen !== undefined && seen.crc === batch.crc && seen.last === batch.last;
   }
 
   private checkSingleLeader(node: number, batch: ShadowBatch): void {

@@ -13,12 +13,17 @@ export interface LogProbe {
   readonly topic: string;
   readonly partition: number;
   readonly topicId: string;
+  /** The log directory that contains the log's folder. */
+  readonly parentDirectory: string;
   readonly logStartOffset: number;
+  readonly highWatermark: number;
   readonly appendEndOffset: number;
   readonly logEndOffset: number;
   readonly flushedOffset: number;
   /** First offset at which durable records are damaged or missing; null if there is none. */
   readonly damage: { readonly offset: number } | null;
+  /** Ranges inside the log that the broker knows to be damaged, and has not repaired yet. */
+  readonly holes: { readonly all: readonly { readonly from: number; readonly to: number }[] };
   readonly latestEpoch: number;
   readonly producers: { producers(): Iterable<ProducerProbe> };
 }
@@ -47,6 +52,8 @@ export interface RaftProbe {
   readonly highWatermark: number;
   /** Metadata log; null until it is open. */
   readonly log: LogProbe | null;
+  /** The state is "whole" unless the voter has lost records or votes. */
+  readonly standing: { readonly state: string };
 }
 
 /**
@@ -137,6 +144,9 @@ export interface BrokerProbe {
    * changed.
    */
   partitions(): readonly PartitionProbe[];
+  readonly replicas: {
+    readonly repairs: { acceptLoss(partition: PartitionProbe, done: (error: number) => void): void };
+  } | null;
   readonly raft: RaftProbe | null;
   readonly groups: CoordinatorProbe | null;
   readonly controller: ControllerProbe | null;

@@ -55,6 +55,9 @@ function logOf(lastSequence: number, logStartOffset = 0): LogProbe {
     logEndOffset: 9,
     flushedOffset: 9,
     damage: null,
+    parentDirectory: "/data",
+    highWatermark: 0,
+    holes: { all: [] },
     latestEpoch: 1,
     producers: { producers: () => entries.filter(({ lastOffset }) => lastOffset >= logStartOffset) },
   };

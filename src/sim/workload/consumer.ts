@@ -138,6 +138,16 @@ export class PartitionReader {
           `${this.topic}-${this.partition}: broker ${broker} served offset ${record.offset} with high watermark ${highWatermark}`,
         );
       }
+      // These topics have neither compaction nor markers, so their offsets have no gaps.
+      if (
+        record.offset > this.position &&
+        !this.workload.world.checker.checkerNamed(this.topic, this.partition)?.tainted
+      ) {
+        throw new Violation(
+          30,
+          `${this.topic}-${this.partition}: broker ${broker} skipped from offset ${this.position} to ${record.offset}`,
+        );
+      }
       this.workload.history.onRead(this.history, record.offset, record.value, broker);
       this.position = record.offset + 1;
       advanced = true;

@@ -176,8 +176,8 @@ export class History {
    */
   private checkRetention(history: PartitionHistory, start: number): void {
     const { scenario, skipped } = this.world;
-    const retentionMs = scenario.topics.find(({ name }) => name === history.topic)?.retentionMs;
-    if (retentionMs === undefined) return;
+    const retentionMs =
+      scenario.topics.find(({ name }) => name === history.topic)?.retentionMs ?? Number.POSITIVE_INFINITY;
     const nowMs = this.realMs();
     for (const [value, offset] of history.acknowledged) {
       if (offset < history.requestedBelow || offset >= start) continue;

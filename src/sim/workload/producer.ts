@@ -3,11 +3,10 @@ import { ErrorCode, errorName } from "../../core/protocol/errors.js";
 import { Violation } from "../checkers/violation.js";
 import { type ClusterClient, type NoResponse, shouldRetry } from "./client.js";
 import type { PartitionHistory } from "./history.js";
+import type { ProduceRequests } from "./produce-requests.js";
 import { writeBatch } from "./records.js";
 import type { Workload } from "./workload.js";
 
-const PRODUCE_VERSION = 11;
-const REQUEST_TIMEOUT_MS = 4000;
 /**
  * Delay before the first retry, in ms. It doubles with each consecutive failure, as in Kafka's
  * clients.
@@ -33,6 +32,7 @@ interface Batch {
 export class ProducerLane {
   private readonly workload: Workload;
   private readonly client: ClusterClient;
+  private readonly requests: ProduceRequests;
   private readonly topic: string;
   private readonly partition: number;
   readonly name: string;
@@ -52,9 +52,17 @@ export class ProducerLane {
   private consecutiveFailures: number;
   private isRequestingId: boolean;
 
-  constructor(workload: Workload, client: ClusterClient, topic: string, partition: number, name: string) {
+  constructor(
+    workload: Workload,
+    client: ClusterClient,
+    requests: ProduceRequests,
+    topic: string,
+    partition: number,
+    name: string,
+  ) {
     this.workload = workload;
     this.client = client;
+    this.requests = requests;
     this.topic = topic;
     this.partition = partition;
     this.name = name;
@@ -128,22 +136,13 @@ export class ProducerLane {
       batch.inFlight = true;
       batch.attempts++;
       this.inFlightCount++;
-      link.send(
-        Apis.Produce,
-        PRODUCE_VERSION,
-        {
-          acks: -1,
-          timeoutMs: 3000,
-          topicData: [{ name: this.topic, partitionData: [{ index: this.partition, records: batch.bytes.slice() }] }],
-        },
-        REQUEST_TIMEOUT_MS,
-        (response) => {
-          if (response.throttleTimeMs > 0) this.workload.world.count("client throttled");
-          const partition = response.responses[0].partitionResponses[0];
-          this.onResponse(batch, partition.errorCode, partition.baseOffset);
-        },
-        (why) => this.onNoResponse(batch, why),
-      );
+      this.requests.add(link, {
+        topic: this.topic,
+        partition: this.partition,
+        records: batch.bytes,
+        onResponse: (error, offset) => this.onResponse(batch, error, offset),
+        onNoResponse: (why) => this.onNoResponse(batch, why),
+      });
     }
   }
 

@@ -10,6 +10,8 @@ import { ClusterClient } from "./client.js";
 import { PartitionReader } from "./consumer.js";
 import { GroupWorkload } from "./groups.js";
 import { History } from "./history.js";
+import { Operator } from "./operator.js";
+import { ProduceRequests } from "./produce-requests.js";
 import { ProducerLane } from "./producer.js";
 import { QuotaWorkload } from "./quotas.js";
 import { TransactionWorkload } from "./transactions.js";
@@ -128,9 +130,17 @@ export class Workload {
     }
     for (let i = 0; i < scenario.producers; i++) {
       const client = this.newClient(this.clientProcess, `producer-${i}`);
+      const requests = new ProduceRequests(this.world, client);
       for (const { topic, partition } of partitions) {
         this.lanes.push(
-          new ProducerLane(this, client, topic, partition, `${this.producerNamePrefix}p${i}/${topic}-${partition}`),
+          new ProducerLane(
+            this,
+            client,
+            requests,
+            topic,
+            partition,
+            `${this.producerNamePrefix}p${i}/${topic}-${partition}`,
+          ),
         );
       }
     }
@@ -150,17 +160,27 @@ export class Workload {
     if (scenario.transactions !== null) this.world.later(800_000, () => this.transactions.start());
     if (scenario.hasAuthorizer) this.world.later(900_000, () => this.acls.start());
     if (scenario.hasQuotas) this.world.later(950_000, () => this.quotas.start());
-    const everyUs = Math.floor(1_000_000 / scenario.batchesPerSecond);
+    const width = Math.min(scenario.partitionsPerRequest ?? 1, partitions.length);
+    const everyUs = Math.floor((width * 1_000_000) / scenario.batchesPerSecond);
     const tick = () => {
       if (!this.isProducing) return;
       this.world.later(Math.floor((everyUs * (0.5 + random.fraction())) / (this.isBehind() ? 8 : 1)), tick);
       if (this.lanes.length === 0) return;
-      const lane = random.pick(this.lanes);
-      const count = random.between(1, 4);
-      const pad = random.chance(0.1) ? random.below(2000) : random.below(40);
-      this.run(() => lane.produce(count, pad));
+      // The lanes of one producer are next to each other.
+      const first = random.below(this.lanes.length);
+      const producerStart = first - (first % partitions.length);
+      this.run(() => {
+        for (let i = 0; i < width; i++) {
+          const count = random.between(1, 4);
+          const pad = random.chance(0.1) ? random.below(2000) : random.below(40);
+          this.lanes[producerStart + ((first + i) % partitions.length)].produce(count, pad);
+        }
+      });
     };
     this.world.later(FIRST_BATCH_US, tick);
+    this.runAt((scenario.chaosToMs + 1000) * 1000, () =>
+      this.runAdmin(() => new Operator(this.world, this.admin).onTimer()),
+    );
     this.runAt((scenario.chaosToMs + 6000) * 1000, () => {
       this.acknowledgedAfterHealing = this.acknowledged;
     });

@@ -1,0 +1,145 @@
+import { isStrayDirectoryName } from "../../core/storage/file-names.js";
+import { DATA_DIRECTORIES } from "../data-directories.js";
+import type { SimNode } from "../sim-node.js";
+import { readIntactBatches } from "./disk-log.js";
+import type { PartitionChecker } from "./partition-checker.js";
+import type { LogProbe } from "./probes.js";
+import { isSameBatch, type ShadowBatch } from "./shadow-log.js";
+
+/** Committed batches that a replica has truncated, and must therefore set aside. */
+interface Removal {
+  readonly checker: PartitionChecker;
+  readonly batches: readonly ShadowBatch[];
+}
+
+/**
+ * Tracks which logs of one node a fault has damaged. Checks that the node destroys no intact
+ * committed batch (invariant 33), and that it repairs its files (invariant 34).
+ */
+export class DamageChecker {
+  private readonly node: SimNode;
+  /** Names of the folders in which a fault has changed files. */
+  private readonly hitFolders: Set<string>;
+  private isEverythingHit: boolean;
+  private removals: Removal[];
+
+  constructor(node: SimNode) {
+    this.node = node;
+    this.hitFolders = new Set();
+    this.isEverythingHit = false;
+    this.removals = [];
+  }
+
+  onDamaged(paths: readonly string[]): void {
+    this.removals = [];
+    for (const path of paths) {
+      const [, , name] = path.split("/");
+      if (name === undefined) this.isEverythingHit = true;
+      else this.hitFolders.add(name);
+    }
+  }
+
+  onRecovered(): void {
+    this.hitFolders.clear();
+    this.isEverythingHit = false;
+  }
+
+  /** Returns whether a fault has changed files of the log since the node was last whole. */
+  isHit({ name }: PartitionChecker): boolean {
+    return this.isEverythingHit || this.hitFolders.has(name);
+  }
+
+  /**
+   * Returns the batches of a damaged log that was just loaded. The broker may not have noticed a
+   * bad batch yet, or may be about to repair it, so such a batch counts as the one that it replaced.
+   * If no such batch is known, the result has a gap.
+   */
+  presumedBatches(checker: PartitionChecker, log: LogProbe): ShadowBatch[] {
+    const stored = new Map(this.intactBatches(checker, [folderOf(log)]).map((batch) => [batch.base, batch]));
+    const shadow = checker.shadow(this.node.id);
+    const batches: ShadowBatch[] = [];
+    for (let offset = log.logStartOffset; offset < log.logEndOffset; ) {
+      const batch = stored.get(offset) ?? shadow.find(offset) ?? checker.truth.find(offset);
+      if (batch !== null && batch.last < log.logEndOffset) batches.push(batch);
+      offset = (batch?.last ?? offset) + 1;
+    }
+    return batches;
+  }
+
+  /** Returns the first offset of a damaged log whose batch is not intact on disk; −1 if none. */
+  firstUnrepaired(checker: PartitionChecker, log: LogProbe): number {
+    if (!this.isHit(checker) || checker.tainted) return -1;
+    let offset = log.logStartOffset;
+    for (const { base, last } of this.intactBatches(checker, [folderOf(log)])) {
+      if (base > offset) break;
+      offset = Math.max(offset, last + 1);
+    }
+    return offset < log.logEndOffset ? offset : -1;
+  }
+
+  /** Called before a replica removes its batches from `offset` on. */
+  beforeTruncation(checker: PartitionChecker, log: LogProbe, offset: number): void {
+    // Beyond the fault model there is no single truth, so the replica's own knowledge counts.
+    const committedEnd = checker.tainted ? log.highWatermark : checker.trueHighWatermark;
+    if (offset >= Math.min(committedEnd, log.appendEndOffset)) return;
+    const reference = checker.tainted ? checker.shadow(this.node.id) : checker.truth;
+    const batches = this.intactBatches(checker, [folderOf(log)]).filter((batch) => {
+      const committed = reference.find(batch.base);
+      const isRemoved = batch.base >= Math.max(offset, log.logStartOffset) && batch.last < log.appendEndOffset;
+      return isRemoved && batch.last < committedEnd && committed !== null && isSameBatch(batch, committed);
+    });
+    if (batches.length > 0) this.removals.push({ checker, batches });
+  }
+
+  /**
+   * Checks that each truncated batch is set aside, or is still in its log because the files have
+   * not been truncated yet. Returns the number of truncations whose batches are now set aside.
+   */
+  checkRemovals(): number {
+    const count = this.removals.length;
+    if (count === 0) return 0;
+    this.removals = this.removals.filter(({ checker, batches }) => {
+      const folders = this.foldersOf(checker);
+      const isIn = (stored: readonly ShadowBatch[], batch: ShadowBatch) =>
+        stored.some((each) => isSameBatch(each, batch));
+      const setAside = this.intactBatches(checker, folders.filter(isStrayDirectoryName));
+      const pending = batches.filter((batch) => !isIn(setAside, batch));
+      const stored = this.intactBatches(checker, folders);
+      const lost = pending.find((batch) => !isIn(stored, batch));
+      if (lost !== undefined) {
+        checker.fail(
+          33,
+          `node ${this.node.id} deleted its intact copy of the committed offset ${lost.base}`,
+          lost.base,
+        );
+      }
+      return pending.length > 0;
+    });
+    return count - this.removals.length;
+  }
+
+  /** A truncation that has not reached the files ends with the process. */
+  onStopped(): void {
+    this.removals = [];
+  }
+
+  /** Returns the log's folder and the folders with its set-aside records. */
+  private foldersOf({ name }: PartitionChecker): string[] {
+    const { disk } = this.node;
+    return DATA_DIRECTORIES.filter((directory) => disk.find(directory)?.isDirectory).flatMap((directory) => {
+      const entries = disk.list(directory).filter((entry) => entry.name === name || entry.name.startsWith(`${name}.`));
+      return entries.map((entry) => `${directory}/${entry.name}`);
+    });
+  }
+
+  /** Returns the stored batches that have a correct CRC and that a leader of this log appended. */
+  private intactBatches(checker: PartitionChecker, folders: readonly string[]): ShadowBatch[] {
+    return folders
+      .flatMap((folder) => readIntactBatches(this.node.disk, folder))
+      .filter((batch) => checker.wasAppended(batch));
+  }
+}
+
+export function folderOf(log: LogProbe): string {
+  return `${log.parentDirectory}/${log.topic}-${log.partition}`;
+}

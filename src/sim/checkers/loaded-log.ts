@@ -1,0 +1,60 @@
+import type { World } from "../world.js";
+import { folderOf } from "./damage-checker.js";
+import { readLogDirectory } from "./disk-log.js";
+import type { NodeState } from "./node-state.js";
+import type { PartitionChecker } from "./partition-checker.js";
+import type { LogProbe } from "./probes.js";
+
+/** Compares a log that was just loaded with the checker's copy, and then updates the copy. */
+export function reconcileLoadedLog(world: World, state: NodeState, log: LogProbe, checker: PartitionChecker): void {
+  const shadow = checker.shadow(state.node.id);
+  const { end, flushed } = shadow;
+  if (shadow.batches.length > 0) world.count("log recovered");
+  const isHit = state.damage.isHit(checker);
+  if (isHit) {
+    // A damaged log may have lost anything. The other checks see to it that the loss does no harm.
+    const batches = state.damage.presumedBatches(checker, log);
+    shadow.restartAt(log.logStartOffset);
+    shadow.batches = batches;
+    if (log.damage !== null || log.holes.all.length > 0) world.count("corruption found");
+  } else reconcileIntactLog(state, log, checker);
+  shadow.start = log.logStartOffset;
+  shadow.end = log.logEndOffset;
+  shadow.written = shadow.end;
+  shadow.flushed = Math.min(Math.max(log.flushedOffset, isHit ? 0 : flushed), shadow.end);
+  if (shadow.end < end) world.count("log tail lost in a restart");
+}
+
+/** The log must contain every durable record, and no record that was never written. */
+function reconcileIntactLog(state: NodeState, log: LogProbe, checker: PartitionChecker): void {
+  const { node } = state;
+  const shadow = checker.shadow(node.id);
+  const found = readLogDirectory(node.disk, folderOf(log), log.logEndOffset);
+  const lossy = state.lostPower || node.damaged;
+  let required = lossy ? shadow.flushed : shadow.written;
+  // A log that was emptied to restart at a higher offset has nothing to lose until its next write.
+  // If the disk failed while the log was being emptied, the old records may still exist.
+  if (shadow.batches.length === 0 || shadow.batches[0].base >= required) required = 0;
+  if (log.logEndOffset < required) {
+    checker.fail(
+      14,
+      `node ${node.id} restarted with log end ${log.logEndOffset}, but had ${lossy ? "fsynced" : "written"} up to ${required}`,
+    );
+  }
+  const before = shadow.batches.slice();
+  shadow.restartAt(log.logStartOffset);
+  for (const batch of found) {
+    if (batch.last < log.logStartOffset) continue;
+    if (shadow.batches.length === 0) shadow.end = batch.base;
+    if (batch.base < required) {
+      const old = before.find((each) => each.base === batch.base);
+      if (old !== undefined && (old.crc !== batch.crc || old.epoch !== batch.epoch)) {
+        checker.fail(14, `node ${node.id} restarted with different bytes at offset ${batch.base}`);
+      }
+    }
+    checker.onAppend(node.id, batch, false);
+  }
+  if (shadow.end !== log.logEndOffset && found.length > 0) {
+    checker.fail(14, `node ${node.id} restarted with log end ${log.logEndOffset}, but its files end at ${shadow.end}`);
+  }
+}

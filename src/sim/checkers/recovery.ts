@@ -1,0 +1,41 @@
+import type { MetadataImage } from "../../core/metadata/image.js";
+import type { NodeState } from "./node-state.js";
+import type { PartitionChecker } from "./partition-checker.js";
+import type { LogProbe } from "./probes.js";
+
+/**
+ * Returns whether a damaged node is whole again: it has restarted, it is a full voter and in every
+ * ISR, and its files hold every batch. Tainted partitions do not count, because they may need an
+ * operator.
+ */
+export function hasRecovered(state: NodeState, image: MetadataImage, metadata: PartitionChecker): boolean {
+  const { node, probe, tracked, damage } = state;
+  if (node.disk.behaviour.failOneOf > 0 || probe?.raft?.standing.state !== "whole") return false;
+  const registration = image.cluster.brokers.get(node.id);
+  if (registration === undefined || registration.fenced || registration.epoch === state.epochAtStop) return false;
+  if (tracked.length === 0 || tracked.some(({ log }) => log === null)) return false;
+  for (const { id, partitions } of image.topics.byId.values()) {
+    for (const { index, replicas, isr } of partitions) {
+      if (!replicas.includes(node.id)) continue;
+      const replica = tracked.find(({ partition }) => partition.topicId === id && partition.index === index);
+      if (replica?.checker.tainted) continue;
+      if (replica?.log?.damage !== null || !isr.includes(node.id)) return false;
+    }
+  }
+  return logsOf(state, metadata).every(({ checker, log }) => damage.firstUnrepaired(checker, log) < 0);
+}
+
+/** Checks invariant 34 for one node at the end of a run. */
+export function checkRepairs(state: NodeState, metadata: PartitionChecker): void {
+  const { node, damage } = state;
+  if (!node.running) metadata.fail(31, `node ${node.id} is down after healing: ${node.stopReason}`);
+  for (const { checker, log } of logsOf(state, metadata)) {
+    const offset = damage.firstUnrepaired(checker, log);
+    if (offset >= 0) checker.fail(34, `the batch at offset ${offset} is still damaged on node ${node.id}`, offset);
+  }
+}
+
+function logsOf(state: NodeState, metadata: PartitionChecker): { checker: PartitionChecker; log: LogProbe }[] {
+  const all = [...state.tracked, { checker: metadata, log: state.probe?.raft?.log ?? null }];
+  return all.flatMap(({ checker, log }) => (log === null ? [] : [{ checker, log }]));
+}

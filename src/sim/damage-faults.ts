@@ -1,0 +1,80 @@
+import type { SeededRandom } from "../core/base/random.js";
+import { DATA_DIRECTORIES } from "./data-directories.js";
+import type { Directory } from "./disk/directory.js";
+import { type Damage, damageAtRandom, flipInSegment } from "./random-damage.js";
+import type { Fault } from "./scenario.js";
+import { backupAgeMs } from "./scenario-damage.js";
+import type { SimNode } from "./sim-node.js";
+import type { World } from "./world.js";
+
+/** Damages the disks of a world's nodes, within the fault model: one node at a time. */
+export class DamageInjector {
+  private readonly world: World;
+  /** An older version of each node's disk, for each fault that may need one. */
+  private readonly backups: Map<Fault, readonly Directory[]>;
+
+  constructor(world: World) {
+    this.world = world;
+    this.backups = new Map();
+  }
+
+  /** Schedules the backup that a fault needs. */
+  prepare(fault: Fault): void {
+    if (!fault.kind.startsWith("damage-")) return;
+    const { world } = this;
+    world.later(Math.max(1000, fault.atMs - backupAgeMs(fault)) * 1000, () => {
+      this.backups.set(
+        fault,
+        world.nodes.map(({ disk }) => disk.root.clone()),
+      );
+    });
+  }
+
+  /**
+   * Returns whether the node may lose data. Only one node may be damaged at a time, because an
+   * acknowledged record is only guaranteed to be on a majority of the replicas.
+   */
+  isAllowed(node: SimNode): boolean {
+    return this.world.nodes.every((each) => each === node || !each.damaged);
+  }
+
+  /** Records that the node may lose any of its data. */
+  mark(node: SimNode): void {
+    node.damaged = true;
+    this.world.checker.onDamaged(node);
+  }
+
+  /** Damages a random file or folder. Returns whether anything changed. */
+  damageFiles(fault: Fault, node: SimNode, random: SeededRandom): boolean {
+    const older = this.backups.get(fault)?.[node.index];
+    if (older === undefined || !this.isAllowed(node)) return false;
+    return this.record(
+      node,
+      damageAtRandom(node.disk, older, random, (path) => this.mayRollBack(node, path)),
+    );
+  }
+
+  /** Flips a bit in a segment. Returns whether anything changed. */
+  rot(node: SimNode, random: SeededRandom): boolean {
+    return this.isAllowed(node) && this.record(node, flipInSegment(node.disk, random));
+  }
+
+  /**
+   * No design can detect that a voter's whole directory went back to a state that it really had. It
+   * could then form a quorum with a voter that lacks the newer metadata. So this rollback, or a
+   * second fault that may add up to it, is only allowed if both other voters have everything.
+   */
+  private mayRollBack(node: SimNode, path: string): boolean {
+    return (path !== DATA_DIRECTORIES[0] && !node.damaged) || this.world.checker.otherVotersHaveEverything(node);
+  }
+
+  private record(node: SimNode, damage: Damage | null): boolean {
+    if (damage === null) return false;
+    const { world } = this;
+    world.note(`DAMAGE on ${node.running ? "running" : "stopped"} node ${node.id}: ${damage.description}`);
+    world.count(node.running ? "files damaged while running" : "files damaged while stopped");
+    node.damaged = true;
+    world.checker.onFilesDamaged(node, damage.paths);
+    return true;
+  }
+}
