@@ -50,7 +50,7 @@ export class DamageInjector {
     if (older === undefined || !this.isAllowed(node)) return false;
     return this.record(
       node,
-      damageAtRandom(node.disk, older, random, (path) => this.mayRollBack(node, path)),
+      damageAtRandom(node.disk, older, random, (path) => this.mayRollBack(node, path), fault.damage),
     );
   }
 

@@ -14,6 +14,14 @@ export interface Damage {
 const FOLDER_KINDS = ["remove", "empty", "swap", "restoreCopy", "rollBack"] as const;
 const FILE_KINDS = [...FOLDER_KINDS, "cut", "flip", "flip"] as const;
 const SEGMENT_KINDS = [...FILE_KINDS, "cutBetweenBatches", "flipInHeader", "flipInHeader"] as const;
+
+/** Damage that a scenario asks for, instead of leaving it to chance. */
+export interface ChosenDamage {
+  readonly kind: (typeof SEGMENT_KINDS)[number];
+  /** Regular expression for the paths to choose from. */
+  readonly path: string;
+}
+
 /** Number of draws after which to give up, because none of them changed anything. */
 const ATTEMPTS = 10;
 
@@ -26,14 +34,18 @@ export function damageAtRandom(
   older: Directory,
   random: SeededRandom,
   mayRollBack: (path: string) => boolean,
+  chosen?: ChosenDamage,
 ): Damage | null {
   const damage = new DiskDamage(disk, random);
-  const groups = groupPaths(disk);
+  const groups = groupPaths(disk)
+    .map((group) => group.filter((path) => chosen === undefined || path.match(chosen.path)))
+    .filter((group) => group.length > 0);
   for (let i = 0; i < ATTEMPTS && groups.length > 0; i++) {
     const group = random.pick(groups);
     const path = random.pick(group);
     const isFolder = disk.find(path)?.isDirectory === true;
-    const kind = random.pick(isFolder ? FOLDER_KINDS : path.endsWith(".log") ? SEGMENT_KINDS : FILE_KINDS);
+    const kind =
+      chosen?.kind ?? random.pick(isFolder ? FOLDER_KINDS : path.endsWith(".log") ? SEGMENT_KINDS : FILE_KINDS);
     if (kind === "rollBack" && !mayRollBack(path)) continue;
     const paths = kind === "swap" ? [path, random.pick(group)] : [path];
     let description: string | null;
@@ -80,5 +92,5 @@ function groupPaths(disk: SimDisk): string[][] {
     segments.filter(isMetadata),
     otherFiles,
     otherFiles.filter(isMetadata),
-  ].filter((group) => group.length > 0);
+  ];
 }

@@ -1,5 +1,6 @@
 import { SeededRandom } from "../core/base/random.js";
 import type { NetworkBehaviour } from "./network/sim-network.js";
+import type { ChosenDamage } from "./random-damage.js";
 import { drawDamage } from "./scenario-damage.js";
 import { PLAIN_WORKER, type WorkerPlan } from "./sim-worker.js";
 
@@ -167,6 +168,8 @@ export interface Fault {
   readonly durationMs: number;
   readonly a: number;
   readonly b: number;
+  /** What a fault that damages files does; random if absent. */
+  readonly damage?: ChosenDamage;
 }
 
 const COMMON: readonly FaultKind[] = [

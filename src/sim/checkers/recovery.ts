@@ -32,6 +32,11 @@ export function checkRepairs(state: NodeState, metadata: PartitionChecker): void
   for (const { checker, log } of logsOf(state, metadata)) {
     const offset = damage.firstUnrepaired(checker, log);
     if (offset >= 0) checker.fail(34, `the batch at offset ${offset} is still damaged on node ${node.id}`, offset);
+    if (checker === metadata || checker.tainted || !damage.isHit(checker)) continue;
+    const others = [...checker.shadows.values()].filter((shadow) => shadow.node !== node.id);
+    if (others.every(({ start }) => start < log.logStartOffset)) {
+      checker.fail(34, `node ${node.id} still lacks the records below offset ${log.logStartOffset}`);
+    }
   }
 }
 

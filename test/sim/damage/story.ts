@@ -195,13 +195,17 @@ class Story {
   private damageEveryReplica(): string {
     const { cluster, random } = this;
     const damagedOffsets = new Set<number>();
-    const descriptions = cluster.ids.map((id) => {
+    // It is worst if each next leader's bad batch comes after that of the previous leader.
+    const successors = [this.cast.V, ...cluster.ids.filter((id) => id !== this.cast.V)];
+    const descriptions = (random.chance(0.5) ? successors : random.shuffle(successors)).map((id, third) => {
       const disk = cluster.disk(id);
       const batches = filesOf(disk, LOGS[this.case.target], ".log").flatMap((path) => {
         return batchPlaces(disk.requireFile(path).contents()).map((place) => ({ path, ...place }));
       });
       const { path, position, size, baseOffset } = random.pick(
-        batches.filter((b) => !damagedOffsets.has(b.baseOffset)),
+        batches.filter(
+          (batch, i) => Math.floor((3 * i) / batches.length) === third && !damagedOffsets.has(batch.baseOffset),
+        ),
       );
       damagedOffsets.add(baseOffset);
       const description = new DiskDamage(disk, random).flip(path, position + random.below(size));
