@@ -150,7 +150,12 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     }
     this.latestStamp = { offset: id.offset, timestamp: this.writtenTimestamp };
     this.ports.logger.info("Wrote a metadata snapshot.", { offset: id.offset, epoch: id.epoch });
-    this.removeOldSnapshots();
+    try {
+      this.removeOldSnapshots();
+    } catch (failure) {
+      if (!(failure instanceof DiskError)) throw failure;
+      this.onFailed(failure);
+    }
   }
 
   stop(): void {
@@ -184,6 +189,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   private isOlderThan(path: string, maxAgeMs: number): boolean {
     if (maxAgeMs < 0) return false;
     const { disk, clock } = this.ports;
+    if (!disk.exists(path)) return true;
     const file = disk.open(path, false);
     const age = clock.wallMs() - clock.clusterTimeOf(file.modifiedMs());
     file.close();

@@ -763,6 +763,8 @@ export class LogLoader implements DiskCompletion {
     if (log.logStartOffset > end) log.truncateFullyAndStartAt(log.logStartOffset);
     log.epochs.truncateFromStart(log.logStartOffset);
     log.highWatermark = log.logStartOffset;
+    // The next inventory describes the files, so they must have the entries that were rebuilt.
+    if (end > log.activeSegment.baseOffset) log.activeSegment.saveIndexes();
     for (const segment of log.segmentList) {
       segment.releaseIndexes();
       segment.closeFile();

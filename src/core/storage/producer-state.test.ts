@@ -183,3 +183,17 @@ test("aborted transactions are still found if a power failure destroys their ind
   const { log } = reopenAfterCrash(second, {}, {}, true);
   assert.deepEqual(log.abortedTransactions(0, 3), [{ producerId: 9, firstOffset: 0 }]);
 });
+
+test("aborted transactions are still found if the process is killed soon after recovering from a power failure", () => {
+  const storage = { flushAfterWrite: true };
+  const first = openLog({}, storage);
+  produce(first.log, 0, 0, 2, true);
+  mark(first.log, false);
+  for (let i = 0; i < 3; i++) first.ports.advance(5000);
+  const second = reopenAfterCrash(first, {}, storage, true);
+  // A truncation is one of the things that write the inventory before the first checkpoint.
+  second.log.context.onTruncated?.(second.log, () => {});
+  second.ports.settle();
+  const { log } = reopenAfterCrash(second, {}, storage);
+  assert.deepEqual(log.abortedTransactions(0, 3), [{ producerId: 9, firstOffset: 0 }]);
+});
