@@ -494,9 +494,8 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
     this.fail(new StorageError("DAMAGED", log.directory, message));
   }
 
-  /** A damaged index needs no action, because reads do without it and the next start rebuilds it. */
-  onLogHole(log: Log): void {
-    if (log.holes.all.length > 0) this.onLogDamaged(log);
+  onLogHole(): void {
+    this.keeper.repair.onHole();
   }
 
   // ---- Snapshots

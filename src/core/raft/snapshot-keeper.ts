@@ -2,6 +2,7 @@ import type { NodeConfig } from "../config/node-config.js";
 import { DiskError, type Ports } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import type { Log } from "../storage/log.js";
+import { MetadataRepair } from "./metadata-repair.js";
 import { readSnapshot, type SnapshotContent } from "./snapshot-reader.js";
 import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshot-store.js";
 import { type SnapshotWriteListener, SnapshotWriter } from "./snapshot-writer.js";
@@ -20,6 +21,7 @@ export interface SnapshotStamp {
 export class SnapshotKeeper implements SnapshotWriteListener {
   /** Stamp of the latest snapshot; null if there is none. */
   latestStamp: SnapshotStamp | null;
+  readonly repair: MetadataRepair;
   private readonly ports: Ports;
   private readonly config: NodeConfig;
   private readonly log: Log;
@@ -46,6 +48,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
     this.writer = null;
     this.writtenTimestamp = -1;
     this.latestStamp = null;
+    this.repair = new MetadataRepair(ports, log, () => log.listener?.onLogDamaged(log));
   }
 
   /**
@@ -159,6 +162,7 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   }
 
   stop(): void {
+    this.repair.stop();
     this.writer?.stop();
     this.writer = null;
   }
@@ -171,19 +175,26 @@ export class SnapshotKeeper implements SnapshotWriteListener {
   private removeOldSnapshots(): void {
     const bytesMax = this.config.number("metadata.max.retention.bytes");
     const maxAgeMs = this.config.number("metadata.max.retention.ms");
+    const isRepair = this.repair.isCoveredBy(this.store);
     for (;;) {
       const [oldest, next] = this.store.all;
-      if (oldest === undefined || next === undefined) return;
+      if (oldest === undefined || next === undefined) {
+        if (isRepair) this.startLogAt(oldest.offset);
+        return;
+      }
       let bytes = this.log.sizeInBytes;
       for (const snapshot of this.store.all) bytes += snapshot.bytes;
       const isTooLarge = bytesMax >= 0 && bytes > bytesMax;
-      if (!isBootstrapSnapshot(oldest) && !isTooLarge && !this.isOlderThan(oldest.path, maxAgeMs)) return;
+      if (!isRepair && !isBootstrapSnapshot(oldest) && !isTooLarge && !this.isOlderThan(oldest.path, maxAgeMs)) return;
       this.store.remove(oldest);
-      if (isBootstrapSnapshot(oldest)) continue;
-      this.log.advanceStart(Math.min(next.offset, this.log.appendEndOffset));
-      this.log.removeOldSegments();
-      this.history.trimTo(next.offset - 1);
+      if (!isBootstrapSnapshot(oldest)) this.startLogAt(next.offset);
     }
+  }
+
+  private startLogAt(offset: number): void {
+    this.log.advanceStart(Math.min(offset, this.log.appendEndOffset));
+    this.log.removeOldSegments();
+    this.history.trimTo(offset - 1);
   }
 
   private isOlderThan(path: string, maxAgeMs: number): boolean {

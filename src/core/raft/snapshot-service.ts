@@ -11,6 +11,7 @@ import type { QuorumPeers } from "./quorum-peers.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftOptions } from "./raft-options.js";
 import type { RaftRequest } from "./raft-request.js";
+import type { SnapshotKeeper } from "./snapshot-keeper.js";
 import { isBootstrapSnapshot, type StoredSnapshot } from "./snapshot-store.js";
 
 type SnapshotRequest = RaftRequest<typeof Apis.FetchSnapshot>;
@@ -23,6 +24,7 @@ const MAX_PIECE_BYTES = 1024 * 1024;
 
 /** The part of `RaftNode` that `serveFetchSnapshot` uses. */
 export interface SnapshotServiceOwner {
+  readonly keeper: SnapshotKeeper;
   readonly ports: Ports;
   readonly clock: AwakeClock;
   readonly options: RaftOptions;
@@ -123,6 +125,7 @@ class SnapshotChunkRead implements DiskReadCompletion {
     snapshot: StoredSnapshot,
     { position }: SnapshotPartition,
   ): void {
+    if (position === 0) node.keeper.repair.onDownload(snapshot);
     const wanted = Math.max(1, Math.min(request.body.maxBytes, MAX_PIECE_BYTES));
     const bytes = new Uint8Array(Math.min(wanted, snapshot.bytes - position));
     let file: DiskFile;

@@ -38,7 +38,9 @@ export class MetadataSnapshots {
     if (inTransaction || image.offset <= this.lastOffset || image.features.metadataVersion === 0) return;
     const now = this.ports.clock.monotonicMs();
     const isOld = this.intervalMs > 0 && now - this.lastMs >= this.intervalMs;
-    if (raft.bytesSinceSnapshot < this.maxBytes && !isOld) return;
+    const { neededOffset } = raft.keeper.repair;
+    const isRepair = neededOffset >= 0 && image.offset + 1 >= neededOffset;
+    if (raft.bytesSinceSnapshot < this.maxBytes && !isOld && !isRepair) return;
     if (!raft.writeSnapshot(snapshotRecords(image), image.offset + 1, image.epoch, lastAppendTimestamp)) return;
     this.lastMs = now;
     this.lastOffset = image.offset;

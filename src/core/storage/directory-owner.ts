@@ -48,7 +48,7 @@ export function readOwner(
 ): DirectoryOwner {
   const { disk, logger } = ports;
   const stamp = readVersionStamp(disk, path);
-  if (stamp !== null && (stamp.format > STORAGE_FORMAT || (Number.isNaN(stamp.format) && listed === null))) {
+  if (stamp !== null && stamp.format > STORAGE_FORMAT) {
     throw new StorageError(
       "LATER_RELEASE",
       path,

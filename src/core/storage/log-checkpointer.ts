@@ -127,15 +127,15 @@ export class LogCheckpointer implements TimerTask {
       const directoryChanges = changes.filter(({ log }) => log.parentDirectory === directory.path);
       if (directoryChanges.length === 0) continue;
       const hasNew = directoryChanges.some(({ isNew }) => isNew);
-      let files = hasNew ? 5 : 2;
+      let files = hasNew ? 5 : 3;
       const onWritten = (): void => {
         if (--files > 0) return;
         for (const change of directoryChanges) this.unrecorded.delete(change);
         for (const { log, done } of directoryChanges) if (log.failure === null) done();
       };
       this.writeRecoveryPoints(directory, onWritten);
-      if (!hasNew) continue;
       this.writeLogStartOffsets(directory, onWritten);
+      if (!hasNew) continue;
       this.writeCleanedOffsets(directory, onWritten);
       this.writeHighWatermarks(directory, onWritten);
     }
@@ -183,8 +183,8 @@ export class LogCheckpointer implements TimerTask {
   }
 
   private writeLogStartOffsets(directory: LogDirectory, done: (() => void) | null): void {
-    const hasMoved = (log: Log): boolean => log.logStartOffset > log.segmentList[0].baseOffset;
-    const lines = this.checkpointLines(directory, (log) => (hasMoved(log) ? log.logStartOffset : 0));
+    // Apache Kafka omits a start that the first segment's name shows, but that file can be lost.
+    const lines = this.checkpointLines(directory, (log) => log.logStartOffset);
     directory.startOffsetFile.writeLines(lines, done);
   }
 

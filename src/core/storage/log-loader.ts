@@ -54,6 +54,8 @@ export interface LoadOptions {
   readonly writtenPoint: number;
   /** Log start offset from the checkpoint file; 0 if there is no entry. */
   readonly logStartOffset: number;
+  /** Whether, without an inventory, a first segment above `logStartOffset` still proves a loss. */
+  readonly isStartKnown?: boolean;
   /**
    * Whether data above the recovery point must be written again, because a failed sync may have
    * left it only in memory.
@@ -182,6 +184,11 @@ export class LogLoader implements DiskCompletion {
     log.snapshots.attach(names);
     const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
     bases = listed?.reconcile(bases) ?? bases;
+    const lacksStart = options.isStartKnown === true && bases[0] > options.logStartOffset;
+    if (lacksStart) {
+      bases.unshift(options.logStartOffset);
+      disk.open(log.newSegment(bases[0], 0).path, true).close();
+    }
     const unindexed = new Set(bases.map((base) => this.attachSegment(base)).filter((segment) => segment !== null));
     this.removeOrphans(present, bases);
     if (bases.length === 0) {
@@ -189,6 +196,10 @@ export class LogLoader implements DiskCompletion {
       segment.file.open(true);
     }
     log.logStartOffset = Math.max(options.logStartOffset, log.segmentList[0].baseOffset);
+    if (lacksStart) {
+      const detail = `the segments before ${log.segmentList[1].path} are missing`;
+      log.holes.add(log.segmentList[0], { from: bases[0], to: bases[1], detail }, true);
+    }
     const isIndexed = (segment: Segment): boolean => !unindexed.has(segment) || segment.size === 0;
     this.planRecovery(listed?.compare(isIndexed) ?? log.segmentList.findIndex((segment) => !isIndexed(segment)));
   }

@@ -122,7 +122,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.metadataLogs = [];
     this.checkpointer = new LogCheckpointer(this, context);
     this.cleaner = new LogCleaner(this, context);
-    this.scrubber = new Scrubber(context, () => this.logs());
+    this.scrubber = new Scrubber(context, () => [...this.logs(), ...this.metadataLogs]);
     this.setAsideKeeper = new SetAsideKeeper(context, () => this.onlineDirectories.map(({ path }) => path));
     this.loadTask = null;
     this.retentionTimer = null;
@@ -494,6 +494,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     });
     log.flushAfterWrite = true;
     this.metadataLogs.push(log);
+    this.scrubber.start();
     log.flush();
     return log;
   }

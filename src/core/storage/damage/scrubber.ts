@@ -39,7 +39,7 @@ export class Scrubber extends LogRead implements TimerTask {
 
   start(): void {
     const { scrubBytesPerSecond, scrubIntervalMs } = this.context.config;
-    if (scrubBytesPerSecond > 0) this.schedule(Math.min(FIRST_PASS_MS, scrubIntervalMs));
+    if (scrubBytesPerSecond > 0 && this.timer === null) this.schedule(Math.min(FIRST_PASS_MS, scrubIntervalMs));
   }
 
   stop(): void {

@@ -56,14 +56,18 @@ test("a bit that is flipped anywhere in a batch costs one fetch of that batch", 
   }
 });
 
-test("a missing first segment is a hole, not a new start of the log", () => {
-  const opened = restartedLog(({ ports, log }) => ports.disk.remove(log.segmentList[0].path));
-  const { ports, log } = opened;
-  assert.equal(log.logStartOffset, 0);
-  assert.equal(readNow(ports, log, 0).error, ErrorCode.CORRUPT_MESSAGE);
-  assert.equal(repair(opened, intactSource([])), true);
-  assert.deepEqual(offsetsOf(readNow(ports, log, 0))[0], [0, 0]);
-});
+for (const others of [[], ["/data/holdfast.inventory"]]) {
+  test(`a missing first segment is a hole, not a new start of the log${others.map((path) => `, even without ${path}`)}`, () => {
+    const opened = restartedLog(({ ports, log }) => {
+      for (const path of [log.segmentList[0].path, ...others]) ports.disk.remove(path);
+    });
+    const { ports, log } = opened;
+    assert.equal(log.logStartOffset, 0);
+    assert.equal(readNow(ports, log, 0).error, ErrorCode.CORRUPT_MESSAGE);
+    assert.equal(repair(opened, intactSource([])), true);
+    assert.deepEqual(offsetsOf(readNow(ports, log, 0))[0], [0, 0]);
+  });
+}
 
 test("a hole that nobody can fill changes nothing until its records are given up", () => {
   const opened = restartedLog((closed) => flipInThirdBatch(closed, 70));

@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SeededRandom } from "../../src/core/base/random.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { DiskDamage } from "../../src/sim/disk/damage.js";
+import { SimulatedCluster } from "./simulated-cluster.js";
+
+const FOLDER = "/data/__cluster_metadata-0";
+
+function startWithTopic(): SimulatedCluster {
+  const cluster = new SimulatedCluster({ properties: { "holdfast.scrub.interval.ms": "2000" } });
+  cluster.startAll();
+  cluster.untilReady();
+  const topics = [{ name: "kept", numPartitions: 1, replicationFactor: 3 }];
+  cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  // A restart empties the memory from which recent batches would be read.
+  for (const id of cluster.ids) cluster.shutdown(id);
+  cluster.startAll();
+  cluster.untilReady();
+  return cluster;
+}
+
+function flip(cluster: SimulatedCluster, id: number, suffix: string, position: number): string {
+  const name = cluster.files(id, FOLDER).find((each) => each.endsWith(suffix)) as string;
+  new DiskDamage(cluster.disk(id), new SeededRandom(id)).flip(`${FOLDER}/${name}`, position);
+  return name;
+}
+
+function repairAll(cluster: SimulatedCluster): void {
+  const names = cluster.ids.map((id) => flip(cluster, id, ".log", 300 * id));
+  const isRepaired = (id: number) => !cluster.files(id, FOLDER).includes(names[id - 1]);
+  cluster.until(() => cluster.ids.every(isRepaired), 10_000, "every damaged segment is replaced");
+  assert.deepEqual(cluster.running(), [1, 2, 3]);
+}
+
+test("running nodes replace their damaged metadata logs with snapshots, even all three at once", () => {
+  const cluster = startWithTopic();
+  repairAll(cluster);
+  for (const id of cluster.ids) cluster.kill(id, true);
+  cluster.startAll();
+  cluster.untilReady();
+  for (const id of cluster.ids) assert.ok(cluster.node(id).image?.topics.byName.has("kept"));
+});
+
+test("a leader replaces a damaged snapshot that a node with a new disk needs", () => {
+  const cluster = startWithTopic();
+  repairAll(cluster);
+  const leader = cluster.node(1).status.controllerId as number;
+  const follower = (leader % 3) + 1;
+  const damaged = flip(cluster, leader, ".checkpoint", 400);
+  cluster.kill(follower);
+  new DiskDamage(cluster.disk(follower), new SeededRandom(1)).remove("/data");
+  cluster.start(follower);
+  cluster.untilReady(15_000);
+  assert.ok(cluster.node(follower).image?.topics.byName.has("kept"));
+  assert.ok(!cluster.files(leader, FOLDER).includes(damaged));
+});
