@@ -1,10 +1,11 @@
-import { randomBytes, X509Certificate } from "node:crypto";
+import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { quoteJaasValue } from "../core/config/jaas.js";
 import { formatProperties } from "../core/config/properties.js";
+import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
 
@@ -49,7 +50,7 @@ const PASSWORD_BYTES = 18;
 const RENEW_BEFORE_EXPIRY_MS = 30 * 86_400_000;
 const SCRAM_MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 const PLAIN_MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required";
-const OWNER_ONLY = { mode: 0o600 };
+const OWNER_ONLY = 0o600;
 
 const AUTHORITY_FILE = "ca.pem";
 const CLIENT_FILE = "client.properties";
@@ -75,22 +76,58 @@ export function wasSecured(clusterDirectory: string): boolean {
   return existsSync(join(clusterDirectory, "security", SECURITY_FILE));
 }
 
+export interface SecurityOptions {
+  /** Whether the files must survive a power loss. */
+  readonly isDurable: boolean;
+  onWarning?(text: string): void;
+}
+
 /**
  * Reads the certificates and passwords in a cluster's directory, or creates them. The certificates
  * are replaced if they expire soon or do not include all hosts.
  */
-export async function openSecurity(clusterDirectory: string, hosts: readonly string[]): Promise<ClusterSecurity> {
+export async function openSecurity(
+  clusterDirectory: string,
+  hosts: readonly string[],
+  { isDurable, onWarning }: SecurityOptions,
+): Promise<ClusterSecurity> {
   const directory = join(clusterDirectory, "security");
-  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await (isDurable ? makeDirectoriesDurably(directory, 0o700) : mkdir(directory, { recursive: true, mode: 0o700 }));
   const file = join(directory, SECURITY_FILE);
-  let security = existsSync(file) ? (JSON.parse(await readFile(file, "utf8")) as ClusterSecurity) : newSecurity(hosts);
+  const saved = existsSync(file) ? parseSecurity(await readFile(file, "utf8")) : undefined;
+  // The brokers' data does not depend on the old secrets, because each start sets the user's password.
+  if (saved === null)
+    onWarning?.(`${file} is damaged, so the cluster has new certificates and passwords. Give them to its clients.`);
+  let security = saved ?? newSecurity(hosts);
   if (!isCertificateFor(security.broker.certificate, hosts)) security = { ...security, ...newCertificates(hosts) };
   // The saved path is outdated if the directory was moved.
   security = { ...security, directory };
-  await writeFile(file, JSON.stringify(security), OWNER_ONLY);
-  await writeFile(join(directory, AUTHORITY_FILE), security.authority);
-  await writeFile(join(directory, CLIENT_FILE), formatProperties(javaSettings(security)), OWNER_ONLY);
+  const write = (name: string, text: string, mode = 0o666): Promise<void> =>
+    isDurable ? replaceFileDurably(join(directory, name), text, mode) : writeFile(join(directory, name), text, { mode });
+  // Clients must not see secrets that a power loss could still take from the cluster.
+  await write(SECURITY_FILE, JSON.stringify(security), OWNER_ONLY);
+  await Promise.all([
+    write(AUTHORITY_FILE, security.authority),
+    write(CLIENT_FILE, formatProperties(javaSettings(security)), OWNER_ONLY),
+  ]);
   return security;
+}
+
+/** Returns the certificates and passwords in the text of `SECURITY_FILE`, or null if it is damaged. */
+function parseSecurity(text: string): ClusterSecurity | null {
+  try {
+    const security = JSON.parse(text) as ClusterSecurity;
+    const { authority, broker, username, password, brokerPassword } = security;
+    const certificate = new X509Certificate(broker.certificate);
+    const isValid =
+      certificate.verify(new X509Certificate(authority).publicKey) &&
+      certificate.checkPrivateKey(createPrivateKey(broker.key)) &&
+      [username, password, brokerPassword].every((each) => typeof each === "string");
+    return isValid ? security : null;
+  } catch {
+    // The text is not JSON, lacks a field, or contains a certificate or key that cannot be parsed.
+    return null;
+  }
 }
 
 function isCertificateFor(pem: string, hosts: readonly string[]): boolean {

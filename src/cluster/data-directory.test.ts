@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "./data-directory.js";
 
@@ -19,7 +19,63 @@ test("cluster.json can be read as UTF-8 or UTF-16 with a byte order mark", async
   const text = (await readFile(path, "utf8")).replaceAll("\n", "\r\n");
   for (const encoding of ["utf8", "utf16le"] as const) {
     await writeFile(path, `\uFEFF${text}`, encoding);
-    assert.deepEqual((await openPersistentDirectory(directory)).saved, saved);
+    assert.deepEqual((await openPersistentDirectory(directory)).saved, { ...saved, brokerCount: 1 });
     await release(directory);
   }
+});
+
+const CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg";
+
+/** Creates a data directory with these files, by relative path. */
+async function directoryWith(files: Readonly<Record<string, string>>): Promise<string> {
+  const root = await mkdtemp(join(directory, "data-"));
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(dirname(join(root, name)), { recursive: true });
+    await writeFile(join(root, name), text);
+  }
+  return root;
+}
+
+function brokerFiles(id: number, clusterId = CLUSTER_ID): Record<string, string> {
+  return {
+    [`broker-${id}/meta.properties`]: `version=1\ncluster.id=${clusterId}\nnode.id=${id}\n`,
+    [`broker-${id}/holdfast.version`]: "format=1\n",
+  };
+}
+
+test("a lost cluster.json is rebuilt with all brokers, including one that has lost its directory", async () => {
+  const files = { ...brokerFiles(1), ...brokerFiles(2), "logs/broker-3.log": "", "config/broker-1.properties": "" };
+  const cases = { "is empty": "\0\0", "is not valid JSON": '{"format":', "is incomplete": "{}", "is missing": null };
+  for (const [problem, text] of Object.entries(cases)) {
+    const root = await directoryWith(text === null ? files : { ...files, "cluster.json": text });
+    const { saved, warning } = await openPersistentDirectory(root);
+    await release(root);
+    assert.deepEqual(saved, { format: 1, engine: "holdfast", clusterId: CLUSTER_ID, brokerCount: 3, ports: null });
+    assert.match(warning ?? "", new RegExp(`cluster.json ${problem}, so it was rebuilt .* ports are chosen again`));
+    if (text !== null) assert.equal(await readFile(join(root, "cluster.json.damaged"), "utf8"), text);
+  }
+});
+
+test("a directory whose first start was interrupted counts as new", async () => {
+  const interrupted: Record<string, string>[] = [
+    { "cluster.json.tmp": "", "security/security.json": "" },
+    { "cluster.json": "", "logs/broker-1.log": "" },
+  ];
+  for (const files of interrupted) {
+    const root = await directoryWith(files);
+    assert.equal((await openPersistentDirectory(root)).saved, null);
+    await release(root);
+  }
+});
+
+test("a lost cluster.json is not guessed if the other files do not identify one cluster", async () => {
+  const cases: [Record<string, string>, RegExp][] = [
+    [{ "cluster.json": "", ...brokerFiles(1), ...brokerFiles(2, "AkU3OEVBNTcwNTJENDM2Qg") }, /different clusters/],
+    [{ "cluster.json": "", "broker-1/orders-0/partition.metadata": "" }, /no broker's directory has a cluster id/],
+    [{ "cluster.json": '{"name":"another program"}' }, /is incomplete/],
+    [{ "config/server.xml": "" }, /do not belong to Holdfast/],
+    [{ ...brokerFiles(1), "thesis.txt": "" }, /do not belong to Holdfast/],
+  ];
+  for (const [files, message] of cases)
+    await assert.rejects(openPersistentDirectory(await directoryWith(files)), { message });
 });

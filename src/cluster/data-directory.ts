@@ -1,15 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import { access, constants, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { access, constants, copyFile, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir, userInfo } from "node:os";
 import { join, resolve } from "node:path";
 import { Failure, messageOf } from "../admin/failure.js";
 import { decodeTextFile } from "../core/config/file-text.js";
 import type { DiskLock } from "../core/ports/index.js";
 import { lockDirectory } from "../runtime/disk/directory-lock.js";
-import { isHeld, replaceFile } from "../runtime/disk/held-files.js";
+import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
+import { isHeld } from "../runtime/disk/held-files.js";
 import { makeDirectories } from "../runtime/disk/make-directories.js";
 import { wallMs } from "../runtime/time/real-time.js";
+import { readRemains } from "./cluster-remains.js";
 import type { EngineName } from "./engine.js";
 import type { ClusterPorts } from "./port-plan.js";
 import { identifyProcess, isAlive, isExact, type ProcessIdentity } from "./process-identity.js";
@@ -23,8 +25,25 @@ export interface SavedClusterState {
   readonly ports: ClusterPorts;
 }
 
+/** A cluster that a data directory already holds. */
+export interface ExistingCluster extends Omit<SavedClusterState, "ports"> {
+  readonly brokerCount: number;
+  /** The cluster's ports; null if they were lost, so that new ones must be chosen. */
+  readonly ports: ClusterPorts | null;
+}
+
+export interface OpenedDirectory {
+  readonly directory: string;
+  /** The cluster in the directory; null if the directory is new. */
+  readonly saved: ExistingCluster | null;
+  /** Warning for the user if `saved` was rebuilt from the brokers' files; null otherwise. */
+  readonly warning: string | null;
+}
+
 const STATE_FILE = "cluster.json";
 const OWNER_FILE = "owner.json";
+/** Matches the names that a cluster creates in its data directory. */
+const OWN_NAMES = /^(\..*|(cluster|owner|power-losses)\.json(\.tmp|\.damaged)?|broker-\d+|config|logs|security)$/;
 
 /**
  * Creates a temporary directory for a cluster, and deletes any directories left behind by killed
@@ -115,12 +134,10 @@ async function modifiedMs(path: string): Promise<number> {
  * Creates or opens the directory of a persistent cluster. Rejects a directory that is in use, has
  * other contents or is not writable.
  */
-export async function openPersistentDirectory(
-  path: string,
-): Promise<{ directory: string; saved: SavedClusterState | null }> {
+export async function openPersistentDirectory(path: string): Promise<OpenedDirectory> {
   const directory = resolve(path);
   try {
-    makeDirectories(directory);
+    await makeDirectoriesDurably(directory);
     await access(directory, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
     const advice = "Choose a writable directory with --data-dir.";
@@ -128,18 +145,16 @@ export async function openPersistentDirectory(
   }
   const owner = await readOwner(directory);
   if (owner !== null && isExact(owner) && isAlive(owner)) throw inUseFailure(directory, owner);
-  const saved = await readClusterState(directory);
-  if (saved === null && (await readdir(directory)).some((name) => name !== OWNER_FILE && !name.startsWith("."))) {
-    throw new Failure(
-      `The data directory ${directory} contains files that do not belong to Holdfast.`,
-      "Choose an empty or new directory with --data-dir. For the directory of a single Apache Kafka broker, use `holdfast serve`.",
-    );
-  }
+  const state = await readClusterState(directory);
+  const found =
+    typeof state === "string"
+      ? await rebuildClusterState(directory, state)
+      : { saved: { ...state, brokerCount: state.ports.brokers.length }, warning: null };
   // Without process start times, a reused process id cannot be distinguished from the owner's, so
   // use a lock to detect whether the directory is in use.
   if (!isExact(identifyProcess(process.pid))) lock(directory, owner);
   await writeOwner(directory);
-  return { directory, saved };
+  return { directory, ...found };
 }
 
 /** Locks of persistent directories, by path. */
@@ -160,30 +175,79 @@ function inUseFailure(directory: string, owner: ProcessIdentity | null): Failure
   );
 }
 
-async function readClusterState(directory: string): Promise<SavedClusterState | null> {
+/** Returns the saved state, or the reason why there is none, such as "is empty". */
+async function readClusterState(directory: string): Promise<SavedClusterState | string> {
   const path = join(directory, STATE_FILE);
-  if (!existsSync(path)) return null;
-  let saved: SavedClusterState;
+  if (!existsSync(path)) return "is missing";
+  let saved: Partial<SavedClusterState> | null;
   try {
     // Users edit the ports in this file, and some editors save it in another encoding.
-    saved = JSON.parse(decodeTextFile(await readFile(path))) as SavedClusterState;
+    const text = decodeTextFile(await readFile(path));
+    if (/^[\s\0]*$/.test(text)) return "is empty";
+    saved = JSON.parse(text) as Partial<SavedClusterState> | null;
   } catch (error) {
+    if (error instanceof SyntaxError) return "is not valid JSON";
     throw new Failure(
       `${path} cannot be read: ${messageOf(error)}.`,
       "Restore it, or choose another directory with --data-dir.",
     );
   }
-  if (saved.format !== 1) {
+  if (typeof saved?.format === "number" && saved.format !== 1) {
     throw new Failure(
-      `${path} was written by another release of Holdfast (format ${String(saved.format)}; this release reads format 1).`,
+      `${path} was written by another release of Holdfast (format ${saved.format}; this release reads format 1).`,
       "Use that release, or choose another directory with --data-dir.",
     );
   }
-  return saved;
+  return saved !== null && isComplete(saved) ? saved : "is incomplete";
+}
+
+function isComplete(saved: Partial<SavedClusterState>): saved is SavedClusterState {
+  const { format, engine, clusterId, ports } = saved;
+  return (
+    format === 1 &&
+    (engine === "holdfast" || engine === "kafka") &&
+    typeof clusterId === "string" &&
+    [ports?.brokers, ports?.controllers, ports?.http, ports?.advertised].every(Array.isArray)
+  );
+}
+
+/**
+ * Derives the state of a cluster from its brokers' files, because `cluster.json` has the given
+ * `problem`. Throws a `Failure` if the files are not Holdfast's, or do not identify one cluster.
+ */
+async function rebuildClusterState(directory: string, problem: string): Promise<Omit<OpenedDirectory, "directory">> {
+  const path = join(directory, STATE_FILE);
+  const names = await readdir(directory);
+  const foreign = new Failure(
+    `The data directory ${directory} contains files that do not belong to Holdfast.`,
+    "Choose an empty or new directory with --data-dir. For the directory of a single Apache Kafka broker, use `holdfast serve`.",
+  );
+  const hasStateFile = names.includes(STATE_FILE);
+  if (!hasStateFile && !names.every((name) => OWN_NAMES.test(name))) throw foreign;
+  const { clusterIds, engine, brokerCount, ports } = readRemains(directory);
+  if (clusterIds.length === 1) {
+    if (hasStateFile) await copyFile(path, `${path}.damaged`);
+    const rest = ports === null ? " The cluster's ports are chosen again." : "";
+    return {
+      saved: { format: 1, engine, clusterId: clusterIds[0], brokerCount, ports },
+      warning: `${path} ${problem}, so it was rebuilt from the brokers' files.${rest}`,
+    };
+  }
+  // The first start ended before any broker had data, so there is nothing to lose.
+  const hasData = names.some((name) => name.startsWith("broker-"));
+  const isOwn = names.every((name) => OWN_NAMES.test(name));
+  const isUnused = problem === "is empty" || (!hasStateFile && !names.includes("config") && !names.includes("logs"));
+  if (!hasData && isOwn && isUnused) return { saved: null, warning: null };
+  if (!hasData && !hasStateFile) throw foreign;
+  const reason =
+    clusterIds.length === 0
+      ? "no broker's directory has a cluster id"
+      : `the brokers' directories belong to different clusters (${clusterIds.join(", ")})`;
+  throw new Failure(`${path} ${problem}, and ${reason}.`, "Restore it, or choose another directory with --data-dir.");
 }
 
 export async function saveClusterState(directory: string, saved: SavedClusterState): Promise<void> {
-  await replaceFile(join(directory, STATE_FILE), `${JSON.stringify(saved, null, 2)}\n`);
+  await replaceFileDurably(join(directory, STATE_FILE), `${JSON.stringify(saved, null, 2)}\n`);
 }
 
 async function writeOwner(directory: string): Promise<void> {

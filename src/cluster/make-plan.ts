@@ -3,13 +3,14 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { formatProperties } from "../core/config/properties.js";
+import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
 import { openSecurity, wasSecured } from "./cluster-security.js";
 import {
   createTemporaryDirectory,
   openPersistentDirectory,
   release,
   removeTemporary,
-  type SavedClusterState,
+  type ExistingCluster,
   saveClusterState,
 } from "./data-directory.js";
 import type { Engine } from "./engine.js";
@@ -43,8 +44,9 @@ export async function makePlan(
   const ephemeral = options.dataDir === null;
   const opened =
     options.dataDir === null
-      ? { directory: await createTemporaryDirectory((path) => guardian.removeDirectory(path)), saved: null }
+      ? { directory: await createTemporaryDirectory((path) => guardian.removeDirectory(path)), saved: null, warning: null }
       : await openPersistentDirectory(options.dataDir);
+  if (opened.warning !== null) observer.onWarning?.(opened.warning);
   let chosen: ClusterPorts | null = null;
   try {
     return await plan(opened.directory, opened.saved);
@@ -55,10 +57,13 @@ export async function makePlan(
     throw error;
   }
 
-  async function plan(directory: string, saved: SavedClusterState | null): Promise<ClusterPlan> {
+  async function plan(directory: string, saved: ExistingCluster | null): Promise<ClusterPlan> {
+    if (saved !== null) checkExisting(directory, saved);
     const secondHost = hasIpv6Loopback() ? IPV6_LOOPBACK : null;
     const { ports, conflictingPort, consoleMovedFrom } =
-      saved === null ? await reserveNewPorts(secondHost) : await reserveSavedPorts(directory, saved);
+      saved === null || saved.ports === null
+        ? await reserveNewPorts(saved?.brokerCount ?? options.brokers, secondHost)
+        : await reserveSavedPorts(directory, saved.ports);
     chosen = ports;
     const taken = await findTakenOnSecondHost({ secondHost }, ports.brokers);
     if (taken !== null) {
@@ -79,7 +84,7 @@ export async function makePlan(
       ports,
       properties: options.properties,
       advertise: options.advertise,
-      security: isSecure ? await openSecurity(directory, hosts) : null,
+      security: isSecure ? await openSecurity(directory, hosts, { isDurable: !ephemeral, onWarning: (text) => observer.onWarning?.(text) }) : null,
     };
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
@@ -93,13 +98,13 @@ export async function makePlan(
     return clusterPlan;
   }
 
-  async function reserveNewPorts(secondHost: string | null): Promise<ChosenPorts> {
+  async function reserveNewPorts(brokers: number, secondHost: string | null): Promise<ChosenPorts> {
     if (options.brokerPorts !== undefined && options.brokerPorts !== null) {
       const ports = await portsForBrokers(options.brokerPorts, HOST);
       return { ports, conflictingPort: null, consoleMovedFrom: null };
     }
     return choosePorts({
-      brokers: options.brokers,
+      brokers,
       host: HOST,
       secondHost,
       port: options.port,
@@ -111,14 +116,14 @@ export async function makePlan(
     });
   }
 
-  async function reserveSavedPorts(directory: string, saved: SavedClusterState): Promise<ChosenPorts> {
+  function checkExisting(directory: string, saved: ExistingCluster): void {
     if (saved.engine !== engine.name) {
       throw new Failure(
         `The data directory ${directory} belongs to a cluster with --engine ${saved.engine}, not ${engine.name}.`,
         `Use --engine ${saved.engine}, or choose another directory.`,
       );
     }
-    const count = saved.ports.brokers.length;
+    const count = saved.brokerCount;
     const isCountExplicit = options.isBrokerCountExplicit === true || options.brokers !== DEFAULT_OPTIONS.brokers;
     if (isCountExplicit && options.brokers !== count) {
       throw new Failure(
@@ -126,15 +131,18 @@ export async function makePlan(
         "Omit --brokers, or choose another directory.",
       );
     }
+  }
+
+  async function reserveSavedPorts(directory: string, saved: ClusterPorts): Promise<ChosenPorts> {
     const requestedPorts = options.brokerPorts ?? null;
-    if (requestedPorts !== null && requestedPorts.join() !== saved.ports.brokers.join()) {
+    if (requestedPorts !== null && requestedPorts.join() !== saved.brokers.join()) {
       throw new Failure(
-        `The data directory ${directory} belongs to a cluster on ports ${saved.ports.brokers.join(", ")}, not ${requestedPorts.join(", ")}.`,
+        `The data directory ${directory} belongs to a cluster on ports ${saved.brokers.join(", ")}, not ${requestedPorts.join(", ")}.`,
         "Omit the ports, or choose another directory.",
         ExitCode.usage,
       );
     }
-    const listeners = saved.ports.advertised[0]?.length ?? 0;
+    const listeners = saved.advertised[0]?.length ?? 0;
     if (options.advertise.length !== listeners) {
       throw new Failure(
         `The data directory ${directory} belongs to a cluster with ${listeners} additional advertised names, not ${options.advertise.length}.`,
@@ -142,12 +150,12 @@ export async function makePlan(
         ExitCode.usage,
       );
     }
-    if (options.isPortExplicit === true && options.port !== saved.ports.brokers[0]) {
+    if (options.isPortExplicit === true && options.port !== saved.brokers[0]) {
       observer.onWarning?.(
-        `--port ${options.port} has no effect: the data directory ${directory} keeps its cluster's ports, ${saved.ports.brokers.join(", ")}.`,
+        `--port ${options.port} has no effect: the data directory ${directory} keeps its cluster's ports, ${saved.brokers.join(", ")}.`,
       );
     }
-    return withConsolePort(saved.ports);
+    return withConsolePort(saved);
   }
 
   /**
@@ -196,15 +204,18 @@ function brokerPlan(directory: string, engine: Engine, ports: ClusterPorts, port
 
 /** Writes the properties of each broker. */
 export async function writeConfiguration(plan: ClusterPlan, engine: Engine): Promise<void> {
+  const directory = join(plan.directory, "config");
   await Promise.all([
-    mkdir(join(plan.directory, "config"), { recursive: true }),
+    plan.ephemeral ? mkdir(directory, { recursive: true }) : makeDirectoriesDurably(directory),
     mkdir(join(plan.directory, "logs"), { recursive: true }),
   ]);
   await Promise.all(
     plan.brokers.map((broker) => {
       const properties = { ...brokerProperties(plan, broker), ...engine.properties(plan, broker), ...plan.properties };
+      const text = formatProperties(properties);
       // The properties may contain passwords.
-      return writeFile(broker.configFile, formatProperties(properties), { mode: 0o600 });
+      const mode = 0o600;
+      return plan.ephemeral ? writeFile(broker.configFile, text, { mode }) : replaceFileDurably(broker.configFile, text, mode);
     }),
   );
 }

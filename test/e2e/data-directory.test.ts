@@ -25,7 +25,7 @@ async function withCluster(directory: string, options: readonly string[], act: (
   }
 }
 
-test("the data directory has the documented layout, including editable ports in cluster.json", async () => {
+test("the data directory has the documented layout, and its cluster.json can be edited or lost", async () => {
   const directory = join(shell.scratch, "kept");
   await withCluster(directory, ["--any-port", "--topic", "orders:1:3"], async (servers) => {
     await shell.out("produce", "orders", "hello", "--bootstrap-server", servers);
@@ -57,4 +57,12 @@ test("the data directory has the documented layout, including editable ports in 
     const read = await shell.out("consume", "orders", "--from-beginning", "--bootstrap-server", servers);
     assert.equal(read, "hello\n");
   });
+
+  // The brokers' files still contain the cluster's id and its ports.
+  await writeFile(path, "");
+  await withCluster(directory, [], async (servers) => {
+    assert.equal(servers, brokers.map((port) => `127.0.0.1:${port}`).join());
+    assert.equal(await shell.out("consume", "orders", "--from-beginning", "--bootstrap-server", servers), "hello\n");
+  });
+  assert.equal(JSON.parse(await readFile(path, "utf8")).clusterId, memory.clusterId);
 });

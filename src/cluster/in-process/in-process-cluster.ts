@@ -13,7 +13,7 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "../../runti
 import { ClusterFaults } from "../cluster-faults.js";
 import { createClusterUser } from "../cluster-login.js";
 import { newSecurity, openSecurity, wasSecured } from "../cluster-security.js";
-import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "../data-directory.js";
+import { openPersistentDirectory, release, type ExistingCluster, saveClusterState } from "../data-directory.js";
 import { newUuid } from "../engines/meta-properties.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
@@ -130,14 +130,14 @@ export class InProcessCluster implements RunningCluster {
     try {
       const saved = opened?.saved ?? null;
       if (opened !== null && saved !== null) checkSavedState(opened.directory, saved, options);
-      ports = saved === null ? await chooseClusterPorts(options) : saved.ports;
-      if (saved !== null) await requirePorts(HOST, { ...saved.ports, console: null });
+      ports = saved?.ports ?? (await chooseClusterPorts({ ...options, brokers: saved?.brokerCount ?? options.brokers }));
+      if (ports === saved?.ports) await requirePorts(HOST, { ...ports, console: null });
       const clusterId = saved?.clusterId ?? options.from?.clusterId ?? newUuid();
       if (opened !== null)
         await saveClusterState(opened.directory, { format: 1, engine: "holdfast", clusterId, ports });
       const directory = opened?.directory ?? MEMORY_DIRECTORY;
       const isSecure = options.secure === true || (opened !== null && wasSecured(directory));
-      const created = !isSecure ? null : opened === null ? newSecurity(HOSTS) : await openSecurity(directory, HOSTS);
+      const created = !isSecure ? null : opened === null ? newSecurity(HOSTS) : await openSecurity(directory, HOSTS, { isDurable: true });
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
       const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security };
@@ -405,8 +405,8 @@ async function chooseClusterPorts(options: InProcessOptions): Promise<ClusterPor
 }
 
 /** Throws a `Failure` if the cluster in the directory differs from the requested one. */
-function checkSavedState(directory: string, saved: SavedClusterState, options: InProcessOptions): void {
-  const count = saved.ports.brokers.length;
+function checkSavedState(directory: string, saved: ExistingCluster, options: InProcessOptions): void {
+  const count = saved.brokerCount;
   if (saved.engine !== "holdfast") {
     throw new Failure(
       `The data directory ${directory} belongs to an Apache Kafka cluster.`,
@@ -419,7 +419,7 @@ function checkSavedState(directory: string, saved: SavedClusterState, options: I
       "Omit `brokers`, or choose another directory.",
     );
   }
-  if (options.ports !== null && options.ports.join() !== saved.ports.brokers.join()) {
+  if (options.ports !== null && saved.ports !== null && options.ports.join() !== saved.ports.brokers.join()) {
     throw new Failure(
       `The data directory ${directory} belongs to a cluster on ports ${saved.ports.brokers.join(", ")}.`,
       "Omit `ports`, or choose another directory.",

@@ -75,7 +75,7 @@ export async function snapshotFromDirectory(path: string): Promise<ClusterSnapsh
         "Snapshots require the holdfast engine.",
       );
     }
-    const ids = saved.ports.brokers.map((_, index) => index + 1);
+    const ids = Array.from({ length: saved.brokerCount }, (_, index) => index + 1);
     return snapshotFromFiles({
       clusterId: saved.clusterId,
       properties: readProperties(directory, ids.length),

@@ -1,0 +1,46 @@
+import { existsSync } from "node:fs";
+import { open, rm } from "node:fs/promises";
+import { dirname } from "node:path";
+import { SYNCS_DIRECTORIES } from "./directory-sync.js";
+import { renameWhenReleased } from "./held-files.js";
+import { makeDirectories } from "./make-directories.js";
+
+/**
+ * Replaces a small file, so that a power loss leaves either the old or the new contents. The new
+ * contents are durable when the promise resolves.
+ */
+export async function replaceFileDurably(path: string, text: string, mode = 0o666): Promise<void> {
+  const temporary = `${path}.tmp`;
+  try {
+    const file = await open(temporary, "w", mode);
+    try {
+      await file.writeFile(text);
+      await file.datasync();
+    } finally {
+      await file.close();
+    }
+    await renameWhenReleased(temporary, path);
+  } catch (error) {
+    await rm(temporary, { force: true });
+    throw error;
+  }
+  await syncEntries(dirname(path));
+}
+
+/** Creates a directory and its missing parents. The new names are durable when the promise resolves. */
+export async function makeDirectoriesDurably(path: string, mode = 0o777): Promise<void> {
+  const parents: string[] = [];
+  for (let at = path; at !== dirname(at) && !existsSync(at); at = dirname(at)) parents.push(dirname(at));
+  makeDirectories(path, mode);
+  await Promise.all(parents.map(syncEntries));
+}
+
+async function syncEntries(directory: string): Promise<void> {
+  if (!SYNCS_DIRECTORIES) return;
+  const handle = await open(directory, "r");
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
