@@ -53,6 +53,8 @@ const SECTIONS = [
       ...["ResetFault", "RequestMatch", "ApiName", "ErrorName"],
     ],
   },
+  { title: "Damaged logs", module: "../cluster/corruption", names: ["CorruptionSpec", "Damage", "Corruption"] },
+  { title: "Power loss", module: "../cluster/power-losses", names: ["PowerLoss"] },
   { title: "Time", module: "time", names: ["AdvanceSpec"] },
   { title: "Snapshots", module: "snapshot", names: ["Snapshot"] },
   {

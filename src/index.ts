@@ -4,6 +4,8 @@
  */
 export type { Explanation } from "./admin/reports.js";
 export type { ClientSettings } from "./cluster/cluster-security.js";
+export type { Corruption, CorruptionSpec, Damage } from "./cluster/corruption.js";
+export type { PowerLoss } from "./cluster/power-losses.js";
 export type { BrokerHandle } from "./embedded/broker-handle.js";
 export { HoldfastError, type HoldfastErrorCode } from "./embedded/error.js";
 export type {

@@ -1,7 +1,9 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
+import { DAMAGES, type Damage } from "../cluster/corruption.js";
 import type { ControlRequest, FaultVerb } from "../cluster/faults.js";
-import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty } from "./options.js";
+import { METADATA_TOPIC } from "../core/storage/file-names.js";
+import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "./options.js";
 
 const DESCRIPTIONS: Record<FaultVerb, string> = {
   kill: "SIGKILL: the process exits immediately",
@@ -11,10 +13,14 @@ const DESCRIPTIONS: Record<FaultVerb, string> = {
   partition: "separate two groups of brokers by a network partition; clients can still reach all brokers",
   "slow-disk": "make each write and sync of a broker's disk take longer",
   wipe: "SIGKILL, and delete the broker's data; after a restart, the broker copies all data from the others",
+  corrupt: "damage a log on a broker's disk, whether the broker is running or not",
+  "power-loss": "SIGKILL, and discard the data that the broker has not synced; `all` cuts the power of all at once",
   heal: "resume paused brokers, start stopped ones, end network partitions and slow disks",
 };
 
 type Options = ClusterChoice & { json?: boolean; ms?: number; oneWay?: boolean; coordinatorOf?: string };
+
+type CorruptOptions = Options & { topic?: string; partition?: number; metadata?: boolean; offset?: number };
 
 export function define(): Command {
   const fault = new Command("fault").description("break and repair brokers of a cluster that `holdfast up` runs here");
@@ -33,6 +39,19 @@ export function define(): Command {
           "choose the broker that coordinates this transactional id",
           nonEmpty("--coordinator-of"),
         );
+    } else if (verb === "corrupt") {
+      command
+        .argument("<broker>", "a broker's id")
+        .argument("<damage>", DAMAGES.join(", "), parseDamage)
+        .option("--topic <name>", "topic of the log", (name) => topicName(nonEmpty("--topic")(name)))
+        .option("--partition <number>", "partition of the log (default: 0)", wholeNumber("--partition", 0, 1_000_000))
+        .option("--metadata", "damage the metadata log instead of a topic's")
+        .option(
+          "--offset <number>",
+          "choose the batch or segment with this offset (default: the oldest)",
+          wholeNumber("--offset", 0, Number.MAX_SAFE_INTEGER),
+        )
+        .addHelpText("after", DAMAGE_HELP);
     } else {
       command.argument("<broker>", "a broker's id, or `all`");
     }
@@ -45,6 +64,8 @@ export function define(): Command {
       });
     } else if (verb === "kill") {
       command.action(kill);
+    } else if (verb === "corrupt") {
+      command.action(corrupt);
     } else {
       command.action((broker: string, options: Options) =>
         run({ verb: verb as FaultVerb, broker: parseBroker(broker), msPerWrite: options.ms }, options),
@@ -61,7 +82,42 @@ Examples:
   holdfast fault kill --coordinator-of billing    SIGKILL the coordinator of this producer
   holdfast fault partition 1 2,3        no data between broker 1 and brokers 2 and 3
   holdfast fault slow-disk 2 --ms 50    each write of broker 2 takes 50 ms longer
+  holdfast fault corrupt 1 flip-bit --topic orders --offset 42    one bad bit on broker 1
+  holdfast fault power-loss all         all brokers lose what they have not synced
   holdfast fault heal all               repair everything`;
+
+const DAMAGE_HELP = `
+Kinds of damage:
+  flip-bit          flip one bit in the batch that contains the offset
+  cut-segment       truncate the segment in the middle of that batch
+  remove-segment    remove the segment file that contains the offset
+  remove-folder     remove the log's whole folder
+  garble-index      overwrite the offset index of that segment with garbage
+
+Examples:
+  holdfast fault corrupt 1 flip-bit --topic orders --partition 2 --offset 42
+  holdfast fault corrupt 2 remove-folder --topic orders
+  holdfast fault corrupt 3 cut-segment --metadata --offset 10`;
+
+function parseDamage(text: string): Damage {
+  const damage = DAMAGES.find((each) => each === text);
+  if (damage !== undefined) return damage;
+  throw new Failure(`Unknown damage: "${text}".`, `Use one of ${DAMAGES.join(", ")}.`, ExitCode.usage);
+}
+
+function corrupt(broker: string, damage: Damage, options: CorruptOptions): Promise<void> {
+  const { topic, partition, metadata = false, offset } = options;
+  if (!/^\d+$/.test(broker))
+    throw new Failure(`Invalid broker id: "${broker}".`, "Use the number of one broker.", ExitCode.usage);
+  if (metadata && (topic !== undefined || partition !== undefined))
+    throw new Failure("--metadata cannot be combined with --topic or --partition.", "", ExitCode.usage);
+  if (!metadata && topic === undefined)
+    throw new Failure("No log was given.", "Use --topic NAME, or --metadata.", ExitCode.usage);
+  if (damage === "remove-folder" && offset !== undefined)
+    throw new Failure(`remove-folder and --offset ${offset} cannot be combined.`, "Omit --offset.", ExitCode.usage);
+  const corruption = { damage, topic: topic ?? METADATA_TOPIC, partition, offset };
+  return run({ verb: "corrupt", broker: Number(broker), corruption }, options);
+}
 
 function parseBroker(text: string): number | null {
   if (text === "all") return null;

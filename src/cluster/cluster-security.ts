@@ -103,7 +103,9 @@ export async function openSecurity(
   // The saved path is outdated if the directory was moved.
   security = { ...security, directory };
   const write = (name: string, text: string, mode = 0o666): Promise<void> =>
-    isDurable ? replaceFileDurably(join(directory, name), text, mode) : writeFile(join(directory, name), text, { mode });
+    isDurable
+      ? replaceFileDurably(join(directory, name), text, mode)
+      : writeFile(join(directory, name), text, { mode });
   // Clients must not see secrets that a power loss could still take from the cluster.
   await write(SECURITY_FILE, JSON.stringify(security), OWNER_ONLY);
   await Promise.all([

@@ -2,7 +2,8 @@ import { rm } from "node:fs/promises";
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import { setTimeout } from "../runtime/time/real-time.js";
-import { type ControlRequest, executeCommand, FAULTS, type ProcessReport } from "./faults.js";
+import { type CorruptionSpec, DAMAGES } from "./corruption.js";
+import { type ControlRequest, DATA_FAULTS, executeCommand, FAULTS, type ProcessReport } from "./faults.js";
 import type { RunningCluster } from "./running-cluster.js";
 import type { SnapshotSummary } from "./snapshots/snapshot-file.js";
 
@@ -201,13 +202,16 @@ async function requestReply(socket: Socket, request: Request): Promise<SuccessRe
 }
 
 function parseRequest(line: string): ControlRequest {
-  const { verb, broker, partition, msPerWrite } = JSON.parse(line) as Partial<Record<keyof ControlRequest, unknown>>;
-  const isKnown = verb === "processes" || verb === "end" || FAULTS.some((fault) => fault === verb);
+  const { verb, broker, partition, msPerWrite, corruption } = JSON.parse(line) as Partial<
+    Record<keyof ControlRequest, unknown>
+  >;
+  const isKnown = verb === "processes" || verb === "end" || [...FAULTS, ...DATA_FAULTS].some((fault) => fault === verb);
   if (!isKnown) throw new Failure(`Unknown supervisor command: ${JSON.stringify(verb)}.`);
   if (broker !== null && !Number.isSafeInteger(broker))
     throw new Failure(`Invalid broker id: ${JSON.stringify(broker)}.`);
   const request = { verb: verb as ControlRequest["verb"], broker: broker as number | null };
   if (verb === "partition") return { ...request, partition: parsePartition(partition) };
+  if (verb === "corrupt") return { ...request, corruption: parseCorruption(corruption) };
   if (verb !== "slow-disk") return request;
   if (typeof msPerWrite !== "number" || !(msPerWrite >= 0)) {
     throw new Failure(`Invalid number of milliseconds: ${JSON.stringify(msPerWrite)}.`, "", ExitCode.usage);
@@ -227,6 +231,14 @@ function parsePartition(given: unknown): NonNullable<ControlRequest["partition"]
     );
   }
   return { a, b, oneWay: oneWay === true };
+}
+
+function parseCorruption(given: unknown): CorruptionSpec {
+  const spec = (given ?? {}) as CorruptionSpec;
+  const { damage, topic, partition = 0, offset = 0 } = spec;
+  const areWhole = [partition, offset].every((each) => Number.isSafeInteger(each) && each >= 0);
+  if (DAMAGES.includes(damage) && typeof topic === "string" && areWhole) return spec;
+  throw new Failure(`Invalid corruption: ${JSON.stringify(given)}.`, "", ExitCode.usage);
 }
 
 function readLine(socket: Socket): Promise<string> {

@@ -3,7 +3,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
+import { openSecurity } from "./cluster-security.js";
 import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "./data-directory.js";
+import { PowerLosses } from "./power-losses.js";
 
 let directory = "";
 before(async () => {
@@ -78,4 +80,24 @@ test("a lost cluster.json is not guessed if the other files do not identify one 
   ];
   for (const [files, message] of cases)
     await assert.rejects(openPersistentDirectory(await directoryWith(files)), { message });
+});
+
+test("a damaged security.json is replaced with a warning, and the new secrets are kept", async () => {
+  const root = await directoryWith({ "security/security.json": "" });
+  const warnings: string[] = [];
+  const open = () => openSecurity(root, ["localhost"], { isDurable: true, onWarning: (text) => warnings.push(text) });
+  assert.deepEqual(await open(), await open());
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /security\.json is damaged, so the cluster has new certificates and passwords/);
+});
+
+test("a data directory remembers which brokers lost power", async () => {
+  const root = await directoryWith({});
+  const losses = new PowerLosses(root, []);
+  await Promise.all([losses.add([1, 2]), losses.add([2])]);
+  const reopened = new PowerLosses(root, []);
+  assert.deepEqual(
+    [1, 2, 3].map((id) => reopened.countOf(id)),
+    [1, 2, 0],
+  );
 });

@@ -1,9 +1,14 @@
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
+import type { Corruption, CorruptionSpec } from "./corruption.js";
+import type { PowerLoss } from "./power-losses.js";
 import type { RunningBroker, RunningCluster } from "./running-cluster.js";
 
+/** The faults that both the command line and the console offer. */
 export const FAULTS = ["kill", "stop", "restart", "pause", "partition", "slow-disk", "wipe", "heal"] as const;
-export type FaultVerb = (typeof FAULTS)[number];
+/** The faults that damage a part of a broker's data. */
+export const DATA_FAULTS = ["corrupt", "power-loss"] as const;
+export type FaultVerb = (typeof FAULTS)[number] | (typeof DATA_FAULTS)[number];
 
 export interface ControlRequest {
   /** Command to run; `end` stops the whole cluster cleanly. */
@@ -14,6 +19,8 @@ export interface ControlRequest {
   readonly partition?: { readonly a: readonly number[]; readonly b: readonly number[]; readonly oneWay: boolean };
   /** Delay added to each write, in ms; only for `slow-disk`. */
   readonly msPerWrite?: number;
+  /** The log and its damage; only for `corrupt`. */
+  readonly corruption?: CorruptionSpec;
 }
 
 /** State of a broker's process, as its supervisor reports it. */
@@ -25,6 +32,10 @@ export interface ProcessReport {
    * Records that only this broker had when its disk was wiped; only in responses to `processes`.
    */
   readonly lost?: readonly Loss[];
+  /** The damage that was done; only in responses to `corrupt`. */
+  readonly corruption?: Omit<Corruption, "broker">;
+  /** The data that was discarded; only in responses to `power-loss`. */
+  readonly powerLoss?: Omit<PowerLoss, "broker">;
 }
 
 /** Runs one command on a cluster that this process supervises. */
@@ -34,7 +45,17 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
   if (request.verb === "slow-disk" && request.msPerWrite === undefined) {
     throw new Failure("The slow-disk fault requires a number of milliseconds.", "", ExitCode.usage);
   }
-  if (request.verb === "partition") {
+  const outcomes = new Map<number, Pick<ProcessReport, "corruption" | "powerLoss">>();
+  if (request.verb === "corrupt") {
+    if (request.broker === null || request.corruption === undefined)
+      throw new Failure("The corrupt fault requires one broker, a log and a kind of damage.", "", ExitCode.usage);
+    const { broker, ...corruption } = await cluster.corrupt(request.broker, request.corruption);
+    outcomes.set(broker, { corruption });
+  } else if (request.verb === "power-loss") {
+    if (cluster.cutPower === undefined) throw new Failure("This cluster cannot lose power.", "", ExitCode.usage);
+    for (const { broker, ...powerLoss } of await cluster.cutPower(targets.map(({ plan }) => plan.id)))
+      outcomes.set(broker, { powerLoss });
+  } else if (request.verb === "partition") {
     if (request.partition === undefined)
       throw new Failure("The partition fault requires two groups of brokers.", "", ExitCode.usage);
     cluster.requireFaults();
@@ -48,6 +69,7 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
     pid: broker.pid ?? before[index].pid,
     state: broker.state,
     ...(request.verb === "processes" ? { lost: lossesOf(broker.plan.id) } : {}),
+    ...outcomes.get(broker.plan.id),
   }));
 
   function lossesOf(id: number): readonly Loss[] {
@@ -75,6 +97,8 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
         return cluster.wipe(id);
       case "heal":
         return broker.isUp ? broker.resume() : broker.start();
+      case "corrupt":
+      case "power-loss":
       case "partition":
       case "processes":
       case "end":

@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Address } from "../admin/broker-link.js";
 import type { ClientRuntime } from "../admin/client-runtime.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
 import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.js";
+import type { Discarded } from "../runtime/faults/volatile-disk.js";
 import { setTimeout, wallMs } from "../runtime/time/real-time.js";
 import { SkippingClock } from "../runtime/time/skipping-clock.js";
 import { BrokerDirectories } from "./broker-directories.js";
@@ -14,12 +14,14 @@ import { sendPut } from "./broker-http.js";
 import { BrokerProcess } from "./broker-process.js";
 import { ClusterFaults } from "./cluster-faults.js";
 import { createClusterUser } from "./cluster-login.js";
+import type { Corruption, CorruptionSpec } from "./corruption.js";
 import { type Engine, loadEngine } from "./engine.js";
 import { Guardian } from "./guardian.js";
 import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-options.js";
 import { hasLogBytes } from "./log-bytes.js";
 import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
 import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
+import { type PowerLoss, PowerLosses, powerLossOf } from "./power-losses.js";
 import { type RunningCluster, requireBroker } from "./running-cluster.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 import { stopCleanly } from "./stop-in-order.js";
@@ -44,6 +46,7 @@ export class LocalCluster implements RunningCluster {
   readonly guardian: Guardian;
   private readonly directories: BrokerDirectories;
   private readonly faultToken: string;
+  private readonly powerLosses: PowerLosses;
   private readonly observer: ClusterObserver;
   private readonly clock: SkippingClock;
   /** Whether brokers that exit unexpectedly are restarted. */
@@ -68,6 +71,7 @@ export class LocalCluster implements RunningCluster {
     this.clock = clock;
     this.faultToken = randomBytes(24).toString("hex");
     this.faults = new ClusterFaults(plan.brokers, (broker, state) => this.applyFaults(broker, state));
+    this.powerLosses = new PowerLosses(plan.ephemeral ? null : plan.directory, brokers);
     for (const broker of brokers) this.setInitialFaults(broker, NO_FAULTS);
   }
 
@@ -231,6 +235,7 @@ export class LocalCluster implements RunningCluster {
         ExitCode.usage,
       );
     }
+    this.powerLosses.requireAllStarted();
     const { snapshotFromFiles } = await import("./snapshots/stored-cluster.js");
     const { clusterId, properties, brokers } = this.plan;
     const resumes = this.brokers.filter(({ state }) => state === "running").map((broker) => broker.pause());
@@ -263,10 +268,48 @@ export class LocalCluster implements RunningCluster {
     await this.directories.deleteData(broker.plan);
   }
 
+  async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
+    const { dataDir } = this.broker(id).plan;
+    const [{ corruptLog }, { NodeDisk }] = await Promise.all([
+      import("./corrupt-log.js"),
+      import("../runtime/disk/disk.js"),
+    ]);
+    return corruptLog(new NodeDisk(), id, dataDir, spec);
+  }
+
+  async cutPower(ids: readonly number[]): Promise<PowerLoss[]> {
+    if (!this.engine.hasHttp) {
+      const text = "Apache Kafka brokers cannot lose power. This requires the holdfast engine.";
+      throw new Failure(text, "They can be killed, stopped, restarted, paused and wiped.", ExitCode.usage);
+    }
+    const brokers = ids.map((id) => this.broker(id));
+    await this.powerLosses.add(ids);
+    for (const broker of brokers) this.setInitialFaults(broker, this.faults.stateOf(broker.plan.id));
+    // Each broker freezes once it has responded, so none of them sees another one die.
+    const discarding = brokers.map((broker) => this.discardUnsynced(broker));
+    await Promise.allSettled(discarding);
+    await Promise.all(brokers.filter(({ isUp }) => isUp).map((broker) => broker.kill()));
+    this.powerLosses.onDown(ids);
+    return (await Promise.all(discarding)).map((discarded, index) => powerLossOf(ids[index], discarded));
+  }
+
+  /** Makes a broker discard its unsynced data, which only it knows. Returns null if it is down. */
+  private async discardUnsynced(broker: BrokerProcess): Promise<Discarded | null> {
+    const { id, httpPort } = broker.plan;
+    if (httpPort === null || !broker.isUp) return null;
+    const sent = this.sendToBroker(broker, httpPort, "/faults/power-loss", () => "");
+    broker.resume();
+    const response = await sent;
+    if (response === null) return null;
+    if (response.status === 200) return JSON.parse(response.text) as Discarded;
+    throw new Failure(`Broker ${id} was killed, but its unsynced data could not be discarded: ${response.text}.`);
+  }
+
   private setInitialFaults(broker: BrokerProcess, state: FaultState): void {
     if (!this.engine.hasHttp) return;
     const { skips } = this.clock;
-    broker.environment[FAULTS_VARIABLE] = JSON.stringify({ token: this.faultToken, state, skips });
+    const powerLosses = this.powerLosses.countOf(broker.plan.id);
+    broker.environment[FAULTS_VARIABLE] = JSON.stringify({ token: this.faultToken, state, skips, powerLosses });
   }
 
   private async applyFaults(id: number, state: FaultState): Promise<void> {
@@ -274,18 +317,27 @@ export class LocalCluster implements RunningCluster {
     this.setInitialFaults(broker, state);
     // A stopped broker receives its faults when it starts, and a paused one when it resumes.
     if (broker.plan.httpPort === null || !broker.isUp) return;
-    const response = this.sendFaults(broker, { host: this.plan.host, port: broker.plan.httpPort });
+    // The faults may change between attempts, so each attempt sends the current faults.
+    const sent = this.sendToBroker(broker, broker.plan.httpPort, "/faults", () =>
+      JSON.stringify(this.faults.stateOf(id)),
+    );
     if (broker.state === "paused") return;
-    const problem = await response;
-    if (problem !== null) throw new Failure(`Could not apply faults to broker ${id}: ${problem}.`);
+    const response = await sent;
+    if (response !== null && response.status !== 200)
+      throw new Failure(`Could not apply faults to broker ${id}: ${response.text}.`);
   }
 
   /**
-   * Sends the faults to a broker. Retries if the broker is still starting, because it may have
-   * started with outdated faults and may not be listening yet. Returns the reason if the broker
-   * rejects the faults.
+   * Sends a request to a broker's HTTP port. Retries if the broker is still starting, because it
+   * may not be listening yet. Returns null if its process has exited, and status 0 with the reason
+   * if there is no response.
    */
-  private async sendFaults(broker: BrokerProcess, address: Address): Promise<string | null> {
+  private async sendToBroker(
+    broker: BrokerProcess,
+    port: number,
+    path: string,
+    body: () => string,
+  ): Promise<{ status: number; text: string } | null> {
     const { pid } = broker;
     const headers = { authorization: `Bearer ${this.faultToken}` };
     for (
@@ -294,15 +346,11 @@ export class LocalCluster implements RunningCluster {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
     ) {
       try {
-        // The faults may have changed since the last attempt, so each attempt sends the current
-        // faults.
-        const state = JSON.stringify(this.faults.stateOf(broker.plan.id));
-        const { status, text } = await sendPut(address, "/faults", headers, state);
-        return status === 200 ? null : text;
+        return await sendPut({ host: this.plan.host, port }, path, headers, body());
       } catch (error) {
         if (broker.pid !== pid) return null;
         const isStarting = (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
-        if (!isStarting || wallMs() > deadline) return messageOf(error);
+        if (!isStarting || wallMs() > deadline) return { status: 0, text: messageOf(error) };
       }
     }
   }

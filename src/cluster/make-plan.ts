@@ -7,10 +7,10 @@ import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/dura
 import { openSecurity, wasSecured } from "./cluster-security.js";
 import {
   createTemporaryDirectory,
+  type ExistingCluster,
   openPersistentDirectory,
   release,
   removeTemporary,
-  type ExistingCluster,
   saveClusterState,
 } from "./data-directory.js";
 import type { Engine } from "./engine.js";
@@ -44,7 +44,11 @@ export async function makePlan(
   const ephemeral = options.dataDir === null;
   const opened =
     options.dataDir === null
-      ? { directory: await createTemporaryDirectory((path) => guardian.removeDirectory(path)), saved: null, warning: null }
+      ? {
+          directory: await createTemporaryDirectory((path) => guardian.removeDirectory(path)),
+          saved: null,
+          warning: null,
+        }
       : await openPersistentDirectory(options.dataDir);
   if (opened.warning !== null) observer.onWarning?.(opened.warning);
   let chosen: ClusterPorts | null = null;
@@ -84,7 +88,12 @@ export async function makePlan(
       ports,
       properties: options.properties,
       advertise: options.advertise,
-      security: isSecure ? await openSecurity(directory, hosts, { isDurable: !ephemeral, onWarning: (text) => observer.onWarning?.(text) }) : null,
+      security: isSecure
+        ? await openSecurity(directory, hosts, {
+            isDurable: !ephemeral,
+            onWarning: (text) => observer.onWarning?.(text),
+          })
+        : null,
     };
     if (conflictingPort !== null) observer.onPortsShifted?.(conflictingPort, clusterPlan);
     if (consoleMovedFrom !== null) {
@@ -215,7 +224,9 @@ export async function writeConfiguration(plan: ClusterPlan, engine: Engine): Pro
       const text = formatProperties(properties);
       // The properties may contain passwords.
       const mode = 0o600;
-      return plan.ephemeral ? writeFile(broker.configFile, text, { mode }) : replaceFileDurably(broker.configFile, text, mode);
+      return plan.ephemeral
+        ? writeFile(broker.configFile, text, { mode })
+        : replaceFileDurably(broker.configFile, text, mode);
     }),
   );
 }

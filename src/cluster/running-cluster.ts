@@ -3,8 +3,10 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
 import type { BrokerEvent, EventFeed } from "../core/base/events.js";
 import type { ClusterFaults } from "./cluster-faults.js";
+import type { Corruption, CorruptionSpec } from "./corruption.js";
 import type { EngineName } from "./engine.js";
 import type { BrokerPlan, ClusterPlan } from "./plan.js";
+import type { PowerLoss } from "./power-losses.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 
 /**
@@ -108,6 +110,13 @@ export interface RunningCluster {
   now?(): number;
   /** Kills a broker if it is running, and deletes its data. */
   wipe(id: number): Promise<void>;
+  /** Damages a log on a broker's disk. The broker may be running, and is not notified. */
+  corrupt(id: number, spec: CorruptionSpec): Promise<Corruption>;
+  /**
+   * Kills these brokers at the same moment, discards the data that they have not synced, and
+   * changes their boot ids. Absent if the brokers are simulated.
+   */
+  cutPower?(ids: readonly number[]): Promise<PowerLoss[]>;
 }
 
 /**

@@ -1,3 +1,5 @@
+import type { Corruption, CorruptionSpec } from "../cluster/corruption.js";
+import type { PowerLoss } from "../cluster/power-losses.js";
 import type { Fault } from "./faults.js";
 
 /** One broker of a cluster, with methods to inject faults and recover from them. */
@@ -18,6 +20,16 @@ export interface BrokerHandle {
    * refetches all data from the other brokers.
    */
   wipe(): Promise<void>;
+  /**
+   * Damages a log on the broker's disk, and returns exactly what was changed. The broker may be
+   * running or down, and is not notified.
+   */
+  corrupt(spec: CorruptionSpec): Promise<Corruption>;
+  /**
+   * Kills the broker and discards the data that it has not synced. After `restart`, the broker sees
+   * that its machine has rebooted. A broker that is already down loses no data.
+   */
+  powerLoss(): Promise<PowerLoss>;
   /** Pauses the broker, like SIGSTOP, until the fault is healed. Its connections stay open. */
   pause(): Promise<Fault>;
   /** Delays each write and sync of the broker's disk by `msPerWrite`, until the fault is healed. */

@@ -5,13 +5,16 @@ import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
 import { createTopic } from "../admin/topics.js";
 import { type ClientSettings, clientSettings } from "../cluster/cluster-security.js";
+import type { Corruption, CorruptionSpec } from "../cluster/corruption.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
 import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
+import type { PowerLoss } from "../cluster/power-losses.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
 import { performance } from "../runtime/time/real-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
+import { resolveCorruption } from "./corruption.js";
 import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
@@ -129,6 +132,18 @@ export class Holdfast implements AsyncDisposable {
 
     wipe(): Promise<void> {
       return this.#holdfast.#run(() => this.#holdfast.#cluster.wipe(this.id));
+    }
+
+    async corrupt(spec: CorruptionSpec): Promise<Corruption> {
+      return this.#holdfast.#run(
+        () => this.#holdfast.#cluster.corrupt(this.id, resolveCorruption(spec)),
+        "INVALID_ARGUMENT",
+      );
+    }
+
+    async powerLoss(): Promise<PowerLoss> {
+      const [loss] = await this.#holdfast.powerLoss([this.id]);
+      return loss;
     }
 
     pause(): Promise<Fault> {
@@ -311,6 +326,17 @@ export class Holdfast implements AsyncDisposable {
    */
   partition(a: number[], b: number[]): Promise<Fault> {
     return this.fault({ type: "partition", a, b });
+  }
+
+  /**
+   * Cuts the power of these brokers (default: all) at the same moment, like `BrokerHandle.powerLoss`.
+   * Restart them in parallel, because a broker only serves clients once a majority is running.
+   */
+  async powerLoss(brokers: readonly number[] = [...this.#handles.keys()]): Promise<readonly PowerLoss[]> {
+    if (!Array.isArray(brokers) || brokers.length === 0)
+      throw invalidValue("The brokers", brokers, "an array of broker ids", "INVALID_ARGUMENT");
+    const ids = [...new Set(brokers)].map((id) => this.broker(id).id);
+    return this.#run(() => this.#cluster.cutPower(ids), "UNSUPPORTED");
   }
 
   /** Injects a fault. Resolves when it is in effect. */

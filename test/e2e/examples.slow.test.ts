@@ -51,6 +51,7 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
 const PREPARATIONS: Readonly<Record<string, string>> = {
   "README.md": "npx holdfast up",
   "docs/guide/cli.md": "npx holdfast up",
+  "docs/guide/disk-faults.md": "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/operations.md":
     "npx holdfast up --data-dir kafka-data --topic orders:3:3\nnpx holdfast produce orders hello",
   "docs/guide/to-apache-kafka.md":

@@ -13,6 +13,7 @@ import { NodeWorker } from "../../runtime/codecs/node-worker.js";
 import { RE2 } from "../../runtime/codecs/re2.js";
 import { type FaultState, NO_FAULTS } from "../../runtime/faults/fault-state.js";
 import { NodeFaults } from "../../runtime/faults/node-faults.js";
+import { type Discarded, VolatileDisk } from "../../runtime/faults/volatile-disk.js";
 import { NodeNetwork, networkSettings } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
 import { TlsSettingError } from "../../runtime/network/tls-settings.js";
@@ -24,6 +25,7 @@ import { clearTimeout, setImmediate, setTimeout } from "../../runtime/time/real-
 import { SkippingClock } from "../../runtime/time/skipping-clock.js";
 import { NodeTimers } from "../../runtime/time/timers.js";
 import type { BrokerPlan } from "../plan.js";
+import { removeTree } from "../remove-tree.js";
 import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "../running-cluster.js";
 import { GatedNetwork, OpenSockets } from "./gated-network.js";
 import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./gated-ports.js";
@@ -38,6 +40,8 @@ export interface InProcessBrokerOptions {
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
   readonly disk: Disk;
+  /** Returns the number of power losses that were injected into the broker. */
+  readonly powerLosses: () => number;
   /** Called when the broker has stopped and its locks and files are released. */
   readonly onEnded: () => void;
 }
@@ -93,6 +97,9 @@ export class InProcessBroker implements RunningBroker {
   private gate: ProcessGate | null;
   private faults: NodeFaults | null;
   private faultState: FaultState;
+  /** Disk of the current run; null if the broker is down. */
+  private volatileDisk: VolatileDisk | null;
+  private isLosingPower: boolean;
   private recentLines: RecentLines;
   /** Whether time was skipped while the broker was paused. */
   private hasMissedDueChecks: boolean;
@@ -113,6 +120,8 @@ export class InProcessBroker implements RunningBroker {
     this.gate = null;
     this.faults = null;
     this.faultState = NO_FAULTS;
+    this.volatileDisk = null;
+    this.isLosingPower = false;
     this.recentLines = new RecentLines();
     this.hasMissedDueChecks = false;
     this.onStopped = null;
@@ -132,6 +141,10 @@ export class InProcessBroker implements RunningBroker {
     this.lastImage = null;
   }
 
+  get disk(): Disk {
+    return this.options.disk;
+  }
+
   get isUp(): boolean {
     return this.gate !== null;
   }
@@ -144,6 +157,8 @@ export class InProcessBroker implements RunningBroker {
    */
   start(isRestored = false): void {
     if (this.gate !== null) return;
+    if (this.isLosingPower)
+      throw new Failure(`Broker ${this.plan.id} is still losing power.`, "Wait for the power loss before starting it.");
     const { options, shared } = this;
     const properties = new Map(Object.entries(options.properties).map(([name, value]) => [name, { value, line: 0 }]));
     const result = nodeConfigFrom({ properties, workingDirectory: process.cwd().replaceAll("\\", "/") });
@@ -153,11 +168,12 @@ export class InProcessBroker implements RunningBroker {
     const network = networkOf(result.config, shared);
     this.recentLines = new RecentLines();
     const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${formatStack(error)}`));
+    const volatileDisk = new VolatileDisk(options.disk, options.powerLosses());
     const gated = {
       clock: shared.clock,
       timers: new GatedTimers(shared.timers, gate),
       loop: new GatedLoop(shared.loop, gate),
-      disk: new GatedDisk(options.disk, gate),
+      disk: new GatedDisk(volatileDisk, gate),
       network: new GatedNetwork(network, gate, shared.sockets),
       random: shared.random,
       compression: shared.compression,
@@ -183,6 +199,7 @@ export class InProcessBroker implements RunningBroker {
     });
     this.gate = gate;
     this.faults = faults;
+    this.volatileDisk = volatileDisk;
     this.node = node;
     this.state = "running";
     this.lastEnd = "";
@@ -219,6 +236,23 @@ export class InProcessBroker implements RunningBroker {
     if (this.gate === null) return;
     this.gate.kill();
     this.finishRun("killed");
+  }
+
+  /** Kills the broker immediately, and discards its unsynced data. Resolves to null if it was down. */
+  async cutPower(): Promise<Discarded | null> {
+    const { volatileDisk, disk } = this;
+    if (volatileDisk === null) return null;
+    this.kill();
+    this.isLosingPower = true;
+    try {
+      await volatileDisk.turnOff();
+      const directories: string[] = [];
+      const discarded = volatileDisk.discard((path) => directories.push(path));
+      for (const path of directories) await removeTree(disk, path);
+      return discarded;
+    } finally {
+      this.isLosingPower = false;
+    }
   }
 
   /** Performs a controlled shutdown, and kills the broker if that takes too long. */
@@ -334,6 +368,7 @@ export class InProcessBroker implements RunningBroker {
   private finishRun(state: BrokerState): void {
     this.gate = null;
     this.faults = null;
+    this.volatileDisk = null;
     this.lastImage = this.image;
     this.node = null;
     this.state = state;

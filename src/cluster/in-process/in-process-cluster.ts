@@ -13,11 +13,13 @@ import { clearTimeout, performance, setImmediate, setTimeout } from "../../runti
 import { ClusterFaults } from "../cluster-faults.js";
 import { createClusterUser } from "../cluster-login.js";
 import { newSecurity, openSecurity, wasSecured } from "../cluster-security.js";
-import { openPersistentDirectory, release, type ExistingCluster, saveClusterState } from "../data-directory.js";
+import type { Corruption, CorruptionSpec } from "../corruption.js";
+import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
 import { newUuid } from "../engines/meta-properties.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
 import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
+import { type PowerLoss, PowerLosses, powerLossOf } from "../power-losses.js";
 import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
 import {
   type ClusterSnapshot,
@@ -86,6 +88,9 @@ export class InProcessCluster implements RunningCluster {
   private readonly directory: string | null;
   private readonly readyTimeoutMs: number;
   private readonly floors: MetadataFloors;
+  private readonly powerLosses: PowerLosses;
+  /** Power losses in progress, which must end before the disks are replaced or released. */
+  private powerCuts: Promise<unknown>;
   private stopping: Promise<void> | null;
 
   private constructor(
@@ -104,6 +109,8 @@ export class InProcessCluster implements RunningCluster {
     this.directory = directory;
     this.readyTimeoutMs = readyTimeoutMs;
     this.floors = new MetadataFloors();
+    this.powerLosses = new PowerLosses(directory, brokers);
+    this.powerCuts = Promise.resolve();
     this.stopping = null;
   }
 
@@ -130,14 +137,19 @@ export class InProcessCluster implements RunningCluster {
     try {
       const saved = opened?.saved ?? null;
       if (opened !== null && saved !== null) checkSavedState(opened.directory, saved, options);
-      ports = saved?.ports ?? (await chooseClusterPorts({ ...options, brokers: saved?.brokerCount ?? options.brokers }));
+      ports =
+        saved?.ports ?? (await chooseClusterPorts({ ...options, brokers: saved?.brokerCount ?? options.brokers }));
       if (ports === saved?.ports) await requirePorts(HOST, { ...ports, console: null });
       const clusterId = saved?.clusterId ?? options.from?.clusterId ?? newUuid();
       if (opened !== null)
         await saveClusterState(opened.directory, { format: 1, engine: "holdfast", clusterId, ports });
       const directory = opened?.directory ?? MEMORY_DIRECTORY;
       const isSecure = options.secure === true || (opened !== null && wasSecured(directory));
-      const created = !isSecure ? null : opened === null ? newSecurity(HOSTS) : await openSecurity(directory, HOSTS, { isDurable: true });
+      const created = !isSecure
+        ? null
+        : opened === null
+          ? newSecurity(HOSTS)
+          : await openSecurity(directory, HOSTS, { isDurable: true });
       const security = options.from?.security ?? created;
       const properties = { ...options.from?.properties, ...options.properties };
       const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security };
@@ -154,12 +166,21 @@ export class InProcessCluster implements RunningCluster {
               ...plan.properties,
             },
             disk: disks === null ? new NodeDisk() : disks[index],
+            powerLosses: () => cluster.powerLosses.countOf(each.id),
             onEnded: () => disks?.[index].releaseLocks(),
           },
           shared,
         );
       });
-      return new InProcessCluster(plan, brokers, shared, disks, opened?.directory ?? null, options.readyTimeoutMs);
+      const cluster: InProcessCluster = new InProcessCluster(
+        plan,
+        brokers,
+        shared,
+        disks,
+        opened?.directory ?? null,
+        options.readyTimeoutMs,
+      );
+      return cluster;
     } catch (error) {
       if (ports !== null) releasePorts(ports);
       if (opened !== null) await release(opened.directory);
@@ -243,6 +264,7 @@ export class InProcessCluster implements RunningCluster {
   async snapshot(): Promise<ClusterSnapshot> {
     const { plan, disks, shared, brokers } = this;
     const { clusterId, properties, security = null } = plan;
+    this.powerLosses.requireAllStarted();
     if (disks === null) {
       const { snapshotFromFiles } = await import("../snapshots/stored-cluster.js");
       this.requireNotStopped();
@@ -298,6 +320,7 @@ export class InProcessCluster implements RunningCluster {
         ExitCode.usage,
       );
     }
+    await this.powerCuts;
     const connected = groupMembers(brokers);
     for (const broker of brokers) {
       if (broker.image !== null) this.floors.raiseTo(broker.image);
@@ -308,6 +331,7 @@ export class InProcessCluster implements RunningCluster {
     await new Promise((resolve) => setImmediate(resolve));
     this.requireNotStopped();
     shared.clock.skips = snapshot.skips;
+    this.powerLosses.clear();
     restoredDisks(snapshot, this.floors, shared).forEach((tree, index) => {
       disks[index].restore(tree);
       adoptCopy(disks[index], memoryDirectoryOf(index + 1));
@@ -366,6 +390,25 @@ export class InProcessCluster implements RunningCluster {
     else await rm(join(this.directory as string, `broker-${id}`), { recursive: true, force: true, maxRetries: 5 });
   }
 
+  async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
+    const { disk, plan } = this.broker(id);
+    const { corruptLog } = await import("../corrupt-log.js");
+    return corruptLog(disk, id, plan.dataDir, spec);
+  }
+
+  cutPower(ids: readonly number[]): Promise<PowerLoss[]> {
+    const brokers = ids.map((id) => this.broker(id));
+    const cut = async (): Promise<PowerLoss[]> => {
+      await this.powerLosses.add(ids);
+      const discarding = brokers.map(async (broker) => powerLossOf(broker.plan.id, await broker.cutPower()));
+      this.powerLosses.onDown(ids);
+      return Promise.all(discarding);
+    };
+    const result = cut();
+    this.powerCuts = Promise.allSettled([this.powerCuts, result]).then(() => undefined);
+    return result;
+  }
+
   async restart(id: number): Promise<void> {
     const broker = this.broker(id);
     await broker.stop();
@@ -388,6 +431,7 @@ export class InProcessCluster implements RunningCluster {
 
   private async end(): Promise<void> {
     for (const broker of this.brokers) broker.kill();
+    await this.powerCuts;
     this.shared.close();
     await this.shared.sockets.waitUntilNone();
     // Listeners close after the current task, without a notification.

@@ -1,6 +1,8 @@
 import { Failure } from "../../admin/failure.js";
 import { clusterDefaults } from "../../cluster/cluster-defaults.js";
 import { ClusterFaults } from "../../cluster/cluster-faults.js";
+import { corruptLog } from "../../cluster/corrupt-log.js";
+import type { Corruption, CorruptionSpec } from "../../cluster/corruption.js";
 import {
   type BrokerState,
   type RunningBroker,
@@ -91,6 +93,19 @@ export class SimulatedCluster extends SimCluster implements RunningCluster {
     broker.kill();
     this.wipeNode(broker.node, "lost its directory");
     return Promise.resolve();
+  }
+
+  async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
+    const { node, plan } = this.broker(id);
+    const { disk } = node;
+    const process = this.simulation.startProcess(node.machine, "corrupt");
+    try {
+      // The folder is removed directly, because virtual time stands still during an action.
+      return await corruptLog(disk.portFor(process), id, plan.dataDir, spec, (path) => void disk.removeTree(path));
+    } finally {
+      disk.recount();
+      this.simulation.killProcess(process, false);
+    }
   }
 
   protected override onStoppedOnItsOwn(node: SimNode, clean: boolean): void {

@@ -65,6 +65,8 @@ export interface FaultPermit {
   readonly state: FaultState;
   /** All time skips applied to the cluster's clocks. */
   readonly skips: readonly TimeSkip[];
+  /** Number of power losses that were injected into this broker. */
+  readonly powerLosses: number;
 }
 
 /** Reads the environment variable and then deletes it so that child processes do not inherit it. */
@@ -72,8 +74,8 @@ export function takeFaultPermit(environment: NodeJS.ProcessEnv): FaultPermit | n
   const text = environment[FAULTS_VARIABLE];
   delete environment[FAULTS_VARIABLE];
   if (text === undefined || text === "") return null;
-  const { token, state, skips = [] } = JSON.parse(text) as Partial<FaultPermit>;
+  const { token, state, skips = [], powerLosses = 0 } = JSON.parse(text) as Partial<FaultPermit>;
   if (typeof token !== "string" || token.length < 32)
     throw new Error(`${FAULTS_VARIABLE} must contain a token of at least 32 characters`);
-  return { token, state: parseFaultState(JSON.stringify(state ?? NO_FAULTS)), skips };
+  return { token, state: parseFaultState(JSON.stringify(state ?? NO_FAULTS)), skips, powerLosses };
 }

@@ -4,11 +4,20 @@ import type { EventFeed } from "../../core/base/events.js";
 import { isLoopback } from "../../core/base/network-address.js";
 import type { HoldfastNode } from "../../core/server/node.js";
 import { type NodeFaults, parseFaultState } from "../faults/node-faults.js";
+import { cutPower } from "../faults/power-cut.js";
+import type { VolatileDisk } from "../faults/volatile-disk.js";
 import { SharedRuns } from "../metrics/shared-runs.js";
 import type { NodePorts } from "../process/ports.js";
 import { RELEASE } from "../release.js";
 import { type EventClock, machineClock } from "./event-clock.js";
 import { EventStream } from "./event-stream.js";
+
+/** The objects through which a supervisor injects faults, and the token that it must send. */
+interface FaultControl {
+  readonly faults: NodeFaults;
+  readonly disk: VolatileDisk;
+  readonly token: string;
+}
 
 /**
  * Serves health, readiness, metrics, events and the event clock for one node. On a loopback
@@ -22,7 +31,7 @@ export class HttpServer {
   private readonly clock: EventClock;
   private readonly host: string;
   private readonly server: Server;
-  private faults: { readonly control: NodeFaults; readonly token: string } | null;
+  private faults: FaultControl | null;
   private metrics: Promise<SharedRuns<Uint8Array>> | null;
 
   constructor(ports: NodePorts, node: HoldfastNode, events: EventFeed, host: string, clock = machineClock) {
@@ -58,11 +67,11 @@ export class HttpServer {
   }
 
   /**
-   * Enables `PUT /faults`, which sets the injected faults and requires `token`. The route works
-   * only on a loopback address and does not exist unless this method is called.
+   * Enables `PUT /faults`, which sets the injected faults, and `PUT /faults/power-loss`. The routes
+   * require the token, work only on a loopback address, and do not exist unless this method is called.
    */
-  allowFaults(control: NodeFaults, token: string): void {
-    if (isLoopback(this.host)) this.faults = { control, token };
+  allowFaults(control: FaultControl): void {
+    if (isLoopback(this.host)) this.faults = control;
   }
 
   close(): void {
@@ -78,8 +87,8 @@ export class HttpServer {
       send(response, 403, "Use a loopback host name, such as localhost, for this address.\n");
       return;
     }
-    if (this.faults !== null && request.url === "/faults") {
-      handleFaultsRequest(this.faults.control, this.faults.token, request, response);
+    if (this.faults !== null && (request.url === "/faults" || request.url === "/faults/power-loss")) {
+      handleFaultsRequest(this.faults, request, response);
       return;
     }
     if (request.method !== "GET" && request.method !== "HEAD") {
@@ -149,8 +158,7 @@ export class HttpServer {
 const MAX_FAULTS_BYTES = 65_536;
 
 function handleFaultsRequest(
-  control: NodeFaults,
-  token: string,
+  { faults, disk, token }: FaultControl,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
@@ -164,6 +172,12 @@ function handleFaultsRequest(
     send(response.setHeader("Allow", "PUT"), 405, "Use PUT.\n");
     return;
   }
+  if (request.url === "/faults/power-loss") {
+    void cutPower(disk, (status, text, onSent) =>
+      send(response.once("finish", onSent).once("close", onSent), status, text),
+    );
+    return;
+  }
   let text = "";
   request.setEncoding("utf8");
   request.on("data", (chunk: string) => {
@@ -172,7 +186,7 @@ function handleFaultsRequest(
   });
   request.on("end", () => {
     try {
-      control.set(parseFaultState(text));
+      faults.set(parseFaultState(text));
     } catch (error) {
       send(response, 400, `${(error as Error).message}\n`);
       return;

@@ -9,6 +9,7 @@ import { StorageError } from "../../core/storage/storage-error.js";
 import { processDescriptors } from "../disk/descriptors.js";
 import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";
 import { type FaultPermit, NodeFaults, takeFaultPermit } from "../faults/node-faults.js";
+import { VolatileDisk } from "../faults/volatile-disk.js";
 import type { HttpServer } from "../http/http-server.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
 import { TlsContexts } from "../network/tls-contexts.js";
@@ -50,6 +51,7 @@ export class NodeProcess {
   private readonly events: EventFeed;
   private readonly permit: FaultPermit | null;
   private readonly faults: NodeFaults | null;
+  private readonly volatileDisk: VolatileDisk | null;
   private http: HttpServer | null;
   private isStopping: boolean;
   private readonly onReady: () => void;
@@ -83,6 +85,8 @@ export class NodeProcess {
       checkFormatOnServe(this.config, (directory) => disk.exists(`${directory}/${META_PROPERTIES}`));
     }
     this.ports = { ...this.ports, logger: this.ports.logger.child({ broker: this.config.nodeId }) };
+    this.volatileDisk = this.permit === null ? null : new VolatileDisk(this.ports.disk, this.permit.powerLosses);
+    if (this.volatileDisk !== null) this.ports = { ...this.ports, disk: this.volatileDisk };
     this.faults = this.permit === null ? null : new NodeFaults(this.ports, this.permit.state);
     this.events = new EventFeed();
     this.http = null;
@@ -139,7 +143,9 @@ export class NodeProcess {
       ({ HttpServer }) => {
         if (this.isStopping) return;
         this.http = new HttpServer(this.ports, this.node, this.events, host);
-        if (this.faults !== null && this.permit !== null) this.http.allowFaults(this.faults, this.permit.token);
+        const { faults, volatileDisk, permit } = this;
+        if (faults !== null && volatileDisk !== null && permit !== null)
+          this.http.allowFaults({ faults, disk: volatileDisk, token: permit.token });
         this.http.listen(port, (error) => {
           if (error.code === "EADDRINUSE")
             this.fail(`Port ${port} of http.listeners is already in use.`, ExitCode.portTaken);

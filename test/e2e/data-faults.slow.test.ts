@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { engine, until } from "../support/cluster.js";
+import { CommandLine } from "../support/command-line.js";
+
+const skip = engine === "holdfast" ? false : "only Holdfast's brokers can lose power";
+
+test("`fault corrupt` and `fault power-loss` say what they did, and a kept cluster loses nothing", {
+  skip,
+}, async (context) => {
+  const cli = await CommandLine.open();
+  const directory = join(cli.scratch, "data");
+  const cluster = cli.start([
+    "up",
+    "--any-port",
+    "--json",
+    "--no-console",
+    "--data-dir",
+    directory,
+    "--topic",
+    "orders:1:3",
+  ]);
+  context.after(async () => {
+    await cli.stop(cluster);
+    await cli.close();
+  });
+  await cluster.lines(1);
+  for (const value of ["one", "two"]) await cli.out("produce", "orders", value);
+
+  const segment = join(directory, "broker-2", "orders-0", `${"0".repeat(20)}.log`);
+  const before = await readFile(segment);
+  const flipped = await cli.out("fault", "corrupt", "2", "flip-bit", "--topic", "orders", "--offset", "1");
+  const last = before.length - 1;
+  assert.equal(
+    flipped,
+    `Flipped the lowest bit of byte ${last} of ${segment}, in the batch with offset 1.\nBroker 2 is running, and was not notified.\n`,
+  );
+  before[last] ^= 1;
+  assert.deepEqual(await readFile(segment), before);
+  const missing = await cli.run(["fault", "corrupt", "2", "flip-bit", "--topic", "order"]);
+  assert.equal(missing.code, 2);
+  assert.match(missing.stderr, /Broker 2 has no replica of order-0 on its disk\.\nIt has orders-0, /);
+
+  assert.match(await cli.out("fault", "power-loss", "all"), /^(Broker \d \(process \d+\) lost power\. .+\n){3}$/);
+  assert.equal(
+    await cli.out("fault", "power-loss", "1"),
+    "Broker 1 lost power while it was down, so nothing was discarded.\n",
+  );
+  const { state, corruption } = JSON.parse(
+    await cli.out("fault", "corrupt", "2", "remove-folder", "--metadata", "--json"),
+  );
+  assert.deepEqual([state, corruption.path], ["killed", join(directory, "broker-2", "__cluster_metadata-0")]);
+
+  await cli.out("fault", "heal", "all");
+  await until(
+    "the cluster is healthy",
+    60_000,
+    async () => JSON.parse((await cli.run(["status", "--json"])).stdout).healthy,
+  );
+  assert.equal(await cli.out("consume", "orders", "--from-beginning"), "one\ntwo\n");
+});

@@ -1,0 +1,3 @@
+import { dataFaultTests } from "../support/embedded-data-faults.js";
+
+dataFaultTests("in-process");
