@@ -38,6 +38,9 @@ export const KINDS = [
   "truncated",
   "caught-up",
   "compacted",
+  "damaged",
+  "repaired",
+  "set-aside",
 ];
 /**
  * How long events are buffered before they are sorted, in ms. Each broker has its own connection,

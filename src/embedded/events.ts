@@ -50,12 +50,15 @@ export type HighWatermarkEvent = OffsetEvent<"high-watermark"> & { readonly hw: 
 export type LeaderEvent = PartitionEvent<"leader"> & { readonly leader: number; readonly isr: readonly number[] };
 /** The in-sync replicas of a partition changed. */
 export type IsrEvent = PartitionEvent<"isr"> & { readonly leader: number; readonly isr: readonly number[] };
-/** The ELR changed, or a replica was truncated, caught up or was compacted. */
+/** The ELR changed, or a replica was truncated, caught up, was compacted, damaged or repaired, or set records aside. */
 export type ReplicaEvent =
   | PartitionEvent<"elr">
   | OffsetEvent<"truncated">
   | OffsetEvent<"caught-up">
-  | OffsetEvent<"compacted">;
+  | OffsetEvent<"compacted">
+  | OffsetEvent<"damaged">
+  | OffsetEvent<"repaired">
+  | OffsetEvent<"set-aside">;
 /** The controller fenced or unfenced the broker `peer`. */
 export type BrokerStateEvent =
   | (BaseEvent<"fenced"> & { readonly peer: number })
