@@ -7,7 +7,7 @@ import { axe, Stage, sentencePattern } from "./browser.js";
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. This file plays some of
 // them on real processes, using the page's own buttons. Together, these chapters cover network
-// partitions, broker restarts, an unclean election, a consumer group, log compaction and a crash
+// partitions, broker restarts, an unclean election, a lost folder, a consumer group, log compaction and a crash
 // during a transaction.
 
 let stage: Stage;
@@ -20,6 +20,7 @@ after(() => stage.close());
 for (const { id, choice } of [
   { id: "early", choice: 0 },
   { id: "late", choice: 1 },
+  { id: "empty", choice: 0 },
   { id: "group", choice: 0 },
   { id: "last", choice: 0 },
   { id: "half", choice: 0 },

@@ -50,6 +50,7 @@ test("destructive experiments are disabled on a cluster with persistent data", a
   assert.equal(await post("/api/fault", { verb: "wipe", broker: 1 }), 409);
   assert.equal(await post("/api/experiment/stale", {}), 409);
   assert.equal(await post("/api/experiment/unclean", { topic: "breakdown-stale", partition: 0 }), 409);
+  assert.equal(await post("/api/experiment/erase", { topic: "lesson-empty", broker: 1 }), 409);
   assert.ok(existsSync(join(stage.cluster.broker(1).plan.dataDir, "meta.properties")));
 });
 

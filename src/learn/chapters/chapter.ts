@@ -41,6 +41,8 @@ export type ChapterAction =
    * a pause.
    */
   | { readonly do: "kill" | "start" | "wipe" | "cut" | "freeze"; readonly role: Role }
+  /** Removes the folder of the chapter's topic from a broker's disk, without the broker's knowledge. */
+  | { readonly do: "erase"; readonly role: Exclude<Role, "all"> }
   /** Runs an unclean leader election. The new leader may lack acknowledged messages. */
   | { readonly do: "elect" }
   /** Deletes the chapter's topic. */
@@ -161,6 +163,7 @@ export const die = (member: string): ChapterAction => ({ do: "die", member });
 export const kill = (role: Role): ChapterAction => ({ do: "kill", role });
 export const start = (role: Role): ChapterAction => ({ do: "start", role });
 export const wipe = (role: Role): ChapterAction => ({ do: "wipe", role });
+export const erase = (role: Exclude<Role, "all">): ChapterAction => ({ do: "erase", role });
 export const cut = (role: Role): ChapterAction => ({ do: "cut", role });
 export const freeze = (role: Role): ChapterAction => ({ do: "freeze", role });
 export const elect = (): ChapterAction => ({ do: "elect" });

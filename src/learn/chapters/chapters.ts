@@ -1,4 +1,5 @@
 import type { Chapter } from "./chapter.js";
+import { empty } from "./disks.js";
 import { learn } from "./learn.js";
 import { line } from "./line.js";
 import { all, alone, early, force, late, quorum, refused, sleep, slow, twice } from "./machines.js";
@@ -18,6 +19,7 @@ export const CHAPTERS: readonly Chapter[] = [
   sleep,
   twice,
   force,
+  empty,
   mistake,
   poison,
   group,

@@ -39,6 +39,8 @@ export function requestFor(
       const body = { topic: lessonTopicName(action.from ?? id), partition, offset: action.offset, ...isolation };
       return { path: "/api/read", body };
     }
+    case "erase":
+      return { path: "/api/experiment/erase", body: { topic, broker: cast[action.role] } };
     case "elect":
       return { path: "/api/experiment/unclean", body: { topic, partition } };
     case "discard":

@@ -3,6 +3,7 @@ import { alterConfigs } from "../../admin/configs.js";
 import { electLeaders } from "../../admin/elections.js";
 import { Failure } from "../../admin/failure.js";
 import { createTopic, deleteTopics, describeTopics } from "../../admin/topics.js";
+import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { Target } from "../../console/server/target.js";
 
 /** Name of the topic for the experiment with an out-of-sync replica. */
@@ -103,6 +104,18 @@ export async function prepareChapterTopic(
     throw new Failure("This chapter needs three running brokers.", "Start all brokers.");
   onValid();
   await recreateTopic(target, topic, up.slice(0, copies), configs);
+}
+
+/** Removes the folder of a chapter's topic from a broker's disk. */
+export async function eraseReplica(
+  target: Target,
+  cluster: RunningCluster,
+  topic: string,
+  broker: number,
+): Promise<void> {
+  requireTemporaryCluster(target);
+  if (!CHAPTER_TOPIC.test(topic)) throw new Failure(`Only the files of chapter topics can be removed, not ${topic}.`);
+  await cluster.corrupt(broker, { damage: "remove-folder", topic });
 }
 
 /** Runs an unclean leader election. Records that exist only on other replicas are lost. */

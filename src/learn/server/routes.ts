@@ -18,6 +18,7 @@ import type { Target } from "../../console/server/target.js";
 import { GROUP_STEPS } from "../chapters/chapter.js";
 import {
   electUncleanly,
+  eraseReplica,
   prepareChapterTopic,
   prepareStaleReplica,
   requireLessonTopics,
@@ -251,6 +252,13 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
     const { topic, partition } = await context.req.json<{ topic: string; partition: number }>();
     await electUncleanly(target, String(topic), Number(partition));
     audit(feed, `requested an unclean leader election for ${topic}`);
+    return context.json({ topic });
+  });
+  app.post("/api/experiment/erase", async (context) => {
+    const { topic, broker } = await context.req.json<{ topic: string; broker: number }>();
+    await eraseReplica(target, breakableCluster(target), String(topic), broker);
+    audit(feed, `removed the folder of ${topic} on broker ${broker}`);
+    feed.add({ broker, kind: "fault", cause: "remove-folder", topic, partition: 0 });
     return context.json({ topic });
   });
   app.post("/api/scratch", async (context) => {

@@ -97,6 +97,7 @@ function describeRole(play: Play, story: Story, lane: Lane): string {
     return state === "killed" ? "killed" : "not running";
   }
   if (faultLabel !== "") return faultLabel;
+  if (story.waitingForMajority.has(id)) return "rejoining";
   if (!story.lanes.has(id) || story.isDeleted || story.isr.length === 0) return "running";
   const syncText = !story.isr.includes(id)
     ? isBehind

@@ -66,6 +66,14 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
       return `Broker ${broker} truncated its log to offset ${offset}, to match its leader.`;
     case "caught-up":
       return `Broker ${broker} has caught up, to offset ${offset}.`;
+    case "damaged":
+      return `Broker ${broker} found that its log is damaged at offset ${offset}${causeSuffix(cause)}.`;
+    case "repaired":
+      return `Broker ${broker}'s log is no longer damaged. The missing records were ${cause}.`;
+    case "set-aside":
+      return `Broker ${broker} set its records from offset ${offset} aside, instead of deleting them${causeSuffix(cause)}.`;
+    case "fault":
+      return cause === "remove-folder" ? `Broker ${broker}'s files of this partition were removed.` : null;
     case "compacted":
       return `Broker ${broker} compacted its log up to offset ${offset}. The last record of each key remains.`;
     case "answer":

@@ -199,6 +199,29 @@ test("a wiped replica has the record again after fetching it", () => {
   );
 });
 
+test("the transcript reports a removed log, its repair and records that were set aside", () => {
+  const driver = new StoryDriver();
+  driver.run();
+  driver.replicate();
+  driver.emit(2, "fault", { cause: "remove-folder" });
+  assert.deepEqual(
+    driver.story.holders.map(({ id }) => id),
+    [1],
+  );
+  driver.emit(2, "damaged", { offset: 0, cause: "its directory is missing" });
+  driver.emit(2, "repaired", { offset: 1, cause: "fetched again from the leader" });
+  driver.emit(1, "set-aside", { offset: 0, cause: "an unclean election" });
+  assert.deepEqual(
+    driver.story.transcript.slice(-4).map(({ text }) => text),
+    [
+      "Broker 2's files of this partition were removed.",
+      "Broker 2 found that its log is damaged at offset 0: its directory is missing.",
+      "Broker 2's log is no longer damaged. The missing records were fetched again from the leader.",
+      "Broker 1 set its records from offset 0 aside, instead of deleting them: an unclean election.",
+    ],
+  );
+});
+
 test("a record's path shows its validation between the request and the append", () => {
   const driver = new StoryDriver();
   const detail = { run: "r", client: "me", acks: -1, bytes: 5, crc: 7, value: "hello" };

@@ -70,6 +70,8 @@ export class Story {
   } | null = null;
   /** Brokers whose disks were wiped and that have not fetched the cluster's metadata since. */
   private readonly wiped = new Set<number>();
+  /** Brokers that have restarted, and cannot serve because no majority has been running since. */
+  readonly waitingForMajority = new Set<number>();
   /** Causes of the last ISR change and the last leader change; "" if unknown. */
   isrCause = "";
   leaderCause = "";
@@ -245,6 +247,9 @@ export class Story {
         break;
       case "offset-committed":
         this.readTracker.onCommitted(event);
+        break;
+      case "fault":
+        if (event.cause === "remove-folder") this.onLogRemoved(event);
         break;
       case "violation":
         this.violation = { promise: String(detail.promise ?? ""), found: String(detail.found ?? event.cause ?? "") };
@@ -441,6 +446,9 @@ export class Story {
     const before = lane.state;
     lane.state = state;
     lane.pid = lane.state === "running" || lane.state === "paused" ? Number(event.detail?.pid ?? 0) : null;
+    if (state === "running" && !["running", "paused", "unknown"].includes(before)) this.waitingForMajority.add(lane.id);
+    if (this.isMajority(this.allBrokers.filter((each) => each.state === "running").length))
+      this.waitingForMajority.clear();
     if (!this.lanes.has(lane.id)) return;
     if (lane.state === "running") {
       this.returnTracker.onReturning(lane.id, event.tNs, before === "paused" ? "it resumed" : "its process started");
@@ -469,6 +477,14 @@ export class Story {
 
   private onWiped(event: ConsoleEvent): void {
     this.wiped.add(event.broker);
+    if (!this.lanes.has(event.broker)) return;
+    this.onLogRemoved(event);
+    // When the last disk is wiped, the cluster's metadata is lost, and with it the topic.
+    if (this.isClusterWiped)
+      Object.assign(this, { leader: -1, epoch: -1, isr: [], elr: [], hw: -1, partitionEpoch: -1 });
+  }
+
+  private onLogRemoved(event: ConsoleEvent): void {
     const lane = this.lanes.get(event.broker);
     if (lane === undefined) return;
     const offset = this.run?.offset ?? null;
@@ -476,9 +492,6 @@ export class Story {
     Object.assign(lane, { end: 0, hw: -1, appendedFrom: -1, appendedSeq: 0 });
     this.replicasWithoutRecord.add(lane.id);
     if (hadIt && this.holders.length === 0) this.recordLoss("every disk that had it was wiped", event);
-    // When the last disk is wiped, the cluster's metadata is lost, and with it the topic.
-    if (this.isClusterWiped)
-      Object.assign(this, { leader: -1, epoch: -1, isr: [], elr: [], hw: -1, partitionEpoch: -1 });
   }
 
   /** Whether the disks of all brokers were wiped. If so, the topic no longer exists. */

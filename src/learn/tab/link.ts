@@ -213,6 +213,9 @@ function readFormat(path: string): CommandFormat {
   };
 }
 
+const WIPE = faultFormat("wipe");
+const ERASE_PATH = "/api/experiment/erase";
+
 const FORMATS: Readonly<Record<string, CommandFormat>> = {
   S: sendFormat(-1),
   L: sendFormat(1),
@@ -223,7 +226,15 @@ const FORMATS: Readonly<Record<string, CommandFormat>> = {
   P: faultFormat("pause"),
   C: faultFormat("partition"),
   D: faultFormat("slow-disk"),
-  W: faultFormat("wipe"),
+  // No letter is free, so a second field distinguishes the removal of a folder from a wiped disk.
+  W: {
+    matches: (path, fields) => path === ERASE_PATH || WIPE.matches(path, fields),
+    write: ({ broker }, _, path) => [encodeNumber(broker), ...(path === ERASE_PATH ? ["f"] : [])],
+    read: ([broker, isFolder], context) =>
+      isFolder === undefined
+        ? WIPE.read([broker], context)
+        : { path: ERASE_PATH, body: { topic: context.topic, broker: decodeNumber(broker) } },
+  },
   H: faultFormat("heal"),
   R: readFormat("/api/read"),
   E: readFormat("/api/read-each"),
@@ -356,7 +367,7 @@ function commandPartition({ path, body }: Command): LinkPartition | null {
   const { topic, partition = 0, only } = body as Fields;
   if (RESET.test(path)) return (only ?? null) as LinkPartition | null;
   if (
-    /^\/api\/(run|read|read-each|story\/topic|chapter|kitchen|team|payment|experiment\/unclean)$/.test(path) &&
+    /^\/api\/(run|read|read-each|story\/topic|chapter|kitchen|team|payment|experiment\/(unclean|erase))$/.test(path) &&
     typeof topic === "string"
   )
     return { topic, partition: Number(partition) };

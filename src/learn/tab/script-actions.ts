@@ -43,6 +43,8 @@ export function actionText({ path, body }: Command): string {
       return `created topic ${name}`;
     case "/api/experiment/unclean":
       return `elected an out-of-sync replica of ${topic} as leader`;
+    case "/api/experiment/erase":
+      return `removed the files of ${topic} from broker ${broker}`;
     case "/api/experiment/stale":
       return "prepared an out-of-sync replica";
     case "/api/kitchen":

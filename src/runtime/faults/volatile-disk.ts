@@ -59,8 +59,7 @@ export class VolatileDisk extends ForwardingDisk {
 
   override makeDirectory(path: string): void {
     const missing: string[] = [];
-    for (let at = path; at.includes("/") && this.isMissing(at); at = at.slice(0, at.lastIndexOf("/")))
-      missing.push(at);
+    for (let at = path; at.includes("/") && this.isMissing(at); at = at.slice(0, at.lastIndexOf("/"))) missing.push(at);
     this.inner.makeDirectory(path);
     for (const each of missing) {
       const [parent, name] = this.locate(each);

@@ -14,6 +14,7 @@ const TERMS: Readonly<Record<string, string>> = {
   sleep: "leader epoch",
   twice: "idempotent producer",
   force: "unclean leader election",
+  empty: "damaged replica",
   mistake: "deleted topic",
   poison: "committed offset",
   group: "rebalance",

@@ -228,7 +228,7 @@ function Broker({ lane, place, story, telling, view, next: nextOffset, watermark
   const { scene, next } = telling;
   const isUp = story.isUp(lane);
   const isDead = !isUp && lane.state !== "running" && lane.state !== "paused";
-  const isLeader = isUp && lane.id === story.leader && scene !== "write";
+  const isLeader = isUp && lane.id === story.leader && scene !== "write" && !story.waitingForMajority.has(lane.id);
   const isKillTarget = next?.do === "kill" && next.broker === lane.id;
   const { cells, isInSync } = view;
   const canLead = scene === "elect" && isUp && isInSync;
