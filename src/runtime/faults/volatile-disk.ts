@@ -79,9 +79,9 @@ export class VolatileDisk extends ForwardingDisk {
     target.newNames.clear();
   }
 
-  override remove(path: string): void {
+  override remove(path: string, freesNow?: boolean): void {
     if (!this.isMissing(path)) this.forget(path);
-    this.inner.remove(path);
+    this.inner.remove(path, freesNow);
   }
 
   override removeTree(path: string, completion: DiskCompletion): void {
