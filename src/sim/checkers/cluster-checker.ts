@@ -90,6 +90,8 @@ export class ClusterChecker {
   finish(): void {
     this.sweep();
     for (const state of this.states) checkRepairs(state, this.metadata.log);
+    for (const [checker, logs] of this.replicaLogs())
+      if (!checker.tainted) this.replay.compareAborted(checker.name, logs);
   }
 
   onStarting(node: SimNode): void {
@@ -452,10 +454,8 @@ export class ClusterChecker {
     }
   }
 
-  /**
-   * Checks invariant 24 for producer state, which must be identical on all replicas of a partition.
-   */
-  private compareProducers(): void {
+  /** Returns the logs that running nodes have loaded, by partition. */
+  private replicaLogs(): Map<PartitionChecker, { nodeId: number; log: LogProbe }[]> {
     const logs = new Map<PartitionChecker, { nodeId: number; log: LogProbe }[]>();
     for (const state of this.states) {
       for (const { checker, log } of state.tracked) {
@@ -465,7 +465,14 @@ export class ClusterChecker {
         else others.push({ nodeId: state.node.id, log });
       }
     }
-    for (const [checker, found] of logs) this.replay.compareProducers(checker.name, found);
+    return logs;
+  }
+
+  /**
+   * Checks invariant 24 for producer state, which must be identical on all replicas of a partition.
+   */
+  private compareProducers(): void {
+    for (const [checker, found] of this.replicaLogs()) this.replay.compareProducers(checker.name, found);
     if (this.replay.compared > 0) this.world.count("states compared", this.replay.compared);
     this.replay.compared = 0;
     if (this.markers.checkedCount > 0) this.world.count("marker compared with its decision", this.markers.checkedCount);

@@ -89,6 +89,28 @@ export class ReplayChecker {
       );
     }
   }
+
+  /**
+   * Compares the replicas' lists of aborted transactions. A consumer would notice a missing entry
+   * only if that replica happened to lead.
+   */
+  compareAborted(name: string, logs: readonly { readonly nodeId: number; readonly log: LogProbe }[]): void {
+    const start = Math.max(...logs.map(({ log }) => log.logStartOffset));
+    const end = Math.min(...logs.map(({ log }) => log.highWatermark));
+    const lists = logs.map(({ log }) =>
+      log.segmentList
+        .flatMap(({ transactionIndex }) => transactionIndex.transactions())
+        .filter(({ firstOffset, lastOffset }) => firstOffset >= start && lastOffset < end)
+        .map(({ firstOffset, lastOffset }) => `${firstOffset}–${lastOffset}`)
+        .join(", "),
+    );
+    const other = lists.findIndex((list) => list !== lists[0]);
+    if (other < 0) return;
+    throw new Violation(
+      19,
+      `${name} has the aborted transactions [${lists[0]}] on node ${logs[0].nodeId}, but [${lists[other]}] on node ${logs[other].nodeId}`,
+    );
+  }
 }
 
 /**
