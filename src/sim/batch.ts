@@ -108,6 +108,13 @@ export const REQUIRED_EVENTS: readonly string[] = [
   "worker job lost",
   "due work done after a skip",
   "cluster restored",
+  "produce to several partitions",
+  "fault: outage",
+  "files damaged while running",
+  "files damaged while stopped",
+  "corruption found",
+  "committed records set aside",
+  "damaged node recovered",
 ];
 
 /** Seeds that are multiples of this number run twice to detect nondeterminism. */

@@ -4,6 +4,7 @@ import { RaftNode } from "../core/raft/raft-node.js";
 import type { RaftRequest } from "../core/raft/raft-request.js";
 import { Dispatcher } from "../core/server/front/dispatcher.js";
 import { HoldfastNode } from "../core/server/node.js";
+import { type LogHole, LogHoles } from "../core/storage/damage/log-holes.js";
 import { Log } from "../core/storage/log.js";
 import { LogWriter } from "../core/storage/log-writer.js";
 import { MemoryTail, type TailEntry } from "../core/storage/memory-tail.js";
@@ -106,6 +107,12 @@ export function listenToLogs(checker: ClusterChecker, rollAtBytes: number): void
     return function setHighWatermark(this: Log, offset: number): void {
       original.call(this, offset as never);
       currentChecker?.onHighWatermarkMoved(this);
+    };
+  });
+  replaceMethod(LogHoles, "add", (original) => {
+    return function add(this: { log: Log }, ...args: never[]): unknown {
+      currentChecker?.onHole(this.log, (args[1] as LogHole).detail);
+      return original.apply(this, args);
     };
   });
   // In production, the broker closes the connection and continues. In the simulator, the run must

@@ -243,6 +243,10 @@ export class ClusterChecker {
     }
   }
 
+  onHole(log: LogProbe, detail: string): void {
+    this.currentState()?.damage.onHole(log, detail);
+  }
+
   /** Called when the current node grants its vote in a response. */
   onVoteGranted(epoch: number, candidate: number): void {
     const state = this.currentState();

@@ -5,6 +5,7 @@ import { readIntactBatches } from "./disk-log.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
 import { isSameBatch, type ShadowBatch } from "./shadow-log.js";
+import { Violation } from "./violation.js";
 
 /** Committed batches that a replica has truncated, and must therefore set aside. */
 interface Removal {
@@ -14,24 +15,27 @@ interface Removal {
 
 /**
  * Tracks which logs of one node a fault has damaged. Checks that the node destroys no intact
- * committed batch (invariant 33), and that it repairs its files (invariant 34).
+ * committed batch (invariant 33), repairs its files (34), and finds no damage without a cause (35).
  */
 export class DamageChecker {
   private readonly node: SimNode;
   /** Names of the folders in which a fault has changed files. */
   private readonly hitFolders: Set<string>;
   private isEverythingHit: boolean;
+  private wasEverHit: boolean;
   private removals: Removal[];
 
   constructor(node: SimNode) {
     this.node = node;
     this.hitFolders = new Set();
     this.isEverythingHit = false;
+    this.wasEverHit = false;
     this.removals = [];
   }
 
   onDamaged(paths: readonly string[]): void {
     this.removals = [];
+    this.wasEverHit = true;
     for (const path of paths) {
       const [, , name] = path.split("/");
       if (name === undefined) this.isEverythingHit = true;
@@ -42,6 +46,12 @@ export class DamageChecker {
   onRecovered(): void {
     this.hitFolders.clear();
     this.isEverythingHit = false;
+  }
+
+  /** Called when the broker finds a hole. Repairs must not hide a bug that damages its own files. */
+  onHole({ topic, partition }: LogProbe, detail: string): void {
+    if (this.wasEverHit) return;
+    throw new Violation(35, `${topic}-${partition}: node ${this.node.id} found damage that no fault caused: ${detail}`);
   }
 
   /** Returns whether a fault has changed files of the log since the node was last whole. */

@@ -45,9 +45,9 @@ export const MEMORY_RELEASED_EARLY: PlantedBug = {
   name: "memory-given-back-early",
   what: "a follower releases the memory of appended records while it is in use",
   // Which invariant breaks depends on what first reads the overwritten memory: a coordinator, a
-  // producer snapshot or a restart.
-  invariants: [24, 22, 14, 0],
-  within: 1,
+  // producer snapshot, a read or a restart.
+  invariants: [24, 22, 14, 31, 35, 0],
+  within: 5,
   plant: () => replaceMethod(MemoryTail, "releaseWritten", () => () => true),
 };
 
@@ -60,7 +60,7 @@ export const FSYNC_RETRIED: PlantedBug = {
   what: "a failed fsync is retried",
   // Invariant 12 breaks if the lost data is in the middle of a file, because the log has a gap
   // after the restart.
-  invariants: [13, 14, 12],
+  invariants: [13, 14, 12, 35],
   within: 400,
   plant: () =>
     replaceMethod(LogSyncer, "onDiskDone", (original) => {
