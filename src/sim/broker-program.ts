@@ -77,7 +77,11 @@ export class BrokerProgram implements Program {
       if (!(error instanceof StorageError)) throw error;
       cluster.onProgramStopped(node, process, error.message, false);
     }
-    return { shutdown: () => broker.shutdown(), runDueChecks: () => broker.runDueChecks() };
+    return {
+      shutdown: () => broker.shutdown(),
+      runDueChecks: () => broker.runDueChecks(),
+      hasOfflineDirectory: () => broker.status.offlineLogDirs.length > 0,
+    };
   }
 
   private nodeConfig(node: SimNode): NodeConfig {

@@ -68,6 +68,8 @@ export class FaultInjector {
       node.disk.behaviour.readUs = world.scenario.disk.readUs;
       if (node.process !== null) world.simulation.unstall(node.process);
       if (!node.running) world.startNode(node);
+      else if (node.program?.hasOfflineDirectory?.())
+        this.crash(node, 0, "restarted to use its failed directory again");
       else this.killIfStuck(node, HEALED_SHUTDOWN_MS);
     }
   }

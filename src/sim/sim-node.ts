@@ -26,6 +26,8 @@ export interface RunningProgram {
    * work, or null if there is none. See `HoldfastNode.runDueChecks`.
    */
   runDueChecks?(): string | null;
+  /** Returns whether a log directory has failed. It stays offline until the node restarts. */
+  hasOfflineDirectory?(): boolean;
 }
 
 /**

@@ -54,9 +54,12 @@ export class DamageChecker {
     throw new Violation(35, `${topic}-${partition}: node ${this.node.id} found damage that no fault caused: ${detail}`);
   }
 
-  /** Returns whether a fault has changed files of the log since the node was last whole. */
-  isHit({ name }: PartitionChecker): boolean {
-    return this.isEverythingHit || this.hitFolders.has(name);
+  /**
+   * Returns whether a fault has changed files of the log since the node was last whole. A tainted
+   * log may never be repaired, so it may have been damaged at any time.
+   */
+  isHit({ name, tainted }: PartitionChecker): boolean {
+    return (tainted && this.wasEverHit) || this.isEverythingHit || this.hitFolders.has(name);
   }
 
   /**

@@ -112,13 +112,13 @@ class Story {
       this.tryToWrite();
     }
     if (this.case.stop !== "running" && !this.applyDamage(recent)) return;
-    const witnessed = this.isUndetectable() ? storedBatches(cluster.disk(this.cast.A)) : null;
+    const witnessed = this.mayBeUndetectable() ? storedBatches(cluster.disk(this.cast.A)) : null;
     for (const step of order.starts) {
       for (const id of this.nodesOf(step)) cluster.start(id);
       this.tryToWrite();
     }
 
-    if (witnessed !== null) {
+    if (witnessed !== null && (this.case.order === "lag-healthy-last" || this.refusesToJoin(this.cast.A))) {
       const kept = storedBatches(cluster.disk(this.cast.A));
       const lost = [...witnessed].filter((batch) => !kept.has(batch));
       assert.equal(lost.length, 0, `node ${this.cast.A} destroyed ${lost.length} batches when it returned`);
@@ -215,14 +215,18 @@ class Story {
   }
 
   /**
-   * Returns whether this is the one case that no design can detect. The directory with the metadata
+   * Returns whether this may be the one case that no design can detect. The directory with the metadata
    * log is rolled back at block level, so it is a state that the victim really had. The victim then
    * forms a quorum with `B`, which missed the newer metadata, while `A`, its only other holder, is
-   * down. To those two nodes, the newer metadata never existed.
+   * down or still starting. To those two nodes, the newer metadata never existed.
    */
-  private isUndetectable(): boolean {
+  private mayBeUndetectable(): boolean {
     const { target, damage, order } = this.case;
-    return target === "directory" && damage.endsWith("rollback") && order === "lag-healthy-last";
+    return target === "directory" && damage.endsWith("rollback") && /^lag-(healthy-last|together)$/.test(order);
+  }
+
+  private refusesToJoin(id: number): boolean {
+    return this.cluster.exits.get(id)?.includes("holdfast recover") ?? false;
   }
 }
 
