@@ -186,10 +186,10 @@ export class HoleRepairs implements TimerTask {
     }
     if (isAccepted) return lostFilling(log, from, to);
     // Records above the high watermark may never have left this replica, and then the others would
-    // wait for them forever. So would a follower whose leader has other records there.
+    // wait for them forever. So would a follower whose leader lacks them, or a log with wrong epochs.
     const isUncommitted =
       partition.isLeader && to > log.highWatermark && answers.some(([, { kind }]) => kind === "lacks");
-    if (isUncommitted || ofLeader?.kind === "lacks") {
+    if (isUncommitted || ofLeader?.kind === "lacks" || answers.some(([, { kind }]) => kind === "other")) {
       if (log.damage === null || log.damage.reason === "holes" || from < log.damage.offset) {
         const detail = flaw.holes[0]?.detail ?? segment.path;
         log.markDamaged({ offset: from, reason: "bad bytes", expectedEnd: log.flushedOffset, detail });

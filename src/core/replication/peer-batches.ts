@@ -24,12 +24,12 @@ const TIMEOUT_MS = 2000;
 
 /**
  * A replica's answer about a hole. It has the batches; has `deleted` everything below `startOffset`;
- * has a `damaged` copy too; `lacks` them or has other records there; or is `unavailable`.
+ * has a `damaged` copy too; `lacks` them; has `other` committed records there; or is `unavailable`.
  */
 export type PeerAnswer =
   | { readonly kind: "batches"; readonly filling: Filling }
   | { readonly kind: "deleted"; readonly startOffset: number }
-  | { readonly kind: "damaged" | "lacks" | "unavailable" };
+  | { readonly kind: "damaged" | "lacks" | "other" | "unavailable" };
 
 export interface PeerBatchesOwner extends ReplicaContext {
   readonly fetchVersion: number;
@@ -106,6 +106,7 @@ function judge(log: Log, from: number, to: number, data: FetchedPartition | unde
   const records = data.records ?? EMPTY_BYTES;
   let at = 0;
   let nextOffset = from;
+  let isOther = false;
   while (nextOffset < to && batchFlaw(records, at, records.length) === null) {
     const first = baseOffset(records, at);
     const last = lastOffset(records, at);
@@ -115,7 +116,10 @@ function judge(log: Log, from: number, to: number, data: FetchedPartition | unde
     const isCommitted = last < Math.min(data.highWatermark, log.highWatermark);
     const isUncertain = first < Math.max(log.gapsEnd, log.checkedFrom);
     const epoch = log.epochs.epochForOffset(Math.max(first, from));
-    if (partitionLeaderEpoch(records, at) !== epoch && !(isCommitted && isUncertain)) break;
+    if (partitionLeaderEpoch(records, at) !== epoch && !(isCommitted && isUncertain)) {
+      isOther = first < to && last < data.highWatermark;
+      break;
+    }
     if (first >= to) nextOffset = to;
     // Only the log start offset can lie within a batch.
     else if (last >= to || (first < nextOffset && from > log.logStartOffset)) break;
@@ -124,6 +128,6 @@ function judge(log: Log, from: number, to: number, data: FetchedPartition | unde
       at += batchBytes(records, at);
     }
   }
-  if (nextOffset === from) return { kind: "lacks" };
+  if (nextOffset === from) return { kind: isOther ? "other" : "lacks" };
   return { kind: "batches", filling: { batches: Uint8Array.from(records.subarray(0, at)), nextOffset } };
 }

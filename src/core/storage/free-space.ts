@@ -68,13 +68,13 @@ function lockIfPossible(disk: Disk, directory: string): DiskLock | null {
 /** Returns how many of the oldest segments retention may delete. The last one always stays. */
 function countExpired({ clock }: Ports, log: ListedLog, config: LogConfig, nowMs: number): number {
   const { segments } = log;
-  const totalBytes = segments.reduce((sum, { seal }) => sum + Math.max(0, seal?.size ?? 0), 0);
+  const totalBytes = segments.reduce((sum, { seal }) => sum + Math.max(0, seal.size), 0);
   let excess = config.delete && config.retentionBytes >= 0 ? totalBytes - config.retentionBytes : -1;
   let count = 0;
   for (; count + 1 < segments.length; count++) {
-    const { seal } = segments[count];
+    const { seal, swap } = segments[count];
     const end = segments[count + 1].baseOffset;
-    if (seal === null || end > log.highWatermark) break;
+    if (swap !== undefined || end > log.highWatermark) break;
     const ageMs = seal.maxTimestamp < 0 ? -1 : nowMs - clock.clusterTimeOf(seal.maxTimestamp);
     const isTooOld = config.delete && config.retentionMs >= 0 && ageMs > config.retentionMs;
     excess -= Math.max(0, seal.size);

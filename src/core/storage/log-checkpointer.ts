@@ -2,6 +2,7 @@ import type { DiskCompletion, DiskError, Ports, Timer, TimerTask, TurnTask } fro
 import { encodeEpochs } from "./checkpoint-file.js";
 import { formatListedLog } from "./damage/inventory.js";
 import { listLog } from "./damage/log-listing.js";
+import { restoreLostDirectory } from "./damage/lost-files.js";
 import { LEADER_EPOCH_CHECKPOINT } from "./file-names.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
@@ -245,6 +246,7 @@ export class LogCheckpointer implements TimerTask {
   private save(log: Log): void {
     if (log.failure !== null || log.isClosing || log.pendingTruncations.length > 0) return;
     log.guard(() => {
+      restoreLostDirectory(log);
       const end = log.appendEndOffset;
       if (log.checkpointedOffset !== end) {
         for (const segment of log.segmentList) segment.saveIndexes();

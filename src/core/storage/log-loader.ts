@@ -191,6 +191,8 @@ export class LogLoader implements DiskCompletion {
     }
     const unindexed = new Set(bases.map((base) => this.attachSegment(base)).filter((segment) => segment !== null));
     this.removeOrphans(present, bases);
+    // The inventory of a clean stop is exact, so anything beyond it means that the inventory is old.
+    if (listed?.isExceeded() === true) this.isClean = false;
     if (bases.length === 0) {
       const segment = log.addSegment(options.logStartOffset, clock.wallMs());
       segment.file.open(true);

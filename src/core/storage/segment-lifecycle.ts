@@ -1,4 +1,5 @@
 import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
+import { restoreLostDirectory } from "./damage/lost-files.js";
 import { DELETED_FILE_SUFFIX } from "./file-names.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
@@ -10,6 +11,7 @@ import type { Segment } from "./segment.js";
 export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   const old = log.activeSegment;
   log.guard(() => {
+    restoreLostDirectory(log);
     old.completeTimeIndex();
     // During a truncation, the index files of removed segments may still exist under these names.
     // In that case, the checkpointer saves the indexes later.

@@ -47,8 +47,8 @@ export class Segment {
   nextOffset: number;
   /** Whether the transaction index must be built again once the log has no more holes. */
   needsReplay: boolean;
-  /** Role in a `SegmentSwap` that has begun: the first source is replaced, the others are merged. */
-  swapRole: "replaced" | "merged" | null;
+  /** The segment that a `SegmentSwap` is putting in place of this one and the next `mergedCount`. */
+  replacement: { readonly segment: Segment; readonly mergedCount: number } | null;
   createdMs: number;
   modifiedMs: number;
   bytesSinceIndexEntry: number;
@@ -92,7 +92,7 @@ export class Segment {
     this.firstCrc = -1;
     this.nextOffset = baseOffset;
     this.needsReplay = false;
-    this.swapRole = null;
+    this.replacement = null;
     this.createdMs = nowMs;
     this.modifiedMs = nowMs;
     this.bytesSinceIndexEntry = 0;

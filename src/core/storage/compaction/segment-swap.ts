@@ -48,7 +48,7 @@ export class SegmentSwap implements DiskCompletion {
 
   start(): void {
     const { log } = this;
-    for (const source of this.sources) source.swapRole = source === this.sources[0] ? "replaced" : "merged";
+    this.sources[0].replacement = { segment: this.cleaned, mergedCount: this.sources.length - 1 };
     const next = (): void => this.renameToSwap();
     if (log.context.onTruncated === null) next();
     else log.context.onTruncated(log, next);
@@ -56,7 +56,7 @@ export class SegmentSwap implements DiskCompletion {
 
   cancel(): void {
     this.isCancelled = true;
-    for (const source of this.sources) source.swapRole = null;
+    this.sources[0].replacement = null;
   }
 
   private get isCurrent(): boolean {
@@ -129,12 +129,10 @@ export class SegmentSwap implements DiskCompletion {
   }
 
   private finish(): void {
-    const { cleaned, log } = this;
+    const { cleaned } = this;
     if (!cleaned.isRemoved) {
       cleaned.releaseIndexes();
       cleaned.closeFile();
-      // Until the inventory describes the new files, it accepts any.
-      log.context.onTruncated?.(log, () => {});
     }
     this.owner.onSwapped();
   }

@@ -44,8 +44,9 @@ export interface ListedLog {
 
 export interface ListedSegment {
   readonly baseOffset: number;
-  /** Description of the segment's files; null while compaction or a repair replaces them. */
-  readonly seal: SegmentSeal | null;
+  readonly seal: SegmentSeal;
+  /** The files that compaction or a repair may have put in place of this and the next segments. */
+  readonly swap?: { readonly mergedCount: number; readonly seal: SegmentSeal };
 }
 
 export interface SegmentSeal {
@@ -61,6 +62,7 @@ export interface SegmentSeal {
 }
 
 const VERSION = "1";
+const SEAL_NUMBERS = 10;
 
 /** Formats the lines of a log: `log …`, `epochs …`, and `segment …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
@@ -68,15 +70,19 @@ export function formatListedLog(log: ListedLog): string {
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
     `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}\nepochs`;
   for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
-  for (const { baseOffset, seal } of log.segments) {
-    text += `\nsegment ${baseOffset}`;
-    if (seal === null) continue;
-    text += ` ${seal.size} ${seal.firstCrc} ${seal.maxTimestamp} ${seal.offsetOfMaxTimestamp}`;
-    for (const index of [seal.offsetIndex, seal.timeIndex, seal.transactionIndex]) {
-      text += ` ${index.count} ${index.checksum}`;
-    }
+  for (const { baseOffset, seal, swap } of log.segments) {
+    text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
+    if (swap !== undefined) text += ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
   }
   return `${text}\n`;
+}
+
+function formatSeal(seal: SegmentSeal): string {
+  let text = `${seal.size} ${seal.firstCrc} ${seal.maxTimestamp} ${seal.offsetOfMaxTimestamp}`;
+  for (const index of [seal.offsetIndex, seal.timeIndex, seal.transactionIndex]) {
+    text += ` ${index.count} ${index.checksum}`;
+  }
+  return text;
 }
 
 /** Encodes the file. `logs` holds the lines from `formatListedLog`. */
@@ -145,15 +151,19 @@ function parseLog(words: readonly string[], epochs: EpochEntry[], segments: List
   };
 }
 
-function parseSegment(numbers: readonly number[]): ListedSegment {
-  const [baseOffset, size, firstCrc, maxTimestamp, offsetOfMaxTimestamp] = numbers;
-  if (numbers.length === 1) return { baseOffset, seal: null };
-  const [offsetIndex, timeIndex, transactionIndex] = [5, 7, 9].map((at) => ({
+function parseSegment([baseOffset, ...numbers]: readonly number[]): ListedSegment {
+  const seal = parseSeal(numbers);
+  const [mergedCount, ...swapped] = numbers.slice(SEAL_NUMBERS);
+  return swapped.length === 0
+    ? { baseOffset, seal }
+    : { baseOffset, seal, swap: { mergedCount, seal: parseSeal(swapped) } };
+}
+
+function parseSeal(numbers: readonly number[]): SegmentSeal {
+  const [size, firstCrc, maxTimestamp, offsetOfMaxTimestamp] = numbers;
+  const [offsetIndex, timeIndex, transactionIndex] = [4, 6, 8].map((at) => ({
     count: numbers[at],
     checksum: numbers[at + 1],
   }));
-  return {
-    baseOffset,
-    seal: { size, firstCrc, maxTimestamp, offsetOfMaxTimestamp, offsetIndex, timeIndex, transactionIndex },
-  };
+  return { size, firstCrc, maxTimestamp, offsetOfMaxTimestamp, offsetIndex, timeIndex, transactionIndex };
 }

@@ -14,7 +14,7 @@ export class ListedSegments {
 
   constructor(log: Log, listed: ListedLog, validEnd: number) {
     this.log = log;
-    this.listed = listed.segments.filter(({ baseOffset }) => baseOffset <= validEnd);
+    this.listed = resolveSwaps(log, listed.segments).filter(({ baseOffset }) => baseOffset <= validEnd);
     this.validEnd = validEnd;
   }
 
@@ -30,7 +30,7 @@ export class ListedSegments {
     for (const base of found) {
       while (next < listed.length && listed[next].baseOffset <= base) next++;
       const owner = listed[next - 1];
-      if (owner === undefined || owner.seal === null || owner.baseOffset === base || base >= validEnd) continue;
+      if (owner === undefined || owner.baseOffset === base || base >= validEnd) continue;
       log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
       bases.delete(base);
     }
@@ -45,6 +45,14 @@ export class ListedSegments {
     return [...bases].sort((a, b) => a - b);
   }
 
+  /** Returns whether the log has a later segment, or a larger last one, than the inventory lists. */
+  isExceeded(): boolean {
+    const last = this.listed.at(-1);
+    const found = this.log.segmentList.at(-1);
+    if (last === undefined || found === undefined) return false;
+    return found.baseOffset > last.baseOffset || found.size > last.seal.size;
+  }
+
   /**
    * Compares each segment with its seal, and records the holes. Returns the index of the first
    * segment whose indexes must be rebuilt, or −1. Throws DiskError.
@@ -55,7 +63,7 @@ export class ListedSegments {
     let firstUnindexed = -1;
     log.segmentList.forEach((segment, at) => {
       const index = positions.get(segment.baseOffset) ?? -1;
-      const isSealed = listed[index]?.seal != null && segment.baseOffset < this.validEnd;
+      const isSealed = index >= 0 && segment.baseOffset < this.validEnd;
       const isUsable = isSealed ? this.compareSegment(segment, index) : isIndexed(segment) || segment.size === 0;
       if (!isUsable && firstUnindexed < 0) firstUnindexed = at;
     });
@@ -65,7 +73,6 @@ export class ListedSegments {
   private compareSegment(segment: Segment, index: number): boolean {
     const { log } = this;
     const { seal } = this.listed[index];
-    if (seal === null) return true;
     const end = this.listed[index + 1]?.baseOffset;
     const isSameFile = segment.firstCrc === seal.firstCrc;
     segment.firstCrc = seal.firstCrc;
@@ -98,4 +105,27 @@ export class ListedSegments {
     segment.needsReplay = !hasTransactions;
     return true;
   }
+}
+
+/** Applies the listed swaps that took place before the restart. Throws DiskError. */
+function resolveSwaps(log: Log, listed: readonly ListedSegment[]): ListedSegment[] {
+  const { disk } = log.context.ports;
+  const sizeOf = ({ baseOffset }: ListedSegment): number => {
+    const { path } = log.newSegment(baseOffset, 0);
+    if (!disk.exists(path)) return -1;
+    const file = disk.open(path, false);
+    const size = file.size();
+    file.close();
+    return size;
+  };
+  const segments = [...listed];
+  for (let i = 0; i < segments.length; i++) {
+    const { baseOffset, seal, swap } = segments[i];
+    if (swap === undefined || sizeOf(segments[i]) !== swap.seal.size) continue;
+    // A segment of which nothing is left may outlast the swap.
+    const remaining = segments.slice(i + 1, i + 1 + swap.mergedCount).filter((merged) => sizeOf(merged) >= 0);
+    if (seal.size === swap.seal.size && remaining.length > 0) continue;
+    segments.splice(i, 1 + swap.mergedCount, { baseOffset, seal: swap.seal }, ...remaining);
+  }
+  return segments;
 }

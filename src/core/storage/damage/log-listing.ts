@@ -1,7 +1,7 @@
 import { UNMATCHED_SEAL } from "../index-file.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
-import type { ListedLog, ListedSegment } from "./inventory.js";
+import type { ListedLog, ListedSegment, SegmentSeal } from "./inventory.js";
 
 /** Describes a log for the inventory. `isClosed` means that all its files are complete and synced. */
 export function listLog(log: Log, isClosed: boolean): ListedLog {
@@ -11,8 +11,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
   const segments: ListedSegment[] = [];
   for (const segment of log.segmentList) {
     if (segment.baseOffset > end) break;
-    // A compaction merges several segments into the first, so the others may vanish at any moment.
-    if (segment.swapRole !== "merged") segments.push(listSegment(log, segment));
+    segments.push(listSegment(log, segment));
   }
   return {
     topic: log.topic,
@@ -32,19 +31,21 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
 }
 
 function listSegment(log: Log, segment: Segment): ListedSegment {
-  const { baseOffset } = segment;
-  const isCut = log.holes.of(segment)?.isCut === true;
-  if (segment.swapRole === "replaced" && !isCut) return { baseOffset, seal: null };
+  const { baseOffset, replacement, needsReplay } = segment;
+  const seal = sealOf(segment, log.holes.of(segment)?.isCut === true, needsReplay);
+  if (replacement === null) return { baseOffset, seal };
+  const swap = { mergedCount: replacement.mergedCount, seal: sealOf(replacement.segment, false, needsReplay) };
+  return { baseOffset, seal, swap };
+}
+
+function sealOf(segment: Segment, isCut: boolean, needsReplay: boolean): SegmentSeal {
   return {
-    baseOffset,
-    seal: {
-      size: isCut ? -1 : segment.size,
-      firstCrc: segment.firstCrc,
-      maxTimestamp: segment.maxTimestamp,
-      offsetOfMaxTimestamp: segment.offsetOfMaxTimestamp,
-      offsetIndex: segment.offsetIndex.seal,
-      timeIndex: segment.timeIndex.seal,
-      transactionIndex: segment.needsReplay ? UNMATCHED_SEAL : segment.transactionIndex.seal,
-    },
+    size: isCut ? -1 : segment.size,
+    firstCrc: segment.firstCrc,
+    maxTimestamp: segment.maxTimestamp,
+    offsetOfMaxTimestamp: segment.offsetOfMaxTimestamp,
+    offsetIndex: segment.offsetIndex.seal,
+    timeIndex: segment.timeIndex.seal,
+    transactionIndex: needsReplay ? UNMATCHED_SEAL : segment.transactionIndex.seal,
   };
 }

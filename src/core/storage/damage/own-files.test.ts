@@ -34,7 +34,11 @@ function randomInventory(random: SeededRandom): Inventory {
       checkedFrom: offset(),
       isUnverified: random.chance(0.5),
       epochs: list(() => ({ epoch: random.below(100), startOffset: offset() })),
-      segments: list(() => ({ baseOffset: offset(), seal: random.chance(0.2) ? null : seal() })),
+      segments: list(() => ({
+        baseOffset: offset(),
+        seal: seal(),
+        ...(random.chance(0.2) && { swap: { mergedCount: random.below(3), seal: seal() } }),
+      })),
     }),
   );
   const text = () => random.pick(["", "plain", "two words", "line\nbreak", "100% größer"]);

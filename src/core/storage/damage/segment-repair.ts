@@ -13,6 +13,7 @@ import {
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import type { LogHole, SegmentFlaw } from "./log-holes.js";
+import { findMissingSegments, restoreLostDirectory } from "./lost-files.js";
 import { SegmentRewrite } from "./segment-rewrite.js";
 import { type IntactRun, SegmentSurvey } from "./segment-survey.js";
 
@@ -82,6 +83,9 @@ export class SegmentRepair {
 
   private *repair(): Steps<void> {
     const { log, segment, flaw } = this;
+    restoreLostDirectory(log);
+    // Where one file is missing, others may be too.
+    if (!log.context.ports.disk.exists(segment.path)) findMissingSegments(log);
     if (log.pendingTruncations.length > 0) yield (resume) => resume(false);
     if (segment === log.activeSegment) {
       if (segment.baseOffset === log.appendEndOffset) {
