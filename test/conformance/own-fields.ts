@@ -11,6 +11,9 @@ export const OWN_FIELDS: readonly string[] = [
   "BrokerHeartbeatResponse.clockVerdict",
   "FetchRequest.isRepair",
   "VoteResponse.voterLog",
+  "AlterReplicaLogDirsRequest.acceptLoss",
+  "DescribeLogDirsRequest.includeHealth",
+  "DescribeLogDirsResponse.health",
 ];
 
 /** Returns the schema as Apache Kafka defines it, without Holdfast's own fields. */

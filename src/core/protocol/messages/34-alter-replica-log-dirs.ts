@@ -3,6 +3,9 @@
  *
  * - 1: oldest version in Kafka 4
  * - 2: flexible
+ *
+ * `acceptLoss` is a Holdfast extension. It lists replicas that must give up the damaged batches that
+ * no other replica has. Apache Kafka ignores unknown tags.
  */
 import { array, int16, int32, message, string, type Value } from "../schema.js";
 
@@ -13,6 +16,10 @@ export const AlterReplicaLogDirsRequest = message("AlterReplicaLogDirsRequest", 
       name: string("0+"),
       partitions: array("0+").of("int32"),
     }),
+  }),
+  acceptLoss: array("2+", { tag: 10_000 }).of({
+    name: string("2+"),
+    partitions: array("2+").of("int32"),
   }),
 });
 export type AlterReplicaLogDirsRequest = Value<typeof AlterReplicaLogDirsRequest>;

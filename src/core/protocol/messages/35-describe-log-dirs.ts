@@ -6,14 +6,18 @@
  * - 3: response adds errorCode
  * - 4: response adds totalBytes and usableBytes
  * - 5: response adds isCordoned
+ *
+ * `includeHealth` and `health` are Holdfast extensions. They report damage, repairs and set-aside
+ * data. Apache Kafka ignores unknown tags.
  */
-import { array, bool, int16, int32, int64, message, string, type Value } from "../schema.js";
+import { array, bool, int16, int32, int64, message, string, struct, type Value } from "../schema.js";
 
 export const DescribeLogDirsRequest = message("DescribeLogDirsRequest", "1-5", "2+", {
   topics: array("0+", { nullable: "0+" }).of({
     topic: string("0+"),
     partitions: array("0+").of("int32"),
   }),
+  includeHealth: bool("2+", { tag: 10_000, ignorable: true }),
 });
 export type DescribeLogDirsRequest = Value<typeof DescribeLogDirsRequest>;
 
@@ -35,6 +39,44 @@ export const DescribeLogDirsResponse = message("DescribeLogDirsResponse", "1-5",
     totalBytes: int64("4+", { default: -1, ignorable: true }),
     usableBytes: int64("4+", { default: -1, ignorable: true }),
     isCordoned: bool("5+", { ignorable: true }),
+  }),
+  health: struct("2+", { nullable: "2+", default: null, tag: 10_000 }).of({
+    /** The requested replicas, and all that are damaged. */
+    replicas: array("2+").of({
+      topic: string("2+"),
+      partition: int32("2+"),
+      isOffline: bool("2+"),
+      logStartOffset: int64("2+"),
+      logEndOffset: int64("2+"),
+      lastEpoch: int32("2+"),
+      highWatermark: int64("2+"),
+      isUnverified: bool("2+"),
+      damage: struct("2+", { nullable: "2+", default: null }).of({
+        offset: int64("2+"),
+        expectedEnd: int64("2+"),
+        detail: string("2+"),
+      }),
+      holes: array("2+").of({ from: int64("2+"), to: int64("2+"), detail: string("2+"), isIrreparable: bool("2+") }),
+    }),
+    setAside: array("2+").of({
+      path: string("2+"),
+      topic: string("2+"),
+      partition: int32("2+"),
+      fromOffset: int64("2+"),
+      toOffset: int64("2+"),
+      bytes: int64("2+"),
+      timeMs: int64("2+"),
+      reason: string("2+"),
+    }),
+    holesRepaired: int64("2+"),
+    logsRefetched: int64("2+"),
+    indexesRebuilt: int64("2+"),
+    isClockTrusted: bool("2+"),
+    /** State of the node's copy of the metadata log. */
+    standing: string("2+"),
+    voterIds: array("2+").of("int32"),
+    metadataEndOffset: int64("2+"),
+    metadataLastEpoch: int32("2+"),
   }),
 });
 export type DescribeLogDirsResponse = Value<typeof DescribeLogDirsResponse>;

@@ -281,6 +281,10 @@ export class FrontBench {
       raft: {
         gate: { runWhenOpen: (task: (isLeading: boolean) => void) => task(true) },
         leaderId: 1,
+        standing: { state: "whole" },
+        voterIds: () => [1],
+        logEndOffset: 0,
+        raftLog: { lastFetchedEpoch: 0 },
         get epochLeaderId() {
           return bench.raftLeaderId;
         },

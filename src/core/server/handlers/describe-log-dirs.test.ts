@@ -21,7 +21,8 @@ test("DescribeLogDirs returns replica sizes and disk space, and an error for eac
       },
     },
   } as never;
-  const { results } = bench.connect().call(Apis.DescribeLogDirs, 4, { topics: null });
+  const { results, health } = bench.connect().call(Apis.DescribeLogDirs, 4, { topics: null });
+  assert.equal(health, null);
   assert.deepEqual(
     results.map(({ logDir, errorCode, totalBytes, usableBytes, topics }) => [
       logDir,

@@ -4,6 +4,7 @@ import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describ
 import type { Input } from "../../protocol/schema.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { handler } from "../front/handler.js";
+import { brokerHealth } from "./broker-health.js";
 
 type Directory = NonNullable<Input<typeof DescribeLogDirsResponse>["results"]>[number];
 type DirectoryTopic = NonNullable<Directory["topics"]>[number];
@@ -20,9 +21,11 @@ export const describeLogDirs = handler({
       for (const index of partitions) indexes.add(index);
       requested?.set(topic, indexes);
     }
+    const isRequested = (topic: string, index: number): boolean =>
+      requested?.get(topic)?.has(index) ?? requested === null;
     const byDirectory = new Map<string, Map<string, DirectoryPartition[]>>();
     for (const { topic, index, log } of replicas.partitions()) {
-      if (log === null || (requested !== null && requested.get(topic)?.has(index) !== true)) continue;
+      if (log === null || !isRequested(topic, index)) continue;
       let topics = byDirectory.get(log.parentDirectory);
       if (topics === undefined) {
         topics = new Map();
@@ -45,6 +48,7 @@ export const describeLogDirs = handler({
       const topics = [...(byDirectory.get(path) ?? [])].map(([name, partitions]) => ({ name, partitions }));
       return { errorCode: ErrorCode.NONE, logDir: path, topics, isCordoned, ...replicas.options.logs.spaceOf(path) };
     });
-    request.respond({ errorCode: ErrorCode.NONE, results });
+    const health = request.body.includeHealth ? brokerHealth(replicas, scope.raft, isRequested) : null;
+    request.respond({ errorCode: ErrorCode.NONE, results, health });
   },
 });

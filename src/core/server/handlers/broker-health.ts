@@ -1,0 +1,52 @@
+import type { DescribeLogDirsResponse } from "../../protocol/messages/35-describe-log-dirs.js";
+import type { Input } from "../../protocol/schema.js";
+import type { RaftNode } from "../../raft/raft-node.js";
+import type { Partition } from "../../replication/partition.js";
+import type { ReplicaManager } from "../../replication/replica-manager.js";
+
+type Health = NonNullable<Input<typeof DescribeLogDirsResponse>["health"]>;
+type ReplicaHealth = NonNullable<Health["replicas"]>[number];
+
+/** Returns the `health` of a DescribeLogDirs response. It lists the requested and the damaged replicas. */
+export function brokerHealth(
+  replicas: ReplicaManager,
+  raft: RaftNode,
+  isRequested: (topic: string, index: number) => boolean,
+): Health {
+  const { logs } = replicas.options;
+  const { holesRepaired, logsRefetched, indexesRebuilt } = logs.context.repairStats;
+  const listed = replicas
+    .partitions()
+    .filter(
+      ({ topic, index, log }) =>
+        isRequested(topic, index) || (log !== null && (log.damage !== null || log.holes.all.length > 0)),
+    );
+  return {
+    replicas: listed.map(replicaHealth),
+    setAside: logs.setAsideData,
+    holesRepaired,
+    logsRefetched,
+    indexesRebuilt,
+    isClockTrusted: logs.context.isClockTrusted,
+    standing: raft.standing.state,
+    voterIds: raft.voterIds(),
+    metadataEndOffset: raft.logEndOffset,
+    metadataLastEpoch: raft.raftLog.lastFetchedEpoch,
+  };
+}
+
+function replicaHealth({ topic, index: partition, log }: Partition): ReplicaHealth {
+  if (log === null || log.failure !== null) return { topic, partition, isOffline: true };
+  return {
+    topic,
+    partition,
+    logStartOffset: log.logStartOffset,
+    logEndOffset: log.appendEndOffset,
+    lastEpoch: log.epochs.epochForOffset(log.appendEndOffset - 1),
+    highWatermark: log.highWatermark,
+    isUnverified: log.isUnverified,
+    // A log that only waits for its holes to be filled has a trustworthy end.
+    damage: log.damage?.reason === "holes" ? null : log.damage,
+    holes: log.holes.all.map((hole) => ({ ...hole, isIrreparable: log.holes.isIrreparableAt(hole.from) })),
+  };
+}
