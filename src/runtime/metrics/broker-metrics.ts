@@ -6,6 +6,7 @@ import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { TopicStats } from "../../core/replication/topic-stats.js";
 import type { ServerMetrics } from "../../core/server/front/server-metrics.js";
 import type { HoldfastNode } from "../../core/server/node.js";
+import { exposeDamage } from "./damage-metrics.js";
 import type { Exposition } from "./exposition.js";
 
 // Metric names match those that Strimzi's JMX exporter configuration uses for Apache Kafka.
@@ -34,6 +35,7 @@ export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition):
     "Failed data directories.",
     node.status.offlineLogDirs.length,
   );
+  exposeDamage(node, into);
   if (replicas === null) return;
   yield* exposeReplicas(replicas.partitions(), into);
   yield* exposeTopicStats(replicas, into);
