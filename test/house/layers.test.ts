@@ -81,12 +81,12 @@ test("only two files of the console import the course", () => {
 });
 
 /**
- * The server's folders, in order. The last folder contains the node, which combines all other
- * folders. The test checks compiled files, because type imports are unrestricted.
+ * The server's folders, in order. The node combines the folders before it, and recovery works on the
+ * files of a stopped node. The test checks compiled files, because type imports are unrestricted.
  */
-const SERVER = ["front", "broker", "controller", "handlers", "node"];
+const SERVER = ["front", "broker", "controller", "handlers", "node", "recovery"];
 
-test("each server folder imports only from earlier folders, and never from the node folder", () => {
+test("each server folder imports only from earlier folders", () => {
   const wrong: string[] = [];
   const folderIndex = (path: string): number =>
     SERVER.indexOf(path.split("/").length > 5 ? path.split("/")[4] : "node");

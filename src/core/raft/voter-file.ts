@@ -90,6 +90,15 @@ export function trustVoter(ports: Pick<Ports, "disk">, directory: string): void 
   ports.disk.writeFileAtomicallySync(`${directory}/${VOTER_FILE}`, bytes);
 }
 
+/**
+ * Makes a stopped node without a metadata log vote only for logs that reach `claim`, so that it does
+ * not help to found a new cluster. Throws DiskError.
+ */
+export function setVoterClaim(ports: Pick<Ports, "disk">, directory: string, claim: LogPosition): void {
+  const bytes = encodeFile({ sequence: 0, identity: "", record: { ...EMPTY_VOTER_RECORD, claim } });
+  ports.disk.writeFileAtomicallySync(`${directory}/${VOTER_FILE}`, bytes);
+}
+
 function encodeSlot(slot: Slot): Uint8Array {
   return encodeCheckedText(`${JSON.stringify(slot).padEnd(TEXT_BYTES - 10)}\n`);
 }

@@ -3,6 +3,7 @@ import { asciiBytes } from "../checkpoint-file.js";
 import {
   isStrayDirectoryName,
   LOG_SUFFIX,
+  METADATA_TOPIC,
   offsetName,
   parseOffsetName,
   parsePartitionDirectoryName,
@@ -49,7 +50,11 @@ export function listSetAside(disk: Disk, directory: string): SetAsideData[] {
     }
     const text = /^(\d+) (\d+) (\d+)\n(.*)\n$/.exec(readText(disk, `${path}/${DESCRIPTION_FILE}`) ?? "");
     const [fromOffset, toOffset, timeMs] = text === null ? [-1, -1, modifiedMs] : text.slice(1, 4).map(Number);
-    const reason = text?.[4] ?? "the metadata does not assign this log to this broker";
+    const reason =
+      text?.[4] ??
+      (log.topic === METADATA_TOPIC
+        ? "the quorum was rebuilt"
+        : "the metadata does not assign this log to this broker");
     found.push({ path, ...log, fromOffset, toOffset, bytes, timeMs, reason });
   }
   return found.sort((a, b) => a.timeMs - b.timeMs);
