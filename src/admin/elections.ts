@@ -4,9 +4,10 @@ import { ErrorCode, errorMessage } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import { retry } from "./groups.js";
-import { fetchAllEligibleReplicas, fetchReplicaEndOffset } from "./replica-state.js";
+import { fetchEvidence, type PartitionEvidence } from "./replica-evidence.js";
 import type { ElectionKind, ElectionPlan, PartitionReport } from "./reports.js";
 import { describeTopics } from "./topics.js";
+import { uncleanElection } from "./unclean-election.js";
 
 /** Election types in Kafka's protocol. */
 const ELECTION_TYPES: Readonly<Record<ElectionKind, number>> = { preferred: 0, unclean: 1 };
@@ -32,13 +33,11 @@ export async function planElections(
   if (kind === "preferred")
     return requested.filter(({ leader, replicas }) => leader !== replicas[0]).map((each) => preferredPlan(topic, each));
   const leaderless = requested.filter(({ leader }) => leader === null);
-  if (leaderless.length === 0) return [];
-  const eligibleReplicas = await fetchAllEligibleReplicas(admin, topic);
-  return Promise.all(
-    leaderless.map((each) =>
-      uncleanPlan(admin, topic, each, [...each.isr, ...(eligibleReplicas.get(each.partition) ?? [])]),
-    ),
+  const evidence = await fetchEvidence(
+    admin,
+    leaderless.map((each) => ({ ...each, topic })),
   );
+  return evidence.map(uncleanPlan);
 }
 
 function preferredPlan(topic: string, { partition, leader, replicas, isr }: PartitionReport): ElectionPlan {
@@ -55,53 +54,9 @@ function preferredPlan(topic: string, { partition, leader, replicas, isr }: Part
   };
 }
 
-/**
- * Returns the effect of an unclean election on one partition. `completeBrokers` lists the brokers
- * that have all acknowledged records.
- */
-async function uncleanPlan(
-  admin: Admin,
-  topic: string,
-  { partition, leader, replicas, offlineReplicas }: PartitionReport,
-  completeBrokers: readonly number[],
-): Promise<ElectionPlan> {
-  const plan = { topic, partition, leader };
-  const elects = replicas.find((id) => !offlineReplicas.includes(id)) ?? null;
-  if (elects === null) {
-    const says = `None of the brokers with a replica (${replicas.join(", ")}) is running. Start one first.`;
-    return { ...plan, elects, logEnd: null, givenUp: [], says };
-  }
-  const logEnd = await fetchLogEndOffset(admin, elects, plan);
-  if (completeBrokers.includes(elects))
-    return {
-      ...plan,
-      elects,
-      logEnd,
-      givenUp: [],
-      says: `Broker ${elects} becomes leader. It has all acknowledged records.`,
-    };
-  const givenUp = [...new Set(completeBrokers)].sort((a, b) => a - b);
-  const from = logEnd === null ? ". Records" : `; its log ends at ${logEnd}. Later records`;
-  const lostRecords =
-    givenUp.length === 0
-      ? " that it lacks"
-      : ` that only broker${givenUp.length === 1 ? " " : "s "}${givenUp.join(", ")} ${givenUp.length === 1 ? "has" : "have"}`;
-  const says = `Broker ${elects} becomes leader${from}${lostRecords} are lost permanently, including acknowledged ones.`;
-  return { ...plan, elects, logEnd, givenUp, says };
-}
-
-/** Returns the log end offset of a broker's replica, or null if the broker does not report it. */
-async function fetchLogEndOffset(
-  admin: Admin,
-  broker: number,
-  { topic, partition }: TopicPartition,
-): Promise<number | null> {
-  try {
-    return await fetchReplicaEndOffset(await admin.broker(broker), topic, partition);
-  } catch (error) {
-    if (!(error instanceof Failure)) throw error;
-    return null;
-  }
+function uncleanPlan({ topic, partition, leader, replicas }: PartitionEvidence): ElectionPlan {
+  const { elects, givenUp, says } = uncleanElection(replicas);
+  return { topic, partition, leader, elects: elects?.broker ?? null, logEnd: elects?.end ?? null, givenUp, says };
 }
 
 /**

@@ -2,11 +2,13 @@ import type { TopicPartition } from "../core/base/topic-partition.js";
 import { ZERO_UUID } from "../core/base/uuid.js";
 import { AbortedBatches, type AbortedTransaction } from "../core/client/aborted-batches.js";
 import { Apis } from "../core/protocol/apis.js";
+import { ErrorCode } from "../core/protocol/errors.js";
 import { batchBytes, isControl, lastOffset } from "../core/protocol/records/batch.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import { RecordCursor } from "../core/protocol/records/cursor.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
+import { DamagedBatchFailure } from "./damaged-batch.js";
 import { Failure } from "./failure.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
 import type { RecordPorts } from "./record-sender.js";
@@ -114,6 +116,7 @@ export async function fetchPartition(
   const link = await admin.broker(broker);
   const [found] = await fetchFrom(link, topic, [{ partition, offset, bytes }], { bytes, waitMs, isolation });
   if (found === undefined) throw new Failure(`Broker ${broker} returned nothing for ${topic}-${partition}.`);
+  if (found.errorCode === ErrorCode.CORRUPT_MESSAGE) throw new DamagedBatchFailure({ topic, partition }, offset);
   throwIfError(found.errorCode, null, `Broker ${broker} did not return ${topic}-${partition}@${offset}`);
   return found;
 }

@@ -16,7 +16,7 @@ import { committedOffsets, coordinatorOf } from "./groups.js";
 import type { Isolation } from "./isolation.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
-import { type ReadRecord, RecordReader, requireTopic } from "./record-reader.js";
+import { type ReadOptions, type ReadRecord, RecordReader, requireTopic } from "./record-reader.js";
 import type { RecordPorts } from "./record-sender.js";
 
 export interface GroupReadOptions {
@@ -35,6 +35,7 @@ export interface GroupReadOptions {
    * member rejoins.
    */
   onPartitions?(partitions: readonly number[]): void;
+  readonly onGap?: NonNullable<ReadOptions["onGap"]>;
 }
 
 const SESSION_TIMEOUT_MS = 10_000;

@@ -1,14 +1,16 @@
 import { AbortedBatches, type AbortedTransaction } from "../core/client/aborted-batches.js";
 import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
-import { batchBytes, isControl, lastOffset } from "../core/protocol/records/batch.js";
+import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from "../core/protocol/records/batch.js";
 import { RecordCursor } from "../core/protocol/records/cursor.js";
 import type { Admin } from "./admin.js";
+import { DamagedBatchFailure } from "./damaged-batch.js";
 import { Failure } from "./failure.js";
 import { fetchFrom } from "./fetch-records.js";
 import type { Isolation } from "./isolation.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
+import type { OffsetRange } from "./reports.js";
 
 export interface ReadRecord {
   readonly topic: string;
@@ -62,6 +64,8 @@ export interface ReadOptions {
    * recreated topic.
    */
   readonly metadataRefreshMs?: number;
+  /** Called when the reader passes offsets that the log does not contain. */
+  readonly onGap?: (partition: number, range: OffsetRange) => void;
 }
 
 interface FetchedBatches {
@@ -106,6 +110,8 @@ export class RecordReader {
   private readonly deletedTopicIds = new Set<string>();
   private lastRefreshNs = 0;
   private failingSinceMs = 0;
+  /** Retriable error of a partition in the latest round of fetches; null if there was none. */
+  private lastError: { readonly partition: number; readonly offset: number; readonly errorCode: number } | null = null;
 
   constructor(admin: Admin, topic: string, ports: RecordPorts, options: ReadOptions) {
     this.admin = admin;
@@ -134,6 +140,7 @@ export class RecordReader {
       if (this.admin.runtime.monotonicNs() - this.lastRefreshNs >= metadataRefreshMs * 1e6) await this.refresh();
       const wanted = follow ? this.positions : this.positions.filter((each) => each.offset < each.end);
       const leaders = [...new Set(wanted.map((each) => each.leader))];
+      this.lastError = null;
       const results = await Promise.all(
         leaders.map((leader) =>
           this.fetch(
@@ -211,6 +218,11 @@ export class RecordReader {
     return position.offset <= start ? start : Math.min(position.offset, await this.logBoundary(position, LATEST));
   }
 
+  private moveTo(position: ReadPosition, offset: number): void {
+    if (offset > position.offset) this.options.onGap?.(position.partition, { from: position.offset, to: offset });
+    position.offset = offset;
+  }
+
   /** Returns the start or end offset of the log; null if the leader does not respond. */
   private async tryLogBoundary(position: ReadPosition, timestamp: number) {
     try {
@@ -239,17 +251,21 @@ export class RecordReader {
       for (const each of await fetchFrom(link, this.topic, places, limits)) {
         const position = positions.find((candidate) => candidate.partition === each.partition);
         if (position === undefined) continue;
-        if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) position.offset = await this.nearestOffset(position);
-        else if (each.errorCode !== ErrorCode.NONE && !isRetriable(each.errorCode)) {
+        if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.moveTo(position, await this.nearestOffset(position));
+        else if (each.errorCode === ErrorCode.CORRUPT_MESSAGE) {
+          throw new DamagedBatchFailure({ topic: this.topic, partition: position.partition }, position.offset);
+        } else if (each.errorCode !== ErrorCode.NONE && !isRetriable(each.errorCode)) {
           throw new Error(
             `${this.topic}-${position.partition}: ${errorMessage(each.errorCode)} (${errorName(each.errorCode)})`,
           );
-        } else if (each.errorCode !== ErrorCode.NONE) return null;
-        else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
+        } else if (each.errorCode !== ErrorCode.NONE) {
+          this.lastError = { ...position, errorCode: each.errorCode };
+          return null;
+        } else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
       }
       return found;
     } catch (error) {
-      if (error instanceof Failure) return null;
+      if (error instanceof Failure && !(error instanceof DamagedBatchFailure)) return null;
       throw error;
     }
   }
@@ -268,6 +284,9 @@ export class RecordReader {
       // The broker may have truncated the last batch at the size limit, so ignore an incomplete
       // batch.
       while (at + 12 <= records.length && at + batchBytes(records, at) <= records.length) {
+        // An empty batch stands for records that were compacted or given up.
+        const first = recordCount(records, at) === 0 ? lastOffset(records, at) + 1 : baseOffset(records, at);
+        if (first > position.offset) this.moveTo(position, first);
         if (!abortedBatches.has(records, at) && !isControl(records, at)) {
           cursor.reset(records, at);
           while (cursor.next()) {
@@ -294,10 +313,19 @@ export class RecordReader {
    */
   private async recover(): Promise<void> {
     if (this.failingSinceMs === 0) this.failingSinceMs = this.admin.runtime.wallMs();
-    if (this.admin.runtime.wallMs() - this.failingSinceMs > RETRY_LIMIT_MS)
-      throw new Failure(`Topic ${this.topic}: no leader is responding.`);
+    if (this.admin.runtime.wallMs() - this.failingSinceMs > RETRY_LIMIT_MS) throw this.stalledFailure();
     await this.admin.runtime.pause(RETRY_PAUSE_MS);
     await this.refresh();
+  }
+
+  private stalledFailure(): Failure {
+    const advice = "`holdfast recover` shows what each replica has.";
+    const leaderless = this.positions.find(({ leader }) => leader < 0);
+    if (leaderless !== undefined) return new Failure(`${this.topic}-${leaderless.partition} has no leader.`, advice);
+    if (this.lastError === null) return new Failure(`Topic ${this.topic}: no leader is responding.`, advice);
+    const { partition, offset, errorCode } = this.lastError;
+    const why = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
+    return new Failure(`${this.topic}-${partition} cannot be read at offset ${offset}: ${why}`, advice);
   }
 
   /**

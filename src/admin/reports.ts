@@ -30,9 +30,120 @@ export interface ClusterStatus {
    * that wiped it.
    */
   readonly lost: readonly string[];
+  /** Replicas that are damaged now. Always empty for Apache Kafka, which does not report damage. */
+  readonly damaged: readonly DamagedReplica[];
+  /** Repairs of each broker since it started; only brokers that have repaired something. */
+  readonly repairs: readonly BrokerRepairs[];
+  readonly setAside: readonly SetAsideReport[];
+  /** Brokers that delete nothing by age, because their clock is ahead of the other brokers' clocks. */
+  readonly wrongClocks: readonly number[];
   /** One-line summary of the cluster's health, including the cause of any problem. */
   readonly health: string;
   readonly healthy: boolean;
+}
+
+/** Offsets from `from` up to, but not including, `to`. */
+export interface OffsetRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface DamagedReplica {
+  readonly topic: string;
+  readonly partition: number;
+  readonly broker: number;
+  /** Description of the damage, including its offsets. */
+  readonly detail: string;
+}
+
+export interface BrokerRepairs {
+  readonly broker: number;
+  /** Number of damaged ranges that were fetched from another replica. */
+  readonly ranges: number;
+  /** Number of damaged logs that were fetched again from their leader. */
+  readonly logs: number;
+  readonly indexes: number;
+}
+
+/** Records that a broker removed from a log but did not delete. */
+export interface SetAsideReport {
+  readonly broker: number;
+  /** Path of the folder on the broker's machine. */
+  readonly path: string;
+  readonly topic: string;
+  readonly partition: number;
+  /** First offset and end offset (exclusive); −1 if unknown. */
+  readonly fromOffset: number;
+  readonly toOffset: number;
+  readonly bytes: number;
+  /** Time at which the records were set aside, in ms since 1970. */
+  readonly timeMs: number;
+  readonly reason: string;
+}
+
+/** The contents of one replica, as its broker reports them. Unknown values are null. */
+export interface ReplicaEvidence {
+  readonly broker: number;
+  /**
+   * "offline" means that the replica's log directory has failed, and "unknown" that the broker
+   * responds but does not report damage.
+   */
+  readonly state: "intact" | "unverified" | "holes" | "damaged" | "offline" | "unknown" | "no response";
+  /** Whether the replica is in the ISR or ELR, and so should have all acknowledged records. */
+  readonly isEligible: boolean;
+  readonly start: number | null;
+  readonly end: number | null;
+  readonly lastEpoch: number | null;
+  readonly highWatermark: number | null;
+  /** Offsets at the end of the log that are missing or cannot be trusted; null if there are none. */
+  readonly damage: (OffsetRange & { readonly detail: string }) | null;
+  /** Bad or missing ranges inside the log. A range is irreparable once all other replicas have declined. */
+  readonly holes: readonly (OffsetRange & { readonly detail: string; readonly isIrreparable: boolean })[];
+}
+
+/** The state of a partition that has no leader or has a damaged replica, and its remedy. */
+export interface PartitionRecovery {
+  readonly topic: string;
+  readonly partition: number;
+  readonly leader: number | null;
+  readonly replicas: readonly ReplicaEvidence[];
+  /**
+   * "none": the brokers repair the partition themselves. "wait": a broker in `waitFor` may have the
+   * records. "elect": broker `elects` becomes leader. "give-up": the leader gives up `unreadable`.
+   */
+  readonly action: "none" | "wait" | "elect" | "give-up";
+  readonly waitFor: readonly number[];
+  /** Broker that an unclean election would choose; null if none is needed or possible. */
+  readonly elects: number | null;
+  /** Offsets that are known to be lost with that election. Later offsets may be lost too. */
+  readonly lostEnd: OffsetRange | null;
+  /** Offsets inside the log that no responding replica can read. */
+  readonly unreadable: readonly OffsetRange[];
+  /** Description of the remedy and of what it loses. */
+  readonly says: string;
+}
+
+export interface VoterState {
+  readonly id: number;
+  /**
+   * "catching up" means that the voter has lost metadata and does not count until it has caught up.
+   * "unknown" is a voter that the leader does not report on and that is not a responding broker.
+   */
+  readonly state: "leader" | "follower" | "no leader" | "catching up" | "no response" | "unknown";
+  /** End offset and last epoch of the voter's metadata log; null if unknown. */
+  readonly end: number | null;
+  readonly lastEpoch: number | null;
+}
+
+export interface RecoveryReport {
+  /** Whether the brokers report damage. Apache Kafka's do not. */
+  readonly reportsDamage: boolean;
+  readonly controller: number | null;
+  readonly voters: readonly VoterState[];
+  readonly partitions: readonly PartitionRecovery[];
+  readonly setAside: readonly SetAsideReport[];
+  /** Brokers with replicas that did not respond. */
+  readonly silentBrokers: readonly number[];
 }
 
 /** A partition that lost records, because its only complete replica was on a wiped disk. */

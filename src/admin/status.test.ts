@@ -12,6 +12,7 @@ const HEALTHY = {
   missing: new Map<number, string>(),
   behind: [],
   lost: [],
+  damaged: [],
 };
 
 test("the health line lists missing brokers with their exit reasons, as well as lagging brokers", () => {

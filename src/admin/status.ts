@@ -1,6 +1,7 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
 import { type Admin, fetchQuorumViews } from "./admin.js";
+import { type DamageSummary, fetchHealth, summarizeDamage } from "./broker-health.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topic-configs.js";
@@ -8,6 +9,8 @@ import { describeTopics } from "./topics.js";
 
 /** First version of DescribeCluster that includes fenced brokers. */
 const FIRST_VERSION_WITH_FENCED = 2;
+/** This timeout is short, so that a paused broker does not delay the status for long. */
+const HEALTH_TIMEOUT_MS = 1_000;
 
 /**
  * Returns the state of a cluster. `down` contains the brokers that the caller knows to be down,
@@ -22,16 +25,20 @@ export async function clusterStatus(
   const metadata = await admin.metadata([]);
   const topics = await describeTopics(admin, null);
   const knowsQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
-  const quorum = knowsQuorum ? await describeQuorum(admin) : null;
+  // Without a controller, the metadata still contains brokers that are down.
+  const present = metadata.brokers.filter(({ nodeId }) => !down.has(nodeId));
+  const known = new Set(present.map(({ nodeId }) => nodeId));
+  const [quorum, damage] = await Promise.all([
+    knowsQuorum ? describeQuorum(admin) : null,
+    fetchHealth(admin, [...known], [], HEALTH_TIMEOUT_MS).then(summarizeDamage),
+  ]);
   // The metadata also names a controller, but that broker may be down or may not be the active
   // controller.
   const controller = knowsQuorum || metadata.controllerId < 0 ? null : metadata.controllerId;
   const underReplicated: string[] = [];
   const offline: string[] = [];
-  // Without a controller, the metadata still contains brokers that are down.
-  const present = metadata.brokers.filter(({ nodeId }) => !down.has(nodeId));
-  const known = new Set(present.map(({ nodeId }) => nodeId));
   const missing = new Set([...down.keys(), ...(await fencedBrokers(admin))]);
+  const damaged = new Set(damage.damaged.map((each) => `${each.broker} ${nameOf(each)}`));
   const behind = new Set<number>();
   let partitions = 0;
   for (const topic of topics) {
@@ -39,7 +46,7 @@ export async function clusterStatus(
       partitions++;
       for (const id of each.replicas) {
         if (!known.has(id)) missing.add(id);
-        else if (!each.isr.includes(id)) behind.add(id);
+        else if (!each.isr.includes(id) && !damaged.has(`${id} ${topic.name}-${each.partition}`)) behind.add(id);
       }
       if (each.leader === null) offline.push(`${topic.name}-${each.partition}`);
       else if (each.isr.length < each.replicas.length) underReplicated.push(`${topic.name}-${each.partition}`);
@@ -66,7 +73,9 @@ export async function clusterStatus(
     missing: new Map(missingBrokers.map(({ id, end }) => [id, end])),
     behind: sortedIds(behind).filter((id) => !missing.has(id)),
     lost,
+    damaged: damage.damaged,
   });
+  const problems = offline.length + underReplicated.length + lost.length + damage.damaged.length + missing.size;
   const status: ClusterStatus = {
     clusterId: metadata.clusterId ?? "",
     controller: quorum?.leader ?? controller,
@@ -79,8 +88,9 @@ export async function clusterStatus(
     offline,
     missingBrokers: missingBrokers.map(({ id, end, replicas }) => ({ id, end, replicas })),
     lost,
+    ...damage,
     health,
-    healthy: offline.length + underReplicated.length + lost.length === 0 && quorum !== null && missing.size === 0,
+    healthy: problems === 0 && quorum !== null,
   };
   return withFormerNames(status, { absent: "missingBrokers" });
 }
@@ -177,13 +187,22 @@ interface Health {
   readonly behind: readonly number[];
   /** Partitions that permanently lost acknowledged records. */
   readonly lost: readonly string[];
+  readonly damaged: DamageSummary["damaged"];
 }
 
 /** Returns a one-line summary of the cluster's health, including the cause of any problem. */
 export function healthLine(found: Health): string {
-  const { lost } = found;
-  if (lost.length === 0) return currentHealthLine(found);
-  return `Acknowledged records of ${abbreviate(lost)} are lost: the disk holding the only complete replica was wiped. ${currentHealthLine(found)}`;
+  const { lost, damaged } = found;
+  const sentences: string[] = [];
+  if (lost.length > 0)
+    sentences.push(
+      `Acknowledged records of ${abbreviate(lost)} are lost: the disk holding the only complete replica was wiped.`,
+    );
+  if (damaged.length > 0) {
+    const replicas = abbreviate(damaged.map((each) => `${nameOf(each)} on broker ${each.broker}`));
+    sentences.push(`${damaged.length === 1 ? "1 replica is" : `${damaged.length} replicas are`} damaged: ${replicas}.`);
+  }
+  return [...sentences, currentHealthLine(found)].join(" ");
 }
 
 /** Describes the running brokers, the leaders and the ISRs. */

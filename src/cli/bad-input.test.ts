@@ -90,6 +90,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   file: "/nowhere/bug.snapshot",
   record: "orders:0@42",
   time: "8d",
+  path: "/nowhere/orders-0",
 };
 /** Required options of some commands, with valid values. */
 const MANDATORY_OPTIONS: Readonly<Record<string, readonly string[]>> = {
@@ -98,6 +99,7 @@ const MANDATORY_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   "group create": ["--topic", "orders"],
   "fault partition": [],
   why: ["--group", "billing"],
+  "recover quorum": ["--from", "1"],
   "fault slow-disk": ["--ms", "5"],
 };
 
@@ -183,6 +185,7 @@ const VALID_VALUES: Readonly<Record<string, string>> = {
   "--brokers": "3",
   "--data-dir": "/nowhere/data",
   "--from": "/nowhere/bug.snapshot",
+  "recover quorum --from": "1",
   "--clients": "silent",
   "--clusters": "/nowhere/clusters.properties",
   "--port": "9092",
@@ -320,6 +323,8 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "serve --config": [""],
   "serve --set": ["", "x", "=1"],
   "format --config": [""],
+  "recover quorum --config": [""],
+  "recover quorum --from": ["", "x", "-1"],
   "format --set": ["", "x", "=1"],
   "--feature": ["", "x", "=1"],
   "--mechanism": ["", "PLAIN"],
@@ -551,4 +556,17 @@ test("repeated and contradictory values are rejected", async () => {
     ["up", "--set", "num.partitions=1", "--set", "num.partitions=2"],
     "--set num.partitions is given twice",
   );
+});
+
+test("recover rejects paths without data, and options that it would ignore", async () => {
+  await assertRejected(["recover", "--without", "x"], "--without x", DESCRIBES_VALID_VALUES);
+  await assertRejected(["recover", "--yes", "--dry-run"], "--dry-run", "--yes");
+  await assertRejected(["recover", "--data-dir", scratch, "--yes"], "--yes cannot be combined", "recover quorum");
+  await assertRejected(["recover", "--data-dir", scratch], scratch, "meta.properties");
+  await assertRejected(["recover", "--data-dir", "/nowhere/data"], "no such directory");
+  await assertRejected(["recover", "--config", "/nowhere/file"], "/nowhere/file");
+  await assertRejected(["recover", "--dry-run", "quorum", "--from", "1"], '--dry-run must come after "quorum"');
+  await assertRejected(["recover", "quorum", "--from", "1"], "--config FILE or --data-dir DIR");
+  await assertRejected(["recover", "export", "/nowhere/orders-0"], "/nowhere/orders-0 does not exist");
+  await assertRejected(["recover", "export", scratch], scratch, ".log");
 });

@@ -26,6 +26,7 @@ export const COMMANDS: Record<string, () => Promise<{ define(): Command }>> = {
   snapshot: () => import("./snapshot.js"),
   time: () => import("./time.js"),
   status: () => import("./status.js"),
+  recover: () => import("./recover.js"),
   fault: () => import("./fault.js"),
   env: () => import("./env.js"),
   doctor: () => import("./doctor.js"),

@@ -34,7 +34,7 @@ async function collectWords(): Promise<Words> {
     const command = name === "completion" ? null : (await load()).define();
     const subcommands = command?.commands.map((each) => each.name()) ?? ["bash", "zsh", "fish"];
     const options = command?.options.flatMap(({ long }) => (long === undefined || long === null ? [] : [long])) ?? [];
-    const found = subcommands.length > 0 ? subcommands : options;
+    const found = [...subcommands, ...options];
     if (found.length > 0) wordsByCommand.push([name, found.join(" ")]);
   }
   return { commands: Object.keys(COMMANDS).join(" "), wordsByCommand };

@@ -1,5 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { ExitCode, Failure } from "../admin/failure.js";
+import { note } from "./output.js";
 
 /**
  * Asks for confirmation before an operation that loses records. Without a terminal, the user must
@@ -18,4 +19,15 @@ export async function confirmLoss(): Promise<boolean> {
   } finally {
     questions.close();
   }
+}
+
+/**
+ * Asks for confirmation of a plan that the caller has printed to standard output, unless --yes is
+ * given. Throws a `Failure` if the user does not agree.
+ */
+export async function confirmPlan(plan: string, { yes, json }: { yes?: boolean; json?: boolean }): Promise<void> {
+  if (yes === true) return;
+  // The user must see the loss before the question, even if standard output is redirected or JSON.
+  if (process.stdin.isTTY === true && (json === true || process.stdout.isTTY !== true)) note(plan);
+  if (!(await confirmLoss())) throw new Failure("Nothing was changed.");
 }

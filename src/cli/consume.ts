@@ -2,14 +2,14 @@ import { Command, Option } from "commander";
 import type { Admin } from "../admin/admin.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { ISOLATIONS, type Isolation } from "../admin/isolation.js";
-import type { ReadRecord } from "../admin/record-reader.js";
+import type { ReadOptions, ReadRecord } from "../admin/record-reader.js";
 import { ASSIGNORS, type Assignor } from "../core/client/assignors.js";
-import { formatKey, KEY_FORMATS, type KeyFormat } from "./number-keys.js";
-import { nonEmpty, separator, topicName, wholeNumber } from "./options.js";
-import { textOrBase64, withExactTimestamp } from "./record-text.js";
+import { GapNotes } from "./gap-notes.js";
+import { nonEmpty, topicName, wholeNumber } from "./options.js";
+import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "./record-output.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
-interface ConsumeOptions extends CommonOptions {
+interface ConsumeOptions extends CommonOptions, RecordFormat {
   readonly follow?: boolean;
   readonly fromBeginning?: boolean;
   readonly maxMessages?: number;
@@ -17,10 +17,14 @@ interface ConsumeOptions extends CommonOptions {
   readonly offset?: number;
   readonly group?: string;
   readonly assignor: Assignor[];
-  readonly keySeparator?: string;
-  readonly keyFormat: KeyFormat;
   readonly last?: number;
   readonly isolation: Isolation;
+}
+
+interface Output {
+  /** Prints a record. Returns whether more records are wanted. */
+  readonly show: (record: ReadRecord) => boolean;
+  readonly onGap: NonNullable<ReadOptions["onGap"]>;
 }
 
 export function define(): Command {
@@ -59,16 +63,8 @@ export function define(): Command {
       addAssignor,
       [],
     )
-    .option(
-      "--key-separator <text>",
-      "print key and value with this text between them; \\t is a tab",
-      separator("--key-separator"),
-    )
-    .addOption(
-      new Option("--key-format <format>", "type of the keys; int and long as Java's serializers write them")
-        .choices(KEY_FORMATS)
-        .default("text"),
-    )
+    .addOption(keySeparatorOption())
+    .addOption(keyFormatOption())
     .addOption(
       new Option("--isolation <level>", "read_committed skips aborted transactions, and stops at an open one")
         .choices(ISOLATIONS)
@@ -97,29 +93,17 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
   checkCombinations(options);
   await withAdmin(options, async (admin) => {
     let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
-    let withoutValue = 0;
-    const encoder = new TextEncoder();
-    const keySeparator = options.keySeparator === undefined ? null : encoder.encode(options.keySeparator);
+    const format = recordFormatter(options);
     const show = (record: ReadRecord): boolean => {
-      if (record.value === null) withoutValue++;
-      process.stdout.write(
-        options.json
-          ? `${withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record)}\n`
-          : formatLine(record, keySeparator, options.keyFormat),
-      );
+      process.stdout.write(format(record));
       return --remaining > 0;
     };
-    process.once("exit", () => {
-      const what =
-        withoutValue === 1
-          ? "1 record has no value, so an empty line was printed"
-          : `${withoutValue} records have no value, so empty lines were printed`;
-      if (withoutValue > 0 && !options.json)
-        process.stderr.write(`${what} for ${withoutValue === 1 ? "it" : "them"}.\n`);
-    });
-    if (options.last !== undefined) await readNewest(admin, topic, options, options.last, show);
-    else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, show);
-    else await read(admin, topic, partitions, options, show);
+    const gaps = new GapNotes(admin, topic);
+    const output: Output = { show, onGap: (partition, range) => gaps.add(partition, range) };
+    if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
+    else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
+    else await read(admin, topic, partitions, options, output);
+    await gaps.flush();
   });
 }
 
@@ -143,7 +127,7 @@ async function read(
   topic: string,
   partitions: readonly number[],
   { offset, fromBeginning, follow, isolation }: ConsumeOptions,
-  show: (record: ReadRecord) => boolean,
+  { show, onGap }: Output,
 ): Promise<void> {
   const [{ RecordReader }, { recordPorts }] = await Promise.all([
     import("../admin/record-reader.js"),
@@ -154,6 +138,7 @@ async function read(
     fromBeginning: fromBeginning === true,
     follow: follow === true || (fromBeginning !== true && offset === undefined),
     isolation,
+    onGap,
     ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
   });
   await reader.read(show);
@@ -165,7 +150,7 @@ async function readNewest(
   topic: string,
   { partition, follow, isolation }: ConsumeOptions,
   count: number,
-  show: (record: ReadRecord) => boolean,
+  { show, onGap }: Output,
 ): Promise<void> {
   const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
     import("../admin/newest-records.js"),
@@ -178,7 +163,7 @@ async function readNewest(
   for (const record of records) if (!show(record)) return;
   if (follow !== true) return;
   const range = { partitions, fromBeginning: false, follow: true, from: next };
-  const reader = new RecordReader(admin, topic, ports, { ...range, isolation });
+  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap });
   await reader.read(show);
 }
 
@@ -187,7 +172,7 @@ async function readAsGroup(
   group: string,
   topic: string,
   { fromBeginning, follow, assignor, isolation }: ConsumeOptions,
-  show: (record: ReadRecord) => boolean,
+  { show, onGap }: Output,
 ): Promise<void> {
   const [{ GroupReader }, { recordPorts }] = await Promise.all([
     import("../admin/group-reader.js"),
@@ -198,6 +183,7 @@ async function readAsGroup(
     follow: follow === true || fromBeginning !== true,
     assignors: assignor.length === 0 ? ASSIGNORS : assignor,
     isolation,
+    onGap,
   });
   // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
   // its partitions would not be reassigned until the session timed out.
@@ -210,27 +196,4 @@ function addAssignor(value: string, before: Assignor[]): Assignor[] {
   if (known === undefined)
     throw new Failure(`Invalid --assignor: ${value}. Use one of ${ASSIGNORS.join(", ")}.`, "", ExitCode.usage);
   return [...before, known];
-}
-
-const EMPTY = new Uint8Array(0);
-const LINE_END = Uint8Array.of(10);
-
-function formatLine({ key, value }: ReadRecord, keySeparator: Uint8Array | null, keyFormat: KeyFormat): Uint8Array {
-  if (keySeparator === null) return Buffer.concat([value ?? EMPTY, LINE_END]);
-  return Buffer.concat([key === null ? EMPTY : formatKey(key, keyFormat), keySeparator, value ?? EMPTY, LINE_END]);
-}
-
-function toJson(
-  { topic, partition, offset, timestamp, key, value, headers }: ReadRecord,
-  keyFormat: KeyFormat,
-): object {
-  return {
-    topic,
-    partition,
-    offset,
-    timestamp,
-    key: textOrBase64(key === null ? null : formatKey(key, keyFormat)),
-    value: textOrBase64(value),
-    headers: headers.map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) })),
-  };
 }

@@ -10,9 +10,10 @@ export function define(): Command {
     .addHelpText("after", "\nExample:\n  holdfast status --json | jq -e .healthy");
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
   return command.action(async (options: ClusterChoice & { json?: boolean }) => {
-    const [{ clusterStatus }, { connectToChosen }, output] = await Promise.all([
+    const [{ clusterStatus }, { connectToChosen }, { damageSections }, output] = await Promise.all([
       import("../admin/status.js"),
       import("./which-cluster.js"),
+      import("./damage-text.js"),
       import("./output.js"),
     ]);
     const admin = await connectToChosen(options);
@@ -25,6 +26,8 @@ export function define(): Command {
       if (options.json) return output.printJson(status);
       output.print(status.health);
       if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
+      if (status.offline.length + status.damaged.length > 0)
+        output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
       output.print(`\nCluster ${status.clusterId}, controller ${status.controller ?? "none"}\n`);
       output.print(
         output.table(
@@ -47,6 +50,7 @@ export function define(): Command {
           ].sort(([a], [b]) => Number(a) - Number(b)),
         ),
       );
+      for (const section of damageSections(status)) output.print(`\n${section}`);
     } finally {
       admin.close();
     }

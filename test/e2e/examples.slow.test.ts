@@ -54,6 +54,8 @@ const PREPARATIONS: Readonly<Record<string, string>> = {
   "docs/guide/disk-faults.md": "npx holdfast up --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/operations.md":
     "npx holdfast up --data-dir kafka-data --topic orders:3:3\nnpx holdfast produce orders hello",
+  "docs/guide/recovery.md":
+    "npx holdfast up --data-dir kafka-data --topic orders:1:3\nnpx holdfast produce orders hello",
   "docs/guide/to-apache-kafka.md":
     "npx holdfast up --topic orders:3:3\nnpx holdfast up\nnpx holdfast produce orders hello --bootstrap-server localhost:9092",
 };

@@ -1,4 +1,5 @@
 import type { Admin } from "../../admin/admin.js";
+import { DamagedBatchFailure } from "../../admin/damaged-batch.js";
 import { Failure } from "../../admin/failure.js";
 import { fetchFrom, recordsIn } from "../../admin/fetch-records.js";
 import { listOffsetsByLeader, logOffsets, type PartitionWithLeader } from "../../admin/partition-offsets.js";
@@ -240,6 +241,11 @@ class RoundReader {
       for (const { partition, errorCode, records: bytes } of await fetchFrom(link, this.topic, places, limits)) {
         const each = requested.get(partition);
         if (each === undefined) continue;
+        if (errorCode === ErrorCode.CORRUPT_MESSAGE) {
+          const { message, advice } = new DamagedBatchFailure({ topic: this.topic, partition }, each.offset);
+          this.unread.add(`${message} ${advice}`, [partition]);
+          continue;
+        }
         if (errorCode !== ErrorCode.NONE) {
           this.unread.add(`${errorMessage(errorCode)} (${errorName(errorCode)})`, [partition]);
           continue;

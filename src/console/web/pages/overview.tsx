@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
+import { Damage } from "../overview/damage";
 import { BusiestTopics, RateChart, useRates } from "../overview/rates";
 import { BrokerTag, clockTime, count, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
@@ -60,6 +61,7 @@ export function Page() {
             />
             <Figure label="offline" value={count(found.offline.length)} bad={found.offline.length > 0} />
           </dl>
+          <Damage found={found} />
           <div className="two">
             <section className="card">
               <header>

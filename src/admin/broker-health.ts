@@ -1,0 +1,89 @@
+import { groupPartitionsByTopic, type TopicPartition } from "../core/base/topic-partition.js";
+import { Apis } from "../core/protocol/apis.js";
+import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.js";
+import type { Admin } from "./admin.js";
+import { Failure } from "./failure.js";
+import { offsetsText } from "./offset-ranges.js";
+import type { ClusterStatus, ReplicaEvidence } from "./reports.js";
+
+export type BrokerHealth = NonNullable<DescribeLogDirsResponse["health"]>;
+export type ReplicaHealth = BrokerHealth["replicas"][number];
+
+/**
+ * The reports of the brokers that responded, by id. A number is the error code of a broker that sent
+ * no report. It is 0 for Apache Kafka, which does not know the request's tag.
+ */
+export type HealthReports = ReadonlyMap<number, BrokerHealth | number>;
+
+export type DamageSummary = Pick<ClusterStatus, "damaged" | "repairs" | "setAside" | "wrongClocks">;
+
+const TIMEOUT_MS = 3_000;
+
+/**
+ * Asks brokers for their damaged replicas, repairs and set-aside data, and for the state of their
+ * replicas of `partitions`.
+ */
+export async function fetchHealth(
+  admin: Admin,
+  brokers: readonly number[],
+  partitions: readonly TopicPartition[],
+  timeoutMs = TIMEOUT_MS,
+): Promise<HealthReports> {
+  const topics = [...groupPartitionsByTopic(partitions)].map(([topic, indexes]) => ({ topic, partitions: indexes }));
+  const ask = async (id: number): Promise<[number, BrokerHealth | number][]> => {
+    try {
+      const link = await admin.broker(id);
+      if (link.versionOf(Apis.DescribeLogDirs) === null) return [[id, 0]];
+      const { health, errorCode } = await link.call(Apis.DescribeLogDirs, { topics, includeHealth: true }, timeoutMs);
+      return [[id, health ?? errorCode]];
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      return [];
+    }
+  };
+  return new Map((await Promise.all([...brokers].sort((a, b) => a - b).map(ask))).flat());
+}
+
+export function summarizeDamage(reports: HealthReports): DamageSummary {
+  const known = [...reports].flatMap(([broker, health]) => (typeof health === "number" ? [] : [{ broker, health }]));
+  return {
+    damaged: known
+      .flatMap(({ broker, health }) =>
+        health.replicas
+          .filter(({ damage, holes }) => damage !== null || holes.length > 0)
+          .map((each) => ({
+            topic: each.topic,
+            partition: each.partition,
+            broker,
+            detail: damageText(damageOf(each)),
+          })),
+      )
+      .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1)),
+    repairs: known
+      .map(({ broker, health }) => ({
+        broker,
+        ranges: health.holesRepaired,
+        logs: health.logsRefetched,
+        indexes: health.indexesRebuilt,
+      }))
+      .filter(({ ranges, logs, indexes }) => ranges + logs + indexes > 0),
+    setAside: known.flatMap(({ broker, health }) => health.setAside.map((each) => ({ broker, ...each }))),
+    wrongClocks: known.filter(({ health }) => !health.isClockTrusted).map(({ broker }) => broker),
+  };
+}
+
+type Damage = Pick<ReplicaEvidence, "damage" | "holes">;
+
+export function damageOf({ damage, holes }: ReplicaHealth): Damage {
+  return { damage: damage && { from: damage.offset, to: damage.expectedEnd, detail: damage.detail }, holes };
+}
+
+const MAX_LISTED_HOLES = 3;
+
+/** Describes a replica's damage in one line. */
+export function damageText({ damage, holes }: Damage): string {
+  const parts = holes.slice(0, MAX_LISTED_HOLES).map((hole) => `${offsetsText([hole])}: ${hole.detail}`);
+  if (holes.length > MAX_LISTED_HOLES) parts.push(`${holes.length - MAX_LISTED_HOLES} more ranges`);
+  if (damage !== null) parts.push(`from offset ${damage.from} on: ${damage.detail}`);
+  return parts.join("; ");
+}

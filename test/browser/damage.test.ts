@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { makeTopic, until, untilInSync } from "../support/cluster.js";
+import { holdfast } from "../support/node-group.js";
+import { FIRST_SEGMENT, flipBitIn, succeeded } from "../support/recovery.js";
+import { Stage } from "./browser.js";
+import { checkLooks } from "./operations.js";
+
+let stage: Stage;
+
+before(async () => {
+  stage = await Stage.open({ brokers: 1, refreshesQuickly: true });
+});
+after(() => stage.close());
+
+test("the console shows a bad batch and set-aside data, and names the command that recovers", async () => {
+  const { cluster } = stage;
+  const run = async (...words: string[]): Promise<string> =>
+    succeeded(await holdfast([...words, "--bootstrap-server", cluster.bootstrapServers]));
+  await makeTopic(cluster, "orders:1:1");
+  for (const value of ["first", "second"]) await run("produce", "orders", value);
+  const broker = cluster.broker(1);
+  await broker.stop();
+  const folder = join(broker.plan.dataDir, "orders-0");
+  cpSync(folder, join(broker.plan.dataDir, `invoices-0.${"0".repeat(32)}-stray`), { recursive: true });
+  flipBitIn(join(folder, FIRST_SEGMENT), "first");
+  await broker.start();
+  await untilInSync(cluster, "orders");
+
+  const page = await stage.page("messages?topic=orders&partition=0&from=0");
+  await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
+  await page.goto(`${stage.server.url}messages?topic=orders&partition=all`);
+  await page.getByText(/orders-0 cannot be read at offset 0.*holdfast recover/s).waitFor();
+  await page.goto(`${stage.server.url}overview`);
+  await page.getByRole("heading", { name: "The cluster needs attention" }).waitFor();
+  await page
+    .getByRole("region", { name: "Damaged replicas" })
+    .getByText(/^offset 0: /)
+    .waitFor();
+  await page.getByRole("region", { name: "Set-aside records" }).getByText("invoices-0", { exact: true }).waitFor();
+  await checkLooks(page, "damage");
+
+  await run("recover", "--yes");
+  await until("the damage is gone", 30_000, () =>
+    page.getByRole("heading", { name: "The cluster is healthy" }).isVisible(),
+  );
+  assert.deepEqual(stage.pageErrors, []);
+});
