@@ -19,6 +19,7 @@ type RequestPartition = NonNullable<RequestTopic["partitions"]>[number];
 export interface FetcherOwner extends ReplicaContext {
   /** Highest Fetch version that all brokers of this cluster support. */
   readonly fetchVersion: number;
+  readonly uncleanElections: { has(partition: Partition): boolean };
   onCaughtUp(partition: Partition, log: Log): void;
   onTruncated(partition: Partition, log: Log): void;
   /** Called when a damaged log may have caught up. */
@@ -587,7 +588,8 @@ export class ReplicaFetcher implements CallHandler<Fetch>, TurnTask, TimerTask {
   private truncate(fetchState: PartitionFetchState, log: Log, offset: number): void {
     fetchState.errors = 0;
     fetchState.witnessOffset = -1;
-    log.truncateTo(offset);
+    // The high watermark lags, so records above it may have been acknowledged too.
+    log.truncateTo(offset, this.manager.uncleanElections.has(fetchState.partition));
     this.manager.onTruncated(fetchState.partition, log);
     if (hasUnwrittenData(log)) this.startWriting(fetchState);
   }

@@ -36,6 +36,7 @@ import { needsReport } from "./replica-reports.js";
 import { isRackAwareSelector } from "./replica-selector.js";
 import type { ReplicationOptions } from "./replication-options.js";
 import { TopicStatsTable } from "./topic-stats.js";
+import { UncleanElections } from "./unclean-elections.js";
 
 /**
  * Manages this broker's replicas. Creates and removes them and makes them leaders or followers as
@@ -66,6 +67,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   readonly proposals: IsrProposals;
   readonly assignments: DirectoryAssignments;
   readonly repairs: HoleRepairs;
+  readonly uncleanElections = new UncleanElections();
   readonly coordinators: CoordinatorAccess;
   private isStarted: boolean;
   private isFirstImageApplied: boolean;
@@ -422,6 +424,7 @@ export class ReplicaManager implements MetadataPublisher, ReplicaContext, TurnTa
   }
 
   onCaughtUp(partition: Partition, log: Log): void {
+    this.uncleanElections.onCaughtUp(partition);
     if (!this.events.active) return;
     const { topic, index, leaderEpoch: epoch, leaderId: leader } = partition;
     this.events.emit({ kind: "caught-up", topic, partition: index, offset: log.appendEndOffset, epoch, leader });

@@ -437,6 +437,7 @@ export class HoldfastNode
 
   onCommit(batch: CommittedRecords): void {
     this.ports.loop.beginWork("", "metadata delta", null);
+    this.replicas?.uncleanElections.onCommit(batch.records);
     this.loader.onCommit(batch);
     const { parts } = this;
     if (parts === null) return;

@@ -13,7 +13,7 @@ import { discardSegments, retireSegments } from "./segment-lifecycle.js";
  * Removes all records at or above `offset`. If `offset` is within a batch, the whole batch is
  * removed. Updates epochs and producer state accordingly.
  */
-export function truncateLog(log: Log, offset: number): void {
+export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
   assert(offset >= 0, "an offset must not be negative");
   if (log.failure !== null) return;
   if (offset >= log.appendEndOffset) {
@@ -28,7 +28,7 @@ export function truncateLog(log: Log, offset: number): void {
   const segment = log.segmentList[index];
   log.guard(() => {
     const point = findTruncationPoint(log, segment, offset);
-    const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1);
+    const kept = recordsToKeep(log, point.endOffset, point.position < segment.size ? point.position : -1, keepsAll);
     interruptReads(log);
     truncateTail(log, offset, point.endOffset);
     const removed = log.segmentList.splice(index + 1);
@@ -89,12 +89,14 @@ interface KeptRecords {
 }
 
 /**
- * Returns the records from `offset` on if some are committed, or if the log is damaged and so does
- * not know what is committed. Returns null otherwise.
+ * Returns the records from `offset` on if `keepsAll` is true, if some are committed, or if the log is
+ * damaged and so does not know what is committed. Returns null otherwise.
  */
-function recordsToKeep(log: Log, offset: number, position: number): KeptRecords | null {
+function recordsToKeep(log: Log, offset: number, position: number, keepsAll = false): KeptRecords | null {
   const from = Math.max(offset, log.logStartOffset);
-  if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null)) return null;
+  if (from >= log.logEndOffset || (from >= log.highWatermark && log.damage === null && !keepsAll)) return null;
+  if (keepsAll)
+    return { from, to: log.logEndOffset, position, reason: "the leader of an unclean election lacks these records" };
   const reason =
     log.damage === null ? "the leader lacks these committed records" : "the log was damaged and is fetched again";
   return { from, to: log.logEndOffset, position, reason };

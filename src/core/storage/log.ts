@@ -314,9 +314,12 @@ export class Log {
     return offset < this.gapsEnd || (offset < this.checkedFrom && (this.config.compact || this.cleanedOffset > 0));
   }
 
-  /** Removes all records at or above `offset`. Committed records are set aside. */
-  truncateTo(offset: number): void {
-    truncateLog(this, offset);
+  /**
+   * Removes all records at or above `offset`. Committed records are set aside, and with
+   * `keepsAll`, the others too.
+   */
+  truncateTo(offset: number, keepsAll = false): void {
+    truncateLog(this, offset, keepsAll);
   }
 
   /** Removes all records. The log is then empty and starts at `offset`. */
