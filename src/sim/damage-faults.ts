@@ -73,6 +73,9 @@ export class DamageInjector {
     const { world } = this;
     world.note(`DAMAGE on ${node.running ? "running" : "stopped"} node ${node.id}: ${damage.description}`);
     world.count(node.running ? "files damaged while running" : "files damaged while stopped");
+    const isWhole = damage.paths.some((path) => DATA_DIRECTORIES.includes(path));
+    node.wasRolledBack =
+      (node.damaged && node.wasRolledBack) || (isWhole && damage.description.startsWith("rolled back"));
     node.damaged = true;
     world.checker.onFilesDamaged(node, damage.paths);
     return true;

@@ -49,6 +49,8 @@ export class SimNode {
    * partitions since then.
    */
   damaged: boolean;
+  /** Whether the latest damage rolled back a whole log directory, which the node cannot notice. */
+  wasRolledBack = false;
   /** Whether the node has ever lost power, and may have lost unsynced data. */
   hasLostPower: boolean;
   starts: number;

@@ -1,4 +1,4 @@
-import type { DiskCompletion, DiskError, DiskFile, Ports, TimerTask } from "../ports/index.js";
+import { type DiskCompletion, DiskError, type DiskFile, type Ports, type TimerTask } from "../ports/index.js";
 import { encode } from "../protocol/codec.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
 import { SnapshotFooterRecord } from "../protocol/raft/snapshot-footer.js";
@@ -142,7 +142,12 @@ export class SnapshotWriter implements TimerTask, DiskCompletion {
       case "sync":
         this.file.close();
         this.step = "publish";
-        this.store.publish(this.id, this.position, this);
+        try {
+          this.store.publish(this.id, this.position, this);
+        } catch (failure) {
+          if (!(failure instanceof DiskError)) throw failure;
+          this.listener.onSnapshotWritten(this.id, failure);
+        }
         break;
       case "publish":
         this.listener.onSnapshotWritten(this.id, null);

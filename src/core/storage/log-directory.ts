@@ -97,7 +97,9 @@ export class LogDirectory {
    * metadata shows that the log is not needed. Until then, each new inventory repeats it.
    */
   listedLogs: Map<string, ListedLog>;
-  readonly ends: WrittenEnds;
+  readonly endsFile: WrittenEnds;
+  /** The ends of this directory's logs. If there are several directories, the next one keeps them. */
+  ends: WrittenEnds;
   /** Whether this directory has had an inventory and a voter file. */
   wasListed: boolean;
   /** Whether the directory is a copy of the one that the node last used. */
@@ -155,7 +157,8 @@ export class LogDirectory {
     this.syncFailed = false;
     this.cordoned = false;
     this.listedLogs = new Map();
-    this.ends = new WrittenEnds(ports.disk, path);
+    this.endsFile = new WrittenEnds(ports.disk, path);
+    this.ends = this.endsFile;
     this.wasListed = false;
     this.isCopy = false;
     this.brokerEpoch = -1;
@@ -259,7 +262,7 @@ export class LogDirectory {
     this.listedLogs = logs;
     this.isListed = true;
     this.isSameBoot = head.bootId === this.ports.disk.bootId() && !this.isCopy;
-    if (this.isSameBoot && !this.isClean && !this.mustRewrite) this.ends.load();
+    if (this.isSameBoot && !this.isClean && !this.mustRewrite) this.endsFile.load();
     for (const name of logs.keys()) this.staleCheckpoints.add(name);
   }
 
@@ -345,7 +348,7 @@ export class LogDirectory {
    */
   beginRun(done: () => void): void {
     const { disk } = this.ports;
-    this.ends.open();
+    this.endsFile.open();
     if (this.previousBrokerEpoch < 0 && this.brokerEpoch >= 0) {
       // The marker would let the next run claim the broker epoch that this run has given up.
       this.removeCleanMarker();
@@ -379,7 +382,7 @@ export class LogDirectory {
   writeLastInventory(logs: string): void {
     const content = this.inventoryOf(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, true);
     writeIdentifiedNow(this.ports.disk, `${this.path}/${INVENTORY_FILE}`, content);
-    this.ends.remove();
+    this.endsFile.remove();
   }
 
   private unloadedLogs(): string {
@@ -433,7 +436,7 @@ export class LogDirectory {
   }
 
   release(): void {
-    this.ends.close();
+    this.endsFile.close();
     this.lock?.release();
     this.lock = null;
   }

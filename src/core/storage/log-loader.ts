@@ -2,15 +2,18 @@ import type { DiskCompletion, DiskError } from "../ports/index.js";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
+  batchBytes,
   computeCrc,
   crc,
   lastOffset,
+  MAGIC_AT,
   partitionLeaderEpoch,
   producerId,
 } from "../protocol/records/batch.js";
 import { asciiBytes, readEpochCheckpoint } from "./checkpoint-file.js";
 import { finishSwaps } from "./compaction/unfinished-swaps.js";
 import { FOREIGN_FILE } from "./damage/batch-placement.js";
+import { checksum } from "./damage/checksum.js";
 import type { ListedLog } from "./damage/inventory.js";
 import { ListedSegments } from "./damage/listed-segments.js";
 import { findNextBatch } from "./damage/next-batch.js";
@@ -72,6 +75,7 @@ export interface LoadOptions {
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;
 const REWRITE_BYTES = 1048576;
+const REJECTED = "an earlier start rejected a batch";
 const WRONG_OFFSET = "a batch has the wrong offset";
 const MAX_RELATIVE_OFFSET = 2147483647;
 
@@ -98,6 +102,11 @@ export class LogLoader implements DiskCompletion {
    * unreadable, −1 if it does not exist.
    */
   private damagedFrom: number;
+  /**
+   * Checksum of the batch header that an earlier run rejected there; −1 if none. The inventory no
+   * longer has the evidence against that batch.
+   */
+  private rejectedHeader: number;
   /** Leader epoch of the last checked batch; −1 if there is none. */
   private lastEpoch: number;
   private mustRebuildEpochs: boolean;
@@ -126,6 +135,7 @@ export class LogLoader implements DiskCompletion {
     // After a failed sync, any page above the recovery point may revert to the version on disk.
     this.savedEnd = Math.max(options.recoveryPoint, options.mustRewrite ? 0 : options.writtenPoint);
     this.damagedFrom = -1;
+    this.rejectedHeader = -1;
     this.lastEpoch = -1;
     this.mustRebuildEpochs = false;
     this.isClean = options.clean;
@@ -244,9 +254,10 @@ export class LogLoader implements DiskCompletion {
   private readDamageFile(present: ReadonlySet<string>): void {
     if (!present.has(DAMAGE_FILE)) return;
     const path = `${this.log.directory}/${DAMAGE_FILE}`;
-    const match = /^(\d+) (\d+)\n$/.exec(readText(this.context.ports.disk, path) ?? "");
+    const match = /^(\d+) (\d+)(?: (\d+))?\n$/.exec(readText(this.context.ports.disk, path) ?? "");
     // Even if the damage file is unreadable, its existence means that the log is damaged somewhere.
     this.damagedFrom = match === null ? 0 : Number(match[1]);
+    this.rejectedHeader = Number(match?.[3] ?? -1);
     if (match !== null) this.durableEnd = Math.max(this.durableEnd, Number(match[2]));
     this.isClean = false;
   }
@@ -364,6 +375,11 @@ export class LogLoader implements DiskCompletion {
   private replay(): void {
     const { log } = this;
     const segment = log.segmentList[this.index];
+    if ((log.holes.of(segment)?.holes.length ?? 0) > 0) {
+      // Nothing in the file can be trusted. It is replayed after its repair.
+      this.index++;
+      return;
+    }
     if (this.scan === null) {
       const position =
         this.replayFrom > segment.baseOffset ? Math.max(0, segment.offsetIndex.positionFor(this.replayFrom)) : 0;
@@ -464,6 +480,9 @@ export class LogLoader implements DiskCompletion {
     const epoch = partitionLeaderEpoch(bytes, at);
     if (crc(bytes, at) !== computeCrc(this.context.ports.digest, bytes, at)) return "a batch does not match its CRC";
     if (segment.size === 0 && segment.firstCrc >= 0 && crc(bytes, at) !== segment.firstCrc) return FOREIGN_FILE;
+    if (nextOffset === this.damagedFrom && checksum(bytes, at, at + BATCH_HEADER_BYTES) === this.rejectedHeader) {
+      return REJECTED;
+    }
     if (first < nextOffset) return `a batch starts at offset ${first}, below ${nextOffset}`;
     if (last - segment.baseOffset > MAX_RELATIVE_OFFSET) return "an offset is out of range";
     const isInPlace =
@@ -479,7 +498,18 @@ export class LogLoader implements DiskCompletion {
     const isWrong = isListed
       ? epoch !== log.epochs.epochForOffset(first)
       : knownEnd !== undefined && first < knownEnd.offset && epoch > knownEnd.epoch;
-    return isWrong && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
+    const isSpike = !isListed && epoch > log.epochs.latestEpoch && this.fallsBack(segment, bytes, at);
+    return (isWrong || isSpike) && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
+  }
+
+  /** Returns whether the next batch continues this one with a lower epoch, as if a bit had raised this one's. */
+  private fallsBack(segment: Segment, bytes: Uint8Array, at: number): boolean {
+    const end = segment.size + batchBytes(bytes, at);
+    const following = end < this.fileBytes ? undefined : this.log.segmentList[this.index + 1];
+    const next = following === undefined ? readHeader(segment, end) : readHeader(following, 0);
+    if (next === null || baseOffset(next, 0) !== lastOffset(bytes, at) + 1 || next[MAGIC_AT] !== 2) return false;
+    const epoch = partitionLeaderEpoch(next, 0);
+    return epoch < partitionLeaderEpoch(bytes, at) && epoch >= Math.max(0, this.log.epochs.latestEpoch);
   }
 
   /** Returns whether the offsets from the current one to `offset` may be missing without a loss. */
@@ -505,7 +535,7 @@ export class LogLoader implements DiskCompletion {
       minOffset: from + 1,
       maxOffset: Math.min(durableEnd, nextBase - 1),
     };
-    const found = flaw === FOREIGN_FILE ? null : findNextBatch(this.context, segment, search);
+    const found = flaw === FOREIGN_FILE || flaw === REJECTED ? null : findNextBatch(this.context, segment, search);
     if (found === null && nextBase > durableEnd) return false;
     const to = found?.baseOffset ?? nextBase;
     log.holes.add(segment, { from, to, detail: `${flaw}, in ${segment.path} at ${position}` }, found === null);
@@ -529,10 +559,9 @@ export class LogLoader implements DiskCompletion {
   private guessEpochOfHole(segment: Segment, position: number, nextPosition: number): void {
     const { log, nextOffset } = this;
     if (nextOffset < this.savedEnd) return;
-    const header = new Uint8Array(BATCH_HEADER_BYTES);
     const [own, next] = [position, nextPosition].map((at) => {
-      segment.file.open(false).readSync(header, 0, header.length, at);
-      return partitionLeaderEpoch(header, 0);
+      const header = readHeader(segment, at);
+      return header === null ? -1 : partitionLeaderEpoch(header, 0);
     });
     const previous = log.epochs.latestEpoch;
     if (own > previous && own <= next) log.epochs.assign(own, nextOffset);
@@ -657,7 +686,9 @@ export class LogLoader implements DiskCompletion {
     // copying a compacted log and had not listed the gap yet.
     const { knownEnd, isMetadata } = this.options;
     const isSuspect = flaw.startsWith(WRONG_OFFSET) && knownEnd === undefined && isMetadata !== true;
-    const isDamage = this.nextOffset < this.durableEnd || isSuspect;
+    const isDamage = this.nextOffset < this.durableEnd || isSuspect || flaw === REJECTED;
+    const header = isDamage ? readHeader(segment, position) : null;
+    this.rejectedHeader = header === null ? -1 : checksum(header);
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
     if (kept.length > 0) {
       // The damage file comes first, because the log will look complete without these segments.
@@ -710,7 +741,8 @@ export class LogLoader implements DiskCompletion {
     // The voter file remembers the end of the metadata log.
     if (this.options.isMetadata === true) return;
     const path = `${this.log.directory}/${DAMAGE_FILE}`;
-    this.context.ports.disk.writeFileAtomicallySync(path, asciiBytes(`${offset} ${this.durableEnd}\n`));
+    const header = this.rejectedHeader < 0 ? "" : ` ${this.rejectedHeader}`;
+    this.context.ports.disk.writeFileAtomicallySync(path, asciiBytes(`${offset} ${this.durableEnd}${header}\n`));
   }
 
   /**
@@ -803,6 +835,12 @@ export class LogLoader implements DiskCompletion {
     const { from: offset, detail } = log.holes.of(stale)?.holes[0] ?? { from: stale.baseOffset, detail: stale.path };
     log.damage ??= { offset, reason: "holes", expectedEnd: this.durableEnd, detail };
   }
+}
+
+/** Returns the batch header at `position` of a segment's file; null if the file ends before it. */
+function readHeader(segment: Segment, position: number): Uint8Array | null {
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  return segment.file.open(false).readSync(header, 0, header.length, position) === header.length ? header : null;
 }
 
 /**

@@ -113,6 +113,9 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     this.listener = listener;
     this.openDirectories = directories;
     const first = directories.find(({ online }) => online) as LogDirectory;
+    // A directory that is rolled back must not take the evidence with it.
+    for (const [i, directory] of directories.entries())
+      directory.ends = directories[(i + 1) % directories.length].endsFile;
     this.clusterId = first.clusterId;
     this.nodeId = first.nodeId;
     this.context = context;

@@ -95,6 +95,8 @@ export function visitBatches(
   position: number,
   visit: (bytes: Uint8Array, at: number) => void,
 ): boolean {
+  // The file may have intact batches of another log, or of an earlier version of this one.
+  if (log.holes.of(segment)?.holes.at(0)?.from === segment.baseOffset) return false;
   let memoryFrom = -1;
   for (let i = 0; i < log.tail.length && memoryFrom < 0; i++) if (log.tail.at(i).segment === segment) memoryFrom = i;
   const fileEnd =
@@ -103,7 +105,8 @@ export function visitBatches(
       : Math.min(log.tail.at(memoryFrom).position, segment.size);
   if (position < fileEnd) {
     const scan = new SegmentScan(log.context, segment, position, fileEnd);
-    while (scan.next()) {
+    for (let isFirst = position === 0; scan.next(); isFirst = false) {
+      if (isFirst && segment.firstCrc >= 0 && crc(scan.bytes, scan.at) !== segment.firstCrc) return false;
       if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return false;
       visit(scan.bytes, scan.at);
     }

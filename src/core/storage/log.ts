@@ -407,12 +407,7 @@ export class Log {
 
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
   noteEnd(): void {
-    try {
-      this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.fail(error, false);
-    }
+    this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
   }
 
   private isEarlySyncDue(): boolean {

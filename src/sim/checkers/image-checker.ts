@@ -63,6 +63,8 @@ export class ImageChecker {
     if (!state.node.running || registration === undefined) return;
     const returned = registration.epoch !== state.epochAtStop;
     if (state.node.damaged && !returned) return; // The controller does not know of the restart yet.
+    // Only the other replicas can reveal a rollback, and only once this one leads.
+    if (state.node.damaged && state.node.wasRolledBack && what.startsWith("is in the ELR")) return;
     if (!this.isLoaded(state, checker)) return;
     // A replica with a damaged log neither becomes leader nor counts as caught up, because its
     // fetches reveal the damage to the leader.

@@ -10,6 +10,9 @@ export function reconcileLoadedLog(world: World, state: NodeState, log: LogProbe
   const shadow = checker.shadow(state.node.id);
   const { end, flushed } = shadow;
   if (shadow.batches.length > 0) world.count("log recovered");
+  // After a failed sync, the page cache may lose any page that was not durable yet.
+  const [hole] = log.holes.all;
+  if (hole !== undefined && state.node.damaged && hole.from >= flushed) state.damage.onDamaged([folderOf(log)]);
   const isHit = state.damage.isHit(checker);
   if (isHit) {
     // A damaged log may have lost anything. The other checks see to it that the loss does no harm.

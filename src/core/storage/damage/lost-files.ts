@@ -1,6 +1,8 @@
 import { METADATA_TOPIC, PARTITION_METADATA } from "../file-names.js";
 import type { Log } from "../log.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../meta-properties.js";
+import type { Segment } from "../segment.js";
+import { identityOf } from "./identified-write.js";
 
 /**
  * Creates a log's directory again if it was removed while the broker ran, and has its segments
@@ -18,10 +20,18 @@ export function restoreLostDirectory(log: Log): void {
   findMissingSegments(log);
 }
 
-/** Has the segments whose files were removed repaired. */
+/** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
 export function findMissingSegments(log: Log): void {
+  for (const segment of log.segmentList) if (isFileLost(log, segment)) log.holes.addRebuild(segment, segment.path);
+}
+
+/**
+ * Returns whether a segment's file was removed or replaced. It stays readable while it is open, but
+ * would be gone after a restart. Throws DiskError.
+ */
+export function isFileLost(log: Log, { writtenBytes, path, file }: Segment): boolean {
   const { disk } = log.context.ports;
-  // A file that was removed stays readable while it is open, but would be gone after a restart.
-  const missing = log.segmentList.filter(({ writtenBytes, path }) => writtenBytes > 0 && !disk.exists(path));
-  for (const segment of missing) log.holes.addRebuild(segment, segment.path);
+  if (writtenBytes === 0) return false;
+  const identity = file.file?.identity?.();
+  return !disk.exists(path) || (identity !== undefined && identity !== identityOf(disk, path));
 }

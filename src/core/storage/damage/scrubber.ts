@@ -3,6 +3,7 @@ import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
 import { LogRead } from "../log-read.js";
 import type { Segment } from "../segment.js";
+import { isFileLost } from "./lost-files.js";
 
 const READ_BYTES = 262144;
 /** Cost that is charged for a read of few or no bytes, so that many small logs are paced too. */
@@ -117,10 +118,7 @@ export class Scrubber extends LogRead implements TimerTask {
 
 /** Checks the files of a segment that reading its records does not touch. Throws DiskError. */
 function checkFiles(log: Log, segment: Segment): void {
-  // A file that was removed stays readable while it is open, but would be gone after a restart.
-  if (segment.writtenBytes > 0 && !log.context.ports.disk.exists(segment.path)) {
-    log.holes.addRebuild(segment, segment.path);
-  }
+  if (isFileLost(log, segment)) log.holes.addRebuild(segment, segment.path);
   segment.timeIndex.verify();
   if (segment !== log.activeSegment) segment.releaseIndexes();
 }

@@ -1,6 +1,6 @@
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
 import type { Uuid } from "../../base/uuid.js";
-import type { Disk, DiskFile } from "../../ports/index.js";
+import { type Disk, DiskError, type DiskFile } from "../../ports/index.js";
 import { asciiBytes } from "../checkpoint-file.js";
 import { readBytes } from "../meta-properties.js";
 import { checksum } from "./checksum.js";
@@ -85,7 +85,7 @@ export class WrittenEnds {
     return slot;
   }
 
-  /** Frees the slot of a deleted log. Throws DiskError. */
+  /** Frees the slot of a deleted log. */
   forget(topicId: Uuid, partition: number): void {
     const key = keyOf(topicId, partition);
     const slot = this.slots.get(key);
@@ -96,7 +96,22 @@ export class WrittenEnds {
   }
 
   write(bytes: Uint8Array, position: number): void {
-    this.file?.writeSync(bytes, position);
+    try {
+      this.file?.writeSync(bytes, position);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.giveUp();
+    }
+  }
+
+  /** Removes the file, so that the next start knows that the ends are unknown. */
+  private giveUp(): void {
+    try {
+      this.remove();
+    } catch (error) {
+      // The disk has failed, which the directory's own writes report. The file has lower ends then.
+      if (!(error instanceof DiskError)) throw error;
+    }
   }
 
   close(): void {
@@ -136,7 +151,7 @@ export class EndSlot {
     return { offset: readInt64(this.bytes, 16), epoch: readInt32(this.bytes, 12), gapsEnd: readInt64(this.bytes, 24) };
   }
 
-  /** Notes the log's end. Throws DiskError. */
+  /** Notes the log's end. */
   note(offset: number, epoch: number, gapsEnd: number): void {
     const { bytes } = this;
     if (offset === readInt64(bytes, 16)) return;
