@@ -60,7 +60,5 @@ function alternative(waitFor: readonly number[]): string {
 
 function givingUp(unreadable: readonly OffsetRange[]): string {
   const count = countOffsets(unreadable);
-  return count === 1
-    ? "Giving it up loses 1 record and keeps all others."
-    : `Giving them up loses up to ${count} records and keeps all others.`;
+  return count === 1 ? "Giving it up loses 1 record." : `Giving them up loses up to ${count} records.`;
 }

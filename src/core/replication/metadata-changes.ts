@@ -179,6 +179,10 @@ export class MetadataChanges implements TimerTask {
     const missingEnd = this.isStarting ? logs.missingEndOf(topic, topicId, index) : 0;
     // A new disk has no claim to what the old one had. Without other replicas, nothing can be saved.
     const isMissing = missingEnd > 0 || (isElsewhere && image.replicas.length > 1);
+    if (isElsewhere && !isMissing) {
+      const message = "The only replica of a partition was on a disk that this broker no longer has; it starts empty.";
+      this.manager.ports.logger.error(message, { topic, partition: index });
+    }
     try {
       const config = topics.valuesOf(topic, this.manager.image).log;
       const log = logs.create(topic, topicId, index, {

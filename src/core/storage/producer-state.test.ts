@@ -197,3 +197,17 @@ test("aborted transactions are still found if the process is killed soon after r
   const { log } = reopenAfterCrash(second, {}, storage);
   assert.deepEqual(log.abortedTransactions(0, 3), [{ producerId: 9, firstOffset: 0 }]);
 });
+
+test("aborted transactions are still found if the log rolls at its recovery point and the process is killed", () => {
+  const storage = { flushAfterWrite: true };
+  const opened = openLog({}, storage);
+  appendTexts(opened.log, "first");
+  for (let i = 0; i < 3; i++) opened.ports.advance(5000);
+  produce(opened.log, 0, 0, 2, true);
+  mark(opened.log, false);
+  while (opened.log.recoveryPoint < 4) opened.ports.advance(100);
+  opened.log.roll();
+  opened.ports.settle();
+  const { log } = reopenAfterCrash(opened, {}, storage);
+  assert.deepEqual(log.abortedTransactions(0, 4), [{ producerId: 9, firstOffset: 1 }]);
+});

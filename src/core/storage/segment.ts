@@ -220,6 +220,8 @@ export class Segment {
    */
   firstBatchTimestamp(): number {
     if (this.firstTimestamp === -2) {
+      // A missing file is a hole, which the next read reports.
+      if (this.file.file === null && !this.pool.disk.exists(this.path)) return -1;
       const header = new Uint8Array(61);
       const read = this.file.open(false).readSync(header, 0, 61, 0);
       this.firstTimestamp = read === 61 ? readInt64(header, 35) : -1;

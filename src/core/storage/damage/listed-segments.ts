@@ -84,7 +84,9 @@ export class ListedSegments {
         timeIndex.startsWith(seal.timeIndex),
         transactionIndex.startsWith(seal.transactionIndex),
       ];
-      return isSameFile && !matches.includes(false);
+      // If the log rolled exactly at `validEnd`, the loader would start with the next segment.
+      const isSkipped = segment !== log.activeSegment && log.endOffsetOf(segment) <= this.validEnd;
+      return isSameFile && !matches.includes(false) && !isSkipped;
     }
     const isIntact = segment.size === seal.size && isSameFile;
     if (!isIntact) {

@@ -123,3 +123,14 @@ test("the scrubber finds a bad batch that nobody reads", () => {
   for (let i = 0; i < 70; i++) ports.advance(1000);
   assert.equal(log.holes.all.at(0)?.from, 2);
 });
+
+test("an append to a segment whose file was removed leaves a hole that can be repaired", () => {
+  const { ports, log } = restartedLog();
+  const { path, baseOffset } = log.activeSegment;
+  log.activeSegment.firstTimestamp = -2;
+  ports.disk.remove(path);
+  appendTexts(log, "later");
+  ports.settle();
+  assert.equal(readNow(ports, log, baseOffset).error, ErrorCode.CORRUPT_MESSAGE);
+  assert.deepEqual([log.failure, log.holes.all[0].from], [null, baseOffset]);
+});
