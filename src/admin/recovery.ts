@@ -43,6 +43,13 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
     if (typeof health === "number") throwIfError(health, null, `Broker ${id} did not describe its replicas`);
   const { damaged, setAside } = summarizeDamage(reports);
   const damagedNames = new Set(damaged.map(nameOf));
+  const visible = new Set(all.map(({ topic }) => topic));
+  const hidden = scope.topics === null ? damaged.find(({ topic }) => !visible.has(topic)) : undefined;
+  if (hidden !== undefined)
+    throw new Failure(
+      `A replica of ${nameOf(hidden)} is damaged, but this user may not describe its topic.`,
+      "Grant DESCRIBE on all topics, or choose topics with --topic.",
+    );
   const troubled = all.filter((each) => each.leader === null || damagedNames.has(nameOf(each)));
   const evidence = await fetchEvidence(admin, troubled);
   return {

@@ -50,7 +50,8 @@ export class DamageChecker {
 
   /** Called when the broker finds a hole. Repairs must not hide a bug that damages its own files. */
   onHole({ topic, partition }: LogProbe, detail: string): void {
-    if (this.wasEverHit) return;
+    // A failed sync damages files too, and marks the node.
+    if (this.wasEverHit || this.node.damaged) return;
     throw new Violation(35, `${topic}-${partition}: node ${this.node.id} found damage that no fault caused: ${detail}`);
   }
 
