@@ -38,7 +38,7 @@ export function metadataLines(report: MetadataReport): string[] {
         ];
   lines.push(...damage.map((each) => `Damaged: ${fileDamageText(each)}`));
   if (droppedRecords > 0)
-    lines.push(`Unusable: ${counted(droppedRecords, "later record")}, which refer to what the damaged batches created`);
+    lines.push(`Unusable: ${counted(droppedRecords, "later record")} about things that the damaged batches created`);
   return lines;
 }
 

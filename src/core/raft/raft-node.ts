@@ -241,7 +241,7 @@ export class RaftNode implements LogListener, TimerTask, TurnTask, PeersListener
         ? `it starts at offset ${logStartOffset}, but no intact snapshot contains the records before it`
         : "a batch has the wrong leader epoch");
     if (this.standing.isAlone) {
-      const message = `The metadata log in ${directory} is damaged: ${detail}. No other controller has a copy. Restore the directory, or run "holdfast recover" with this node's configuration.`;
+      const message = `The metadata log in ${directory} is damaged: ${detail}. No other controller has a copy. Restore the directory, or run "holdfast recover quorum" with this node's configuration.`;
       throw new StorageError("DAMAGED", directory, message);
     }
     const message = "The metadata log is damaged; this node cannot lead the quorum until it has fetched the log again.";

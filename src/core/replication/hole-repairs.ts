@@ -1,7 +1,8 @@
 import { EMPTY_BYTES } from "../base/bytes.js";
 import type { Timer, TimerTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
-import { type Filling, lostFilling, SegmentRepair } from "../storage/damage/segment-repair.js";
+import { lostFilling } from "../storage/damage/lost-filling.js";
+import { type Filling, SegmentRepair } from "../storage/damage/segment-repair.js";
 import type { Log } from "../storage/log.js";
 import { replayRepaired } from "../storage/log-replay.js";
 import type { Segment } from "../storage/segment.js";
@@ -184,7 +185,11 @@ export class HoleRepairs implements TimerTask {
       log.advanceStart(nextOffset);
       return { batches: EMPTY_BYTES, nextOffset };
     }
-    if (isAccepted) return lostFilling(log, from, to);
+    if (isAccepted) {
+      let filling: Filling | null = null;
+      log.guard(() => (filling = lostFilling(log, from, to)));
+      return filling;
+    }
     // Records above the high watermark may never have left this replica, and then the others would
     // wait for them forever. So would a follower whose leader lacks them, or a log with wrong epochs.
     const isUncommitted =

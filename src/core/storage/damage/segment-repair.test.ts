@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ErrorCode } from "../../protocol/errors.js";
-import { offsetsOf, readNow } from "../testing/batches.js";
+import { batchOf, markerOf, offsetsOf, readNow } from "../testing/batches.js";
 import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
-import { type HoleSource, lostFilling, SegmentRepair } from "./segment-repair.js";
+import { lostFilling } from "./lost-filling.js";
+import { type HoleSource, SegmentRepair } from "./segment-repair.js";
 
 const CONFIG = { segmentBytes: 1000 };
 
@@ -133,4 +134,25 @@ test("an append to a segment whose file was removed leaves a hole that can be re
   ports.settle();
   assert.equal(readNow(ports, log, baseOffset).error, ErrorCode.CORRUPT_MESSAGE);
   assert.deepEqual([log.failure, log.holes.all[0].from], [null, baseOffset]);
+});
+
+test("an abort marker that is given up still aborts its transaction on a replica that copies the log", () => {
+  const written = openLog();
+  const producer = { producerId: 9, producerEpoch: 3 };
+  for (const [baseSequence, commit] of [false, true].entries()) {
+    written.log.appendAsLeader(batchOf(["x"], { ...producer, baseSequence, isTransactional: true }), 0);
+    written.log.appendAsLeader(markerOf({ ...producer, commit }), 0, "coordinator");
+  }
+  written.ports.settle();
+  const { path, size } = written.log.activeSegment;
+  written.log.roll();
+  closeCleanly(written);
+  written.ports.disk.flip(path, size / 2 - 1);
+  const opened = openLog({}, {}, written.ports);
+  readNow(opened.ports, opened.log, 1);
+  assert.ok(repair(opened, (from, to, done) => done(lostFilling(opened.log, from, to))));
+  const { log: copy } = openLog();
+  for (const chunk of readNow(opened.ports, opened.log, 0).chunks) copy.appendAsFollower(chunk.slice());
+  assert.equal(copy.appendEndOffset, 4);
+  assert.deepEqual(copy.abortedTransactions(0, 4), [{ producerId: 9, firstOffset: 0 }]);
 });

@@ -1,15 +1,4 @@
-import { writeInt32 } from "../../base/bytes.js";
-import {
-  BATCH_HEADER_BYTES,
-  baseOffset,
-  batchBytes,
-  CRC_AT,
-  computeCrc,
-  lastOffset,
-  MAGIC_AT,
-  setBaseOffset,
-  setPartitionLeaderEpoch,
-} from "../../protocol/records/batch.js";
+import { BATCH_HEADER_BYTES, baseOffset, batchBytes, lastOffset } from "../../protocol/records/batch.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import type { LogHole, SegmentFlaw } from "./log-holes.js";
@@ -190,23 +179,4 @@ function hasGap(batches: Uint8Array, from: number, to: number): boolean {
     next = lastOffset(batches, at) + 1;
   }
   return next < to;
-}
-
-/**
- * Returns a batch without records in place of the offsets from `from` to `to` or to the end of
- * their leader epoch. Compaction leaves such batches too, so readers and followers continue after
- * it.
- */
-export function lostFilling(log: Log, from: number, to: number): Filling {
-  const nextEpoch = log.epochs.entries.find(({ startOffset }) => startOffset > from);
-  const nextOffset = Math.min(to, nextEpoch?.startOffset ?? to);
-  // The timestamps and the producer's id, epoch and sequence are all −1.
-  const batches = new Uint8Array(BATCH_HEADER_BYTES).fill(0xff, 27, 57);
-  setBaseOffset(batches, 0, from);
-  writeInt32(batches, 8, BATCH_HEADER_BYTES - 12);
-  setPartitionLeaderEpoch(batches, 0, log.epochs.epochForOffset(from));
-  batches[MAGIC_AT] = 2;
-  writeInt32(batches, 23, nextOffset - from - 1);
-  writeInt32(batches, CRC_AT, computeCrc(log.context.ports.digest, batches, 0));
-  return { batches, nextOffset, isLost: true };
 }
