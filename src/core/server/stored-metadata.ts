@@ -58,6 +58,8 @@ export function readStoredMetadata(ports: Ports, directory: string): StoredMetad
     const bytes = ports.disk.readFile(`${path}/${name}`);
     for (let at = 0; isIntact(ports, bytes, at); at += batchBytes(bytes, at)) {
       if (lastOffset(bytes, at) <= last.offset) continue;
+      // Records after a gap may refer to the missing ones.
+      if (baseOffset(bytes, at) > last.offset + 1) break;
       last.epoch = partitionLeaderEpoch(bytes, at);
       last.offset = lastOffset(bytes, at);
       if (isControl(bytes, at)) continue;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { crc32c } from "../../../src/core/base/crc32c.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
+import { baseOffset } from "../../../src/core/protocol/records/batch.js";
 import { Dispatcher } from "../../../src/core/server/front/dispatcher.js";
 import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
 import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
@@ -120,7 +121,10 @@ class Story {
 
     if (witnessed !== null && (this.case.order === "lag-healthy-last" || this.refusesToJoin(this.cast.A))) {
       const kept = storedBatches(cluster.disk(this.cast.A));
-      const lost = [...witnessed].filter((batch) => !kept.has(batch));
+      // A node that has joined the quorum removes the metadata that its snapshots cover.
+      const raft = cluster.running().includes(this.cast.A) ? cluster.node(this.cast.A).raft : null;
+      const start = raft?.log.logStartOffset ?? 0;
+      const lost = [...witnessed].filter(([batch, metadataOffset]) => !kept.has(batch) && metadataOffset >= start);
       assert.equal(lost.length, 0, `node ${this.cast.A} destroyed ${lost.length} batches when it returned`);
       return;
     }
@@ -230,12 +234,18 @@ class Story {
   }
 }
 
-/** Returns the batches of the metadata log and of `ORDERS` on a disk, including set-aside ones. */
-function storedBatches(disk: SimDisk): Set<string> {
-  const batches = new Set<string>();
+/**
+ * Returns the batches of the metadata log and of `ORDERS` on a disk, including set-aside ones.
+ * Each maps to its offset in the metadata log, or to infinity.
+ */
+function storedBatches(disk: SimDisk): Map<string, number> {
+  const batches = new Map<string, number>();
   for (const [path, file] of disk.filesBelow("/")) {
     if (!path.endsWith(".log") || !(path.includes(`/${ORDERS}-0`) || path.includes(`/${METADATA_TOPIC}-0`))) continue;
-    for (const batch of splitBatches(file.contents())) batches.add(Buffer.from(batch).toString("latin1"));
+    for (const batch of splitBatches(file.contents())) {
+      const offset = path.includes(METADATA_TOPIC) ? baseOffset(batch, 0) : Number.POSITIVE_INFINITY;
+      batches.set(Buffer.from(batch).toString("latin1"), offset);
+    }
   }
   return batches;
 }
