@@ -802,6 +802,8 @@ export class LogLoader implements DiskCompletion {
       needsSync: this.needsSync,
     };
     log.epochs.truncateFromEnd(end);
+    // The index may be from before the log lost its end.
+    if (log.damage !== null) log.activeSegment.transactionIndex.truncateTo(end);
     if (log.producers.endOffset > end) rebuildProducers(log);
     log.producers.endOffset = end;
     log.snapshots.removeStrays(log.segmentList.map((segment) => segment.baseOffset));
