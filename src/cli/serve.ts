@@ -1,5 +1,7 @@
 import { pathToFileURL } from "node:url";
 import { Command, Option } from "commander";
+import { Failure } from "../admin/failure.js";
+import { MIN_OPEN_FILES, openFileLimit, openFilesAdvice } from "../runtime/disk/open-file-limit.js";
 import { assignment, each, nonEmpty } from "./options.js";
 
 export interface ServeOptions {
@@ -19,6 +21,9 @@ export function define(): Command {
       "\nExample:\n  holdfast serve --config server.properties --set log.retention.hours=1\n\nEnvironment variables work as in the apache/kafka image: KAFKA_NODE_ID=1 sets node.id. ___ means -, __ means _, and _ means a dot.",
     )
     .action(async (options: ServeOptions) => {
+      // With too low a limit, even loading the broker would fail.
+      const limit = openFileLimit();
+      if (limit < MIN_OPEN_FILES) throw new Failure(openFilesAdvice(limit) ?? "", "");
       const { brokerProgram } = await import("../cluster/engines/broker-program.js");
       const { serve } = (await import(
         pathToFileURL(brokerProgram()).href
