@@ -5,8 +5,8 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { recordPorts } from "../../src/admin/record-ports.js";
 import { serveConsole } from "../../src/console/server/serve.js";
-import { computeCrc } from "../../src/core/protocol/records/batch.js";
-import { untilInSync } from "../support/cluster.js";
+import { batchBytes, computeCrc } from "../../src/core/protocol/records/batch.js";
+import { until, untilInSync } from "../support/cluster.js";
 import { lanes, row, Stage, station } from "./browser.js";
 
 // Tests the Breakdown page's amber and red states that do not occur in its story. The tests trigger
@@ -48,7 +48,9 @@ async function damage(path: string, text: string, forges: boolean): Promise<void
   bytes[at]++;
   if (forges) {
     const { digest } = await recordPorts();
-    new DataView(bytes.buffer).setUint32(17, computeCrc(digest, bytes, 0));
+    let start = 0;
+    while (start + batchBytes(bytes, start) <= at) start += batchBytes(bytes, start);
+    new DataView(bytes.buffer).setUint32(start + 17, computeCrc(digest, bytes, start));
   }
   const file = await open(path, "r+");
   await file.write(bytes);
@@ -112,9 +114,14 @@ test("the page flags a record that differs from the one it sent, even if the CRC
   await page.waitForURL(/breakdown-single/);
   await lanes(page).getByRole("heading", { name: "breakdown-single-0" }).waitFor();
   await page.waitForSelector("[data-feed=live]");
-  await run("forged");
+  // A broker would notice that a segment's first batch has another CRC.
+  await run("genuine");
   await page.waitForSelector(row(2, "amber"));
-  const leader = Number(await page.textContent("[data-fact=leader]"));
+  const leader = await run("forged");
+  await until("the record is on disk", 30_000, async () =>
+    (await readFile(logOf(leader, "breakdown-single"))).includes("forged"),
+  );
+  await page.waitForSelector(row(2, "amber"));
   await damage(logOf(leader, "breakdown-single"), "forged", true);
   await press(`Restart broker ${leader}`);
   await page.waitForSelector(row(5));
