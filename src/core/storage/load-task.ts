@@ -107,6 +107,8 @@ export class LoadTask implements TimerTask, DiskCompletion {
   }
 
   onTimer(): void {
+    // A shutdown does not flush logs that are loaded after it has begun.
+    if (this.manager.isClosed) return;
     const { clock } = this.context.ports;
     const until = clock.monotonicMs() + this.context.config.loadSliceMs;
     do {

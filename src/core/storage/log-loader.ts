@@ -479,7 +479,7 @@ export class LogLoader implements DiskCompletion {
     const last = lastOffset(bytes, at);
     const epoch = partitionLeaderEpoch(bytes, at);
     if (crc(bytes, at) !== computeCrc(this.context.ports.digest, bytes, at)) return "a batch does not match its CRC";
-    if (segment.size === 0 && segment.firstCrc >= 0 && crc(bytes, at) !== segment.firstCrc) return FOREIGN_FILE;
+    if (segment.size === 0 && segment.isForeign(bytes, at, 0)) return FOREIGN_FILE;
     if (nextOffset === this.damagedFrom && checksum(bytes, at, at + BATCH_HEADER_BYTES) === this.rejectedHeader) {
       return REJECTED;
     }
@@ -490,6 +490,7 @@ export class LogLoader implements DiskCompletion {
         ? first === nextOffset || this.mayHaveGap(first)
         : last === indexedOffset || (last < indexedOffset && indexedOffset < log.checkedFrom);
     if (!isInPlace) return `${WRONG_OFFSET} ${first}`;
+    if (segment.isForeign(bytes, at, segment.size)) return FOREIGN_FILE;
     if (epoch < this.lastEpoch) return "a leader epoch decreases";
     const isListed =
       listed !== undefined &&
@@ -498,7 +499,7 @@ export class LogLoader implements DiskCompletion {
     const isWrong = isListed
       ? epoch !== log.epochs.epochForOffset(first)
       : knownEnd !== undefined && first < knownEnd.offset && epoch > knownEnd.epoch;
-    const isSpike = !isListed && epoch > log.epochs.latestEpoch && this.fallsBack(segment, bytes, at);
+    const isSpike = !isListed && epoch > log.epochs.epochForOffset(first) && this.fallsBack(segment, bytes, at);
     return (isWrong || isSpike) && epoch !== -1 ? `a batch has the wrong leader epoch ${epoch}` : null;
   }
 
@@ -509,7 +510,8 @@ export class LogLoader implements DiskCompletion {
     const next = following === undefined ? readHeader(segment, end) : readHeader(following, 0);
     if (next === null || baseOffset(next, 0) !== lastOffset(bytes, at) + 1 || next[MAGIC_AT] !== 2) return false;
     const epoch = partitionLeaderEpoch(next, 0);
-    return epoch < partitionLeaderEpoch(bytes, at) && epoch >= Math.max(0, this.log.epochs.latestEpoch);
+    const known = this.log.epochs.epochForOffset(baseOffset(bytes, at));
+    return epoch < partitionLeaderEpoch(bytes, at) && epoch >= Math.max(0, known);
   }
 
   /** Returns whether the offsets from the current one to `offset` may be missing without a loss. */
@@ -802,6 +804,7 @@ export class LogLoader implements DiskCompletion {
       needsSync: this.needsSync,
     };
     log.epochs.truncateFromEnd(end);
+    log.activeSegment.forgetLandmarkFrom(end);
     // The index may be from before the log lost its end.
     if (log.damage !== null) log.activeSegment.transactionIndex.truncateTo(end);
     if (log.producers.endOffset > end) rebuildProducers(log);

@@ -84,6 +84,8 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   readonly context: LogContext;
   readonly openDirectories: LogDirectory[];
   isLoaded: boolean;
+  /** Whether the shutdown has begun. */
+  isClosed: boolean;
   private readonly ports: Ports;
   private readonly listener: LogManagerListener;
   private readonly byName: Map<string, Log>;
@@ -97,7 +99,6 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   private retentionTimer: Timer | null;
   private retentionQueue: Log[];
   private nextExpirationMs: number;
-  private isClosed: boolean;
   /** Whether every write of this run was followed by a sync. */
   private alwaysFlushed: boolean;
   private brokerEpoch: number;
@@ -272,7 +273,6 @@ export class LogManager implements CheckpointerOwner, TimerTask {
   onLoaded(): void {
     this.isLoaded = true;
     this.loadTask = null;
-    if (this.isClosed) return;
     this.checkpointer.saveInventories();
     this.checkpointer.start();
     this.scrubber.start();

@@ -19,7 +19,10 @@ export abstract class LogRead {
   maxBytes: number;
   /** Whether the first batch is returned even if it is larger than `maxBytes`. */
   minOneBatch: boolean;
-  /** Whether nobody waits for the read. If the disk fails it, the log's directory stays online. */
+  /**
+   * Whether the read only checks the files. It then ignores the batches in memory, and if the disk
+   * fails it, the log's directory stays online.
+   */
   isBackground: boolean;
 
   /** Error code of the read: 0, OFFSET_OUT_OF_RANGE, KAFKA_STORAGE_ERROR or CORRUPT_MESSAGE. */

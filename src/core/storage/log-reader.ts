@@ -40,12 +40,17 @@ export function readLog(log: Log, read: LogRead): boolean {
   if (start >= read.maxOffset || start === log.appendEndOffset || (read.maxBytes <= 0 && !read.minOneBatch))
     return true;
   if (!read.isBackground) log.tail.readAge = log.context.tail.age;
-  const tailStart = log.tail.startOffset;
+  const tailStart = tailStartFor(log, read);
   if (tailStart >= 0 && start >= tailStart) {
     readTail(log, read);
     return true;
   }
   return new DiskReader(log, read).begin();
+}
+
+/** Returns the first offset that `read` takes from memory; −1 if there is none. */
+function tailStartFor(log: Log, read: LogRead): number {
+  return read.isBackground ? -1 : log.tail.startOffset;
 }
 
 function readTail(log: Log, read: LogRead): void {
@@ -204,7 +209,7 @@ class DiskReader implements DiskReadCompletion {
   private readNextSegment(): boolean {
     const { log, read } = this;
     const index = log.segmentList.indexOf(this.segment);
-    const tailStart = log.tail.startOffset;
+    const tailStart = tailStartFor(log, read);
     const next = index < 0 ? undefined : log.segmentList[index + 1];
     const endOffset = Math.min(
       next?.baseOffset ?? log.appendEndOffset,

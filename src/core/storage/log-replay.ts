@@ -105,8 +105,8 @@ export function visitBatches(
       : Math.min(log.tail.at(memoryFrom).position, segment.size);
   if (position < fileEnd) {
     const scan = new SegmentScan(log.context, segment, position, fileEnd);
-    for (let isFirst = position === 0; scan.next(); isFirst = false) {
-      if (isFirst && segment.firstCrc >= 0 && crc(scan.bytes, scan.at) !== segment.firstCrc) return false;
+    while (scan.next()) {
+      if (segment.isForeign(scan.bytes, scan.at, scan.position)) return false;
       if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return false;
       visit(scan.bytes, scan.at);
     }

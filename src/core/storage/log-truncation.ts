@@ -2,7 +2,7 @@ import { assert } from "../base/assert.js";
 import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
-import { TRUNCATION_FILE } from "./file-names.js";
+import { DAMAGE_FILE, TRUNCATION_FILE } from "./file-names.js";
 import type { Log } from "./log.js";
 import { rebuildProducers, visitBatches } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
@@ -18,6 +18,9 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
   if (log.failure !== null) return;
   if (offset >= log.appendEndOffset) {
     log.epochs.truncateFromEnd(offset);
+    // Rejected bytes may be intact batches of another log, so a power failure must not restore them.
+    const { activeSegment } = log;
+    if (activeSegment.hasExcessBytes && log.damage !== null) new Truncation(log, activeSegment, [], null).start(false);
     return;
   }
   if (offset < log.segmentList[0].baseOffset) {
@@ -121,7 +124,6 @@ function lowerCheckpoints(log: Log, end: number): boolean {
   log.cleanedOffset = Math.min(log.cleanedOffset, end);
   log.gapsEnd = Math.min(log.gapsEnd, end);
   log.checkedFrom = Math.min(log.checkedFrom, end);
-  log.noteEnd();
   if (log.recoveryPoint <= end && log.writtenPoint <= end) return false;
   log.recoveryPoint = Math.min(log.recoveryPoint, end);
   log.writtenPoint = Math.min(log.writtenPoint, end);
@@ -156,6 +158,7 @@ export class Truncation implements DiskCompletion {
     this.mustLowerCheckpoints = mustLowerCheckpoints;
     log.writer.hold();
     log.pendingTruncations.push(this);
+    log.noteEnd();
     // The marker file does not have to be durable. It is needed only if the process is killed, and
     // unsynced files survive a kill.
     if (!log.guard(() => log.context.ports.disk.open(truncationMarkerPath(log), true).close())) return;
@@ -218,6 +221,8 @@ export class Truncation implements DiskCompletion {
     else {
       for (const segment of log.segmentList) segment.saveIndexes();
       log.context.ports.disk.remove(truncationMarkerPath(log));
+      if (log.damage === null) log.context.ports.disk.remove(`${log.directory}/${DAMAGE_FILE}`);
+      log.noteEnd();
     }
     log.writer.release();
   }

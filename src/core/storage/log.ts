@@ -407,7 +407,9 @@ export class Log {
 
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
   noteEnd(): void {
-    this.endSlot?.note(this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
+    // While a log is being emptied to restart at a higher offset, its files still end below that.
+    const isRestarting = this.pendingTruncations.length > 0 && this.logEndOffset <= this.segmentList[0].baseOffset;
+    this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
   }
 
   private isEarlySyncDue(): boolean {
@@ -470,6 +472,8 @@ export class Log {
   clearDamage(): void {
     if (this.damage === null) return;
     this.damage = null;
+    // A truncation removes the file when the damaged bytes are gone.
+    if (this.pendingTruncations.length > 0) return;
     this.guard(() => this.context.ports.disk.remove(`${this.directory}/${DAMAGE_FILE}`));
   }
 

@@ -1,6 +1,13 @@
 import { readInt32, readInt64 } from "../base/bytes.js";
 import type { Clock } from "../ports/index.js";
-import { baseOffset as baseOffsetOf, batchBytes, crc, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
+import {
+  baseOffset as baseOffsetOf,
+  batchBytes,
+  crc,
+  isControl,
+  lastOffset,
+  maxTimestamp,
+} from "../protocol/records/batch.js";
 import {
   INDEX_SUFFIX,
   LOG_SUFFIX,
@@ -16,6 +23,12 @@ import { TimeIndex } from "./time-index.js";
 import { TransactionIndex } from "./transaction-index.js";
 
 const MAX_RELATIVE_OFFSET = 2147483647;
+
+/** A batch by which a segment's file can be recognized. */
+export interface Landmark {
+  readonly offset: number;
+  readonly crc: number;
+}
 
 /**
  * A segment of a log: one file of record batches and three indexes. `size` is the number of
@@ -40,6 +53,11 @@ export class Segment {
   firstTimestamp: number;
   /** CRC of the first batch; −1 if there is none. */
   firstCrc: number;
+  /**
+   * An early data batch other than the first; null if none is known. Two logs can start with the
+   * same batch, such as the marker of one transaction.
+   */
+  landmark: Landmark | null = null;
   /**
    * Offset that continues the last batch. A batch that starts elsewhere always gets an index entry,
    * which protects its offset. NaN if the next batch needs no entry for that reason.
@@ -133,7 +151,8 @@ export class Segment {
     if (this.size === 0) {
       this.firstTimestamp = newest;
       this.firstCrc = crc(b, at);
-    }
+    } else if (this.landmark === null && !isControl(b, at))
+      this.landmark = { offset: baseOffsetOf(b, at), crc: crc(b, at) };
     if (this.bytesSinceIndexEntry > config.indexIntervalBytes || baseOffsetOf(b, at) > this.nextOffset) {
       this.offsetIndex.append(last, this.size);
       this.timeIndex.maybeAppend(this.maxTimestamp, this.offsetOfMaxTimestamp);
@@ -142,6 +161,19 @@ export class Segment {
     this.nextOffset = last + 1;
     this.size += bytes;
     this.bytesSinceIndexEntry += bytes;
+  }
+
+  /** Returns whether an intact batch at `position` shows that the file is not this segment's. */
+  isForeign(b: Uint8Array, at: number, position: number): boolean {
+    const { firstCrc, landmark } = this;
+    if (position === 0 && firstCrc >= 0) return crc(b, at) !== firstCrc;
+    if (landmark === null || lastOffset(b, at) < landmark.offset) return false;
+    return baseOffsetOf(b, at) <= landmark.offset && crc(b, at) !== landmark.crc;
+  }
+
+  /** Forgets the landmark if it is at or above `offset`. */
+  forgetLandmarkFrom(offset: number): void {
+    if (this.landmark !== null && this.landmark.offset >= offset) this.landmark = null;
   }
 
   /** Returns the newest timestamp in the segment, or −1 if there is none. */
@@ -257,6 +289,7 @@ export class Segment {
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
     this.transactionIndex.truncateTo(offset);
+    this.forgetLandmarkFrom(offset);
     this.size = position;
     this.nextOffset = position === 0 ? this.baseOffset : offset;
     this.bytesSinceIndexEntry = 0;

@@ -20,9 +20,10 @@ export class ConsumerGroupChecker {
   /** Consuming members by group and member id. */
   private readonly consuming: Map<string, Map<string, ConsumingMember>>;
   /**
-   * Members that were removed from their group and have not received an assignment since, as
-   * "group/member". They keep consuming until they learn of their removal. A classic member may
-   * even be back in the group by then, because JoinGroup accepts its old member id, as in Kafka.
+   * Members that were removed from their group, or got an assignment from a deposed coordinator,
+   * and have not received a current assignment since, as "group/member". They keep consuming until
+   * they learn of it. A classic member may even be back in the group by then, because JoinGroup
+   * accepts its old member id, as in Kafka.
    */
   private readonly removed: Set<string>;
 
@@ -104,7 +105,9 @@ export class ConsumerGroupChecker {
       );
     }
     this.world.count("consumer assigned");
-    this.checkExclusive(name, group, memberId, partitions);
+    // As in Kafka, a deposed coordinator repeats its last assignment, because that needs no write.
+    if (epoch < (group?.members.get(memberId)?.epoch ?? 0)) this.removed.add(`${name}/${memberId}`);
+    else this.checkExclusive(name, group, memberId, partitions);
   }
 
   /** Checks that no other member still consumes the partitions that a member has just received. */

@@ -1,4 +1,4 @@
-import { TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
+import { GROUP_COORDINATOR, TRANSACTION_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import { decodeRecordKey, decodeRecordValue, recordTypeOf } from "../../core/protocol/coordinator-record.js";
 import {
   baseOffset,
@@ -56,8 +56,10 @@ export class MarkerChecker {
   /** Decisions for each transactional id, in the order in which they were appended. */
   private readonly decisions: Map<string, Decision[]>;
   private readonly transactionalIdByProducerId: Map<number, string>;
+  /** Producers that have written group offsets in a transaction, as "partition/producer id". */
+  private readonly offsetWriters: Set<string>;
   private writtenMarkers: WrittenMarker[];
-  private completedTransactions: { readonly id: string; readonly log: PartitionChecker }[];
+  private completedTransactions: { readonly id: string; readonly at: BatchPosition }[];
   /** Number of markers checked. */
   checkedCount: number;
 
@@ -65,6 +67,7 @@ export class MarkerChecker {
     this.cluster = cluster;
     this.decisions = new Map();
     this.transactionalIdByProducerId = new Map();
+    this.offsetWriters = new Set();
     this.writtenMarkers = [];
     this.completedTransactions = [];
     this.checkedCount = 0;
@@ -75,6 +78,9 @@ export class MarkerChecker {
     const isCoordinatorLog = log.topic === TRANSACTION_COORDINATOR.topic;
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
       const isMarker = isControl(bytes, at) && isTransactional(bytes, at);
+      if (!isMarker && isTransactional(bytes, at) && log.topic === GROUP_COORDINATOR.topic) {
+        this.offsetWriters.add(`${log.partition}/${producerId(bytes, at)}`);
+      }
       if (!isMarker && !isCoordinatorLog) continue;
       const checker = this.cluster.checkerOf(log.topicId, log.topic, log.partition);
       const position = { log: checker, base: baseOffset(bytes, at), epoch: partitionLeaderEpoch(bytes, at) };
@@ -109,7 +115,7 @@ export class MarkerChecker {
       else known.push(decision);
       this.transactionalIdByProducerId.set(fields.producerId, id);
     } else if (fields.state === "CompleteCommit" || fields.state === "CompleteAbort") {
-      this.completedTransactions.push({ id, log: at.log });
+      this.completedTransactions.push({ id, at });
     }
   }
 
@@ -122,7 +128,8 @@ export class MarkerChecker {
     if (this.completedTransactions.length > 0) {
       const completed = this.completedTransactions;
       this.completedTransactions = [];
-      for (const { id, log } of completed) if (!log.tainted) this.checkComplete(id);
+      // A deposed coordinator may still complete a transaction that has since had successors.
+      for (const { id, at } of completed) if (!at.log.tainted && !willBeTruncated(at)) this.checkComplete(id);
     }
   }
 
@@ -158,6 +165,8 @@ export class MarkerChecker {
         const markers = decision.markers.get(`${topic}-${partition}`) ?? [];
         if (markers.some(isCommitted)) continue;
         const { producerId, producerEpoch } = decision.fields;
+        // AddOffsetsToTxn may name a partition that does not exist yet, which then gets no marker.
+        if (topic === GROUP_COORDINATOR.topic && !this.offsetWriters.has(`${partition}/${producerId}`)) continue;
         throw new Violation(
           18,
           `the transaction of ${id} (producer ${producerId}/${producerEpoch}) is recorded as complete, but ${topic}-${partition} has no marker`,

@@ -1,5 +1,6 @@
 import { readInt32, readInt64 } from "../../core/base/bytes.js";
 import type { SeededRandom } from "../../core/base/random.js";
+import { crc, isControl } from "../../core/protocol/records/batch.js";
 import { Directory, type DiskNode } from "./directory.js";
 import { Inode } from "./inode.js";
 import type { SimDisk } from "./sim-disk.js";
@@ -106,7 +107,7 @@ export class DiskDamage {
   swap(path: string, otherPath: string): string | null {
     const one = this.disk.find(path);
     const other = this.disk.find(otherPath);
-    if (one === null || other === null || isSame(one, other)) return null;
+    if (one === null || other === null || isSame(one, other) || beginAlike(one, other)) return null;
     if (one.isDirectory || other.isDirectory) {
       this.put(path, other);
       this.put(otherPath, one);
@@ -193,4 +194,27 @@ function isSame(one: DiskNode, other: DiskNode): boolean {
   if (one.isDirectory || other.isDirectory || one.size !== other.size) return false;
   const bytes = other.contents();
   return one.contents().every((byte, at) => byte === bytes[at]);
+}
+
+/**
+ * Returns whether two segment files, or those of two folders, share their first batch and have no
+ * second data batch that differs. A broker cannot tell such files apart, which is a stated limit.
+ */
+function beginAlike(one: DiskNode, other: DiskNode): boolean {
+  if (one.isDirectory && other.isDirectory) {
+    return [...one.live].some(([name, file]) => {
+      const namesake = other.live.get(name);
+      return name.endsWith(".log") && namesake !== undefined && beginAlike(file, namesake);
+    });
+  }
+  if (one.isDirectory || other.isDirectory) return false;
+  const [a, b] = [one, other].map((file) => {
+    const bytes = file.contents();
+    const [first, second] = batchPlaces(bytes).map(({ position }) => position);
+    if (first === undefined) return [];
+    return second === undefined || isControl(bytes, second)
+      ? [crc(bytes, first)]
+      : [crc(bytes, first), crc(bytes, second)];
+  });
+  return a.length > 0 && b.length > 0 && a.every((value, i) => value === (b[i] ?? value));
 }

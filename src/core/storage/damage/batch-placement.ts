@@ -1,4 +1,4 @@
-import { baseOffset, crc, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
+import { baseOffset, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 
@@ -41,7 +41,7 @@ export class BatchPlacement {
     const { log, segment, nextOffset } = this;
     const first = baseOffset(bytes, at);
     const last = lastOffset(bytes, at);
-    if (position === 0 && segment.firstCrc >= 0 && crc(bytes, at) !== segment.firstCrc) return FOREIGN_FILE;
+    if (position === 0 && segment.isForeign(bytes, at, 0)) return FOREIGN_FILE;
     if (first < Math.max(nextOffset, segment.baseOffset) || last >= endOffset) return misplaced(first);
     const isChecked = first >= log.checkedFrom;
     if (nextOffset < 0 && this.indexedOffset >= 0) {
@@ -54,6 +54,7 @@ export class BatchPlacement {
     if (isAfterGap && !log.mayHaveGapAt(nextOffset)) return misplaced(first);
     const isCompacted = Math.min(first, nextOffset < 0 ? first : nextOffset) < log.gapsEnd;
     if (isCompacted && isChecked && !this.matchesIndex(position, last, isAfterGap)) return misplaced(first);
+    if (segment.isForeign(bytes, at, position)) return FOREIGN_FILE;
     const epoch = partitionLeaderEpoch(bytes, at);
     if (!this.isEpochValid(epoch, first, isChecked, isCompacted)) return `a batch has the wrong leader epoch ${epoch}`;
     this.nextOffset = last + 1;

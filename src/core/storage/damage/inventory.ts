@@ -3,6 +3,7 @@ import { partitionDirectoryName } from "../file-names.js";
 import type { IndexSeal } from "../index-file.js";
 import type { EpochEntry } from "../leader-epochs.js";
 import type { MetaProperties } from "../meta-properties.js";
+import type { Landmark } from "../segment.js";
 import { decodeCheckedText, encodeCheckedText } from "./checked-text.js";
 
 /** The file in which a log directory lists what it contains, so that it can notice a loss. */
@@ -45,6 +46,7 @@ export interface ListedLog {
 export interface ListedSegment {
   readonly baseOffset: number;
   readonly seal: SegmentSeal;
+  readonly landmark?: Landmark;
   /** The files that compaction or a repair may have put in place of this and the next segments. */
   readonly swap?: { readonly mergedCount: number; readonly seal: SegmentSeal };
 }
@@ -64,15 +66,16 @@ export interface SegmentSeal {
 const VERSION = "1";
 const SEAL_NUMBERS = 10;
 
-/** Formats the lines of a log: `log …`, `epochs …`, and `segment …` for each segment. */
+/** Formats the lines of a log: `log …`, `epochs …`, then `segment …` and `landmark …` for each segment. */
 export function formatListedLog(log: ListedLog): string {
   let text =
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
     `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}\nepochs`;
   for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
-  for (const { baseOffset, seal, swap } of log.segments) {
+  for (const { baseOffset, seal, swap, landmark } of log.segments) {
     text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
     if (swap !== undefined) text += ` ${swap.mergedCount} ${formatSeal(swap.seal)}`;
+    if (landmark !== undefined) text += `\nlandmark ${landmark.offset} ${landmark.crc}`;
   }
   return `${text}\n`;
 }
@@ -125,6 +128,9 @@ export function decodeInventory(bytes: Uint8Array): Inventory | null {
       }
     } else if (words[0] === "segment") {
       segments.push(parseSegment(words.slice(1).map(Number)));
+    } else if (words[0] === "landmark") {
+      const landmark = { offset: Number(words[1]), crc: Number(words[2]) };
+      segments.push({ ...(segments.pop() as ListedSegment), landmark });
     }
   }
   const numbers = { nodeId: Number(nodeId), brokerEpoch: Number(brokerEpoch) };

@@ -72,10 +72,12 @@ export class ListedSegments {
 
   private compareSegment(segment: Segment, index: number): boolean {
     const { log } = this;
-    const { seal } = this.listed[index];
+    const { seal, landmark } = this.listed[index];
     const end = this.listed[index + 1]?.baseOffset;
     const isSameFile = segment.firstCrc === seal.firstCrc;
     segment.firstCrc = seal.firstCrc;
+    segment.landmark = landmark ?? null;
+    segment.forgetLandmarkFrom(this.validEnd);
     const { offsetIndex, timeIndex, transactionIndex } = segment;
     if (end === undefined) {
       // The last segment may have grown since. The loader reads its indexes anyway.

@@ -31,9 +31,9 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
 }
 
 function listSegment(log: Log, segment: Segment): ListedSegment {
-  const { baseOffset, replacement, needsReplay } = segment;
+  const { baseOffset, replacement, needsReplay, landmark } = segment;
   const seal = sealOf(segment, log.holes.of(segment)?.isCut === true, needsReplay);
-  if (replacement === null) return { baseOffset, seal };
+  if (replacement === null) return landmark === null ? { baseOffset, seal } : { baseOffset, seal, landmark };
   const swap = { mergedCount: replacement.mergedCount, seal: sealOf(replacement.segment, false, needsReplay) };
   return { baseOffset, seal, swap };
 }

@@ -38,6 +38,7 @@ function randomInventory(random: SeededRandom): Inventory {
         baseOffset: offset(),
         seal: seal(),
         ...(random.chance(0.2) && { swap: { mergedCount: random.below(3), seal: seal() } }),
+        ...(random.chance(0.5) && { landmark: { offset: offset(), crc: random.next() } }),
       })),
     }),
   );

@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DAMAGE_FILE } from "../file-names.js";
+import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
+import { LogManager } from "../log-manager.js";
+import { batchOf } from "../testing/batches.js";
+import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
+
+const DAMAGE_PATH = `/data/t-0/${DAMAGE_FILE}`;
+
+function closedLog(...texts: string[]): OpenedLog {
+  const opened = openLog();
+  for (const text of texts) appendTexts(opened.log, text);
+  opened.ports.settle();
+  closeCleanly(opened);
+  return opened;
+}
+
+/** Replaces the file of a stopped log with that of another log, and opens the log again. */
+function withFileOf(other: OpenedLog, { ports, log }: OpenedLog): OpenedLog {
+  const { path } = log.activeSegment;
+  ports.disk.writeFileAtomicallySync(path, other.ports.disk.readFile(path));
+  return openLog({}, {}, ports);
+}
+
+test("the file of another log is noticed although it starts with the same batch", () => {
+  const { log } = withFileOf(closedLog("same", "x", "y"), closedLog("same", "a", "b"));
+  assert.deepEqual([log.damage?.offset, log.logEndOffset], [1, 1]);
+});
+
+test("a damaged log keeps its damage file until the bytes that it rejected are durably gone", () => {
+  const { ports, log } = withFileOf(closedLog("x", "y"), closedLog("a", "b"));
+  const state = () => [ports.disk.readFile(log.activeSegment.path).length > 0, ports.disk.exists(DAMAGE_PATH)];
+  log.truncateTo(0);
+  log.clearDamage();
+  assert.deepEqual(state(), [true, true]);
+  ports.settle();
+  assert.deepEqual(state(), [false, false]);
+});
+
+test("a shutdown that begins while the logs are loading does not claim to be clean", () => {
+  const opened = openLog();
+  appendTexts(opened.log, "never synced");
+  opened.ports.settle();
+  const ports = opened.ports.afterCrash();
+  const config = { ...DEFAULT_STORAGE_CONFIG, clusterId: "cluster-1", nodeId: 1 };
+  const manager = LogManager.open(ports, config, ["/data"], { onDirectoryFailed: () => {} });
+  manager.load({ onLogsLoaded: () => {} });
+  ports.settle();
+  closeCleanly({ ports, manager });
+  assert.equal(ports.disk.exists("/data/.kafka_cleanshutdown"), false);
+  assert.equal(openLog({}, {}, ports).log.logEndOffset, 1);
+});
+
+test("a crash while a log restarts at a higher offset is not mistaken for damage", () => {
+  const opened = openLog();
+  appendTexts(opened.log, "old");
+  opened.ports.settle();
+  opened.log.truncateFullyAndStartAt(100);
+  assert.equal(reopenAfterCrash(opened).log.damage, null);
+});
+
+test("without an inventory, a raised leader epoch costs only its own batch", () => {
+  const opened = openLog();
+  for (const epoch of [0, 0, 0, 5, 5]) opened.log.appendAsLeader(batchOf(["x"]), epoch);
+  const { ports, log } = opened;
+  ports.settle();
+  closeCleanly(opened);
+  ports.disk.remove("/data/holdfast.inventory");
+  ports.disk.flip(log.activeSegment.path, log.activeSegment.size / 5 + 15, 8);
+  const reopened = openLog({}, {}, ports).log;
+  assert.deepEqual(
+    reopened.holes.all.map(({ from, to }) => [from, to]),
+    [[1, 2]],
+  );
+  assert.equal(reopened.logEndOffset, 5);
+});
+
+test("the scrubber checks the file even if the records are still in memory", () => {
+  const { ports, log } = openLog({}, { scrubIntervalMs: 1000 });
+  appendTexts(log, "a");
+  ports.settle();
+  ports.disk.flip(log.activeSegment.path, 65);
+  for (let i = 0; i < 3; i++) ports.advance(1000);
+  assert.deepEqual([log.tail.startOffset, log.holes.all.at(0)?.from], [0, 0]);
+});
