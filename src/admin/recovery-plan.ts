@@ -1,4 +1,4 @@
-import { countOffsets, offsetsText } from "./offset-ranges.js";
+import { countOffsets, offsetsText, subtractRanges } from "./offset-ranges.js";
 import { isAvailable, type PartitionEvidence, unreadableRanges } from "./replica-evidence.js";
 import type { OffsetRange, PartitionRecovery, ReplicaEvidence } from "./reports.js";
 import { brokersText, uncleanElection } from "./unclean-election.js";
@@ -29,9 +29,9 @@ export function planRecovery(evidence: PartitionEvidence, without: readonly numb
   }
   const problem = `No ${awaited.length > 0 ? "available " : ""}replica can read ${offsetsText(unreadable)}.`;
   const plan = { ...evidence, ...NOTHING, unreadable };
-  if (awaited.length === 0) return { ...plan, action: "give-up", says: `${problem} ${givingUp(unreadable)}` };
+  if (awaited.length === 0) return { ...plan, action: "give-up", says: `${problem} ${givingUp(unreadable, leader)}` };
   const waitFor = awaited.map(({ broker }) => broker);
-  const says = `${problem} Bring back ${brokersText(waitFor)}, which may have an intact copy. ${alternative(waitFor)} ${givingUp(unreadable)}`;
+  const says = `${problem} Bring back ${brokersText(waitFor)}, which may have an intact copy. ${alternative(waitFor)} ${givingUp(unreadable, leader)}`;
   return { ...plan, action: "wait", waitFor, says };
 }
 
@@ -41,7 +41,8 @@ function planElection(evidence: PartitionEvidence, awaited: readonly ReplicaEvid
   if (elects === null)
     return { ...evidence, ...NOTHING, action: "wait", waitFor: replicas.map(({ broker }) => broker), says: effect };
   const unreadable = unreadableRanges(elects, replicas);
-  const holes = unreadable.length === 0 ? "" : ` It cannot read ${offsetsText(unreadable)}. ${givingUp(unreadable)}`;
+  const holes =
+    unreadable.length === 0 ? "" : ` It cannot read ${offsetsText(unreadable)}. ${givingUp(unreadable, elects)}`;
   const plan = { ...evidence, ...NOTHING, elects: elects.broker, lostEnd, unreadable };
   if (awaited.length === 0 || (isComplete && unreadable.length === 0 && elects.state !== "unverified"))
     return { ...plan, action: "elect", says: `${effect}${holes}` };
@@ -58,7 +59,20 @@ function alternative(waitFor: readonly number[]): string {
   return `If that is impossible, use ${waitFor.map((id) => `--without ${id}`).join(" ")}:`;
 }
 
-function givingUp(unreadable: readonly OffsetRange[]): string {
-  const count = countOffsets(unreadable);
-  return count === 1 ? "Giving it up loses 1 record." : `Giving them up loses up to ${count} records.`;
+function givingUp(unreadable: readonly OffsetRange[], leader: ReplicaEvidence): string {
+  const { corrected, lost } = splitUnreadable(unreadable, leader);
+  const count = countOffsets(lost);
+  const loss = count === 1 ? "loses 1 record" : `loses up to ${count} records`;
+  if (corrected.length === 0) return `Giving ${count === 1 ? "it" : "them"} up ${loss}.`;
+  const correction = `The CRC points to one flipped bit per batch in ${offsetsText(corrected)}, which can be corrected.`;
+  return count === 0 ? correction : `${correction} Giving up the rest ${loss}.`;
+}
+
+/** Divides the unreadable ranges into those that the leader can correct and those that are lost. */
+export function splitUnreadable(
+  unreadable: readonly OffsetRange[],
+  leader: ReplicaEvidence | undefined,
+): { corrected: OffsetRange[]; lost: OffsetRange[] } {
+  const lost = subtractRanges(unreadable, leader?.holes.filter(({ isCorrectable }) => isCorrectable) ?? []);
+  return { corrected: subtractRanges(unreadable, lost), lost };
 }

@@ -97,8 +97,16 @@ export interface ReplicaEvidence {
   readonly highWatermark: number | null;
   /** Offsets at the end of the log that are missing or cannot be trusted; null if there are none. */
   readonly damage: (OffsetRange & { readonly detail: string }) | null;
-  /** Bad or missing ranges inside the log. A range is irreparable once all other replicas have declined. */
-  readonly holes: readonly (OffsetRange & { readonly detail: string; readonly isIrreparable: boolean })[];
+  readonly holes: readonly ReplicaHole[];
+}
+
+/** A bad or missing range inside a log. */
+export interface ReplicaHole extends OffsetRange {
+  readonly detail: string;
+  /** Whether all other replicas have declined to fill the range. */
+  readonly isIrreparable: boolean;
+  /** Whether the range is a batch with one flipped bit, which its CRC can correct. */
+  readonly isCorrectable?: boolean;
 }
 
 /** The state of a partition that has no leader or has a damaged replica, and its remedy. */

@@ -1,8 +1,9 @@
 import type { Admin } from "../admin/admin.js";
 import { damageText } from "../admin/broker-health.js";
 import { ExitCode, Failure, NoResponseFailure } from "../admin/failure.js";
-import { countOffsets, offsetsText } from "../admin/offset-ranges.js";
+import { offsetsText } from "../admin/offset-ranges.js";
 import { applyRecovery, needsDecision, surveyCluster } from "../admin/recovery.js";
+import { splitUnreadable } from "../admin/recovery-plan.js";
 import type { PartitionRecovery, RecoveryReport } from "../admin/reports.js";
 import { brokersText } from "../admin/unclean-election.js";
 import { nameOf } from "../core/base/topic-partition.js";
@@ -124,6 +125,9 @@ function conclusion({ controller, partitions, silentBrokers, reportsDamage }: Re
 function doneText(plan: PartitionRecovery): string {
   const { action, leader, unreadable } = plan;
   const elected = action === "elect" ? [`Broker ${leader} leads ${nameOf(plan)}.`] : [];
-  const givenUp = countOffsets(unreadable) === 0 ? [] : [`Gave up ${offsetsText(unreadable)} of ${nameOf(plan)}.`];
-  return [...elected, ...givenUp].join(" ");
+  const replica = plan.replicas.find(({ broker }) => broker === leader);
+  const { corrected, lost } = splitUnreadable(unreadable, replica);
+  const restored = corrected.length === 0 ? [] : [`Corrected ${offsetsText(corrected)} of ${nameOf(plan)}.`];
+  const givenUp = lost.length === 0 ? [] : [`Gave up ${offsetsText(lost)} of ${nameOf(plan)}.`];
+  return [...elected, ...restored, ...givenUp].join(" ");
 }

@@ -19,7 +19,7 @@ test("with one replica, a bad batch costs that batch only, after the operator ag
   assert.match(await nodes.out(["recover"]), /Nothing needs doing/);
   await group.node(1).stop();
   const folder = join(nodes.dataDir(1), "t-0");
-  flipBitIn(join(folder, FIRST_SEGMENT), "second");
+  for (const text of ["second", "third"]) flipBitIn(join(folder, FIRST_SEGMENT), text);
 
   const inspected = await holdfast(["recover", "--config", nodes.config(1)]);
   assert.equal(inspected.code, 1);
@@ -53,6 +53,25 @@ test("with one replica, a bad batch costs that batch only, after the operator ag
   assert.equal(succeeded(read), "first\nlast\nnew\n");
   assert.equal(read.stderr, "Skipped offsets 1–2 of t-0: no longer in the log.\n");
   assert.equal((await nodes.status()).healthy, true);
+});
+
+test("with one replica, one flipped bit costs nothing, after the operator agrees", { skip }, async (context) => {
+  const nodes = await Nodes.make(context, 1);
+  const { group } = nodes;
+  await nodes.formatAndStart([1]);
+  await untilServing(group);
+  await makeTopic(group, "t:1:1");
+  for (const values of [["first"], ["second", "third"], ["last"]]) await nodes.produce("t", values);
+  flipBitIn(join(nodes.dataDir(1), "t-0", FIRST_SEGMENT), "second");
+  await group.node(1).stop();
+  await group.node(1).start();
+  await untilServing(group);
+  assert.equal((await nodes.run(["consume", "t", "--from-beginning"])).code, 1);
+  await until("the plan offers a correction", 30_000, async () =>
+    (await nodes.run(["recover", "--dry-run"])).stdout.includes("one flipped bit per batch in offsets 1–2"),
+  );
+  assert.match(await nodes.out(["recover", "--yes"]), /\nCorrected offsets 1–2 of t-0\.\n$/);
+  assert.deepEqual(await nodes.values("t"), ["first", "second", "third", "last"]);
 });
 
 test("a sole replica whose last batch is bad leads again, after the operator agrees", { skip }, async (context) => {

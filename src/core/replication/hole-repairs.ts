@@ -1,6 +1,7 @@
 import { EMPTY_BYTES } from "../base/bytes.js";
 import type { Timer, TimerTask } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
+import { correctedBatch } from "../storage/damage/bit-correction.js";
 import { lostFilling } from "../storage/damage/lost-filling.js";
 import { type Filling, SegmentRepair } from "../storage/damage/segment-repair.js";
 import type { Log } from "../storage/log.js";
@@ -59,7 +60,8 @@ export class HoleRepairs implements TimerTask {
 
   /**
    * Gives up the records in the partition's holes that no running replica can supply. Their offsets
-   * stay empty, as after a compaction, and the damaged files are set aside. Calls `done` with an
+   * stay empty, as after a compaction, and the damaged files are set aside. A batch with only one
+   * flipped bit is corrected instead. Calls `done` with an
    * ErrorCode in a later turn.
    */
   acceptLoss(partition: Partition, done: (error: number) => void): void {
@@ -185,11 +187,17 @@ export class HoleRepairs implements TimerTask {
       log.advanceStart(nextOffset);
       return { batches: EMPTY_BYTES, nextOffset };
     }
+    const hole = flaw.holes.find((each) => each.to === to && Math.max(each.from, log.logStartOffset) === from);
     if (isAccepted) {
       let filling: Filling | null = null;
-      log.guard(() => (filling = lostFilling(log, from, to)));
+      log.guard(() => {
+        const batches = hole === undefined ? null : correctedBatch(log, segment, hole);
+        filling = batches === null ? lostFilling(log, from, to) : { batches, nextOffset: to, isCorrected: true };
+      });
       return filling;
     }
+    if (hole !== undefined && !log.guard(() => (hole.isCorrectable ??= correctedBatch(log, segment, hole) !== null)))
+      return null;
     // Records above the high watermark may never have left this replica, and then the others would
     // wait for them forever. So would a follower whose leader lacks them, or a log with wrong epochs.
     const isUncommitted =

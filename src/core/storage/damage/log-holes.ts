@@ -6,6 +6,10 @@ export interface LogHole {
   readonly from: number;
   readonly to: number;
   readonly detail: string;
+  /** The damaged bytes in the segment's file; absent until the segment is surveyed. */
+  readonly place?: { readonly position: number; readonly size: number };
+  /** Whether flipping one bit makes the bytes intact; absent until no replica has filled the hole. */
+  isCorrectable?: boolean;
 }
 
 /** The damage of one segment. */

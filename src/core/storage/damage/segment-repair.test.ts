@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { ErrorCode } from "../../protocol/errors.js";
 import { batchOf, markerOf, offsetsOf, readNow } from "../testing/batches.js";
 import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { correctedBatch } from "./bit-correction.js";
 import { lostFilling } from "./lost-filling.js";
 import { type HoleSource, SegmentRepair } from "./segment-repair.js";
 
@@ -91,6 +92,26 @@ test("a hole that nobody can fill changes nothing until its records are given up
     kept.map((name) => ports.disk.readFile(name)),
     [before],
   );
+});
+
+/** Returns the first hole's batch with a bit corrected, after a repair has found no replica. */
+function correctionOf(opened: OpenedLog): Uint8Array | null {
+  const { ports, log } = opened;
+  readNow(ports, log, 2);
+  repair(opened, (_from, _to, done) => done(null));
+  return correctedBatch(log, log.segmentList[0], log.holes.all[0]);
+}
+
+test("any one flipped bit of a batch can be corrected, and two are never mistaken for one", () => {
+  const intact = restartedLog();
+  const [batch] = readNow(intact.ports, intact.log, 2, 1).chunks;
+  const flipped = (...bits: number[]) =>
+    restartedLog(({ ports, log }) => {
+      for (const bit of bits) ports.disk.flip(log.segmentList[0].path, batch.length * 2 + (bit >> 3), 1 << (bit & 7));
+    });
+  // A step of 3 reaches every byte, and each position within a byte.
+  for (let bit = 0; bit < batch.length * 8; bit += 3) assert.deepEqual(correctionOf(flipped(bit)), batch, `bit ${bit}`);
+  for (let bit = 0; bit < batch.length * 8 - 9; bit += 17) assert.equal(correctionOf(flipped(bit, bit + 9)), null);
 });
 
 test("a clean restart reads the same amount of a log whatever the size of its segments", () => {

@@ -14,6 +14,8 @@ export interface Filling {
   readonly nextOffset: number;
   /** Whether the records are given up, so that `batches` only stands in for their offsets. */
   readonly isLost?: boolean;
+  /** Whether `batches` is this replica's own batch, with a flipped bit corrected. */
+  readonly isCorrected?: boolean;
 }
 
 /** Fetches batches for the offsets `[from, to)`. Calls `done` with null if there are none now. */
@@ -35,6 +37,7 @@ export class SegmentRepair {
   private rewrite: SegmentRewrite | null;
   private fetchedBytes: number;
   private lostOffsets: number;
+  private correctedBatches = 0;
 
   constructor(log: Log, segment: Segment, source: HoleSource) {
     this.log = log;
@@ -96,7 +99,8 @@ export class SegmentRepair {
     const rewrite = new SegmentRewrite(log, segment);
     this.rewrite = rewrite;
     for (const part of survey.parts) yield* "from" in part ? this.fill(rewrite, part) : this.copy(rewrite, part);
-    const reason = this.lostOffsets > 0 ? "an operator gave up its damaged records" : null;
+    const corrected = this.correctedBatches > 0 ? "an operator had a flipped bit corrected" : null;
+    const reason = this.lostOffsets > 0 ? "an operator gave up its damaged records" : corrected;
     yield (resume) => rewrite.finish(reason, resume);
     this.report();
   }
@@ -130,8 +134,9 @@ export class SegmentRepair {
   private *fill(rewrite: SegmentRewrite, hole: LogHole): Steps<void> {
     const { log } = this;
     for (let offset = hole.from; offset < hole.to; ) {
-      const { batches, nextOffset, isLost } = yield* this.fetch(offset, hole.to);
+      const { batches, nextOffset, isLost, isCorrected } = yield* this.fetch(offset, hole.to);
       if (isLost === true) this.lostOffsets += nextOffset - offset;
+      else if (isCorrected === true) this.correctedBatches++;
       else this.fetchedBytes += batches.length;
       if (batches.length > 0) yield (resume) => rewrite.append(batches, resume);
       // The other replica has compacted these offsets.
@@ -167,7 +172,8 @@ export class SegmentRepair {
     if (lostOffsets === 0) ports.logger.info("A damaged segment was repaired.", fields);
     else ports.logger.error("Damaged records were given up at an operator's request.", { ...fields, lostOffsets });
     if (flaw.holes.length === 0 || events?.active !== true) return;
-    const cause = lostOffsets === 0 ? "fetched from another replica" : "given up by an operator";
+    const source = this.correctedBatches > 0 ? "corrected from its CRC" : "fetched from another replica";
+    const cause = lostOffsets === 0 ? source : "given up by an operator";
     events.emit({ kind: "repaired", topic, partition, offset, cause });
   }
 }

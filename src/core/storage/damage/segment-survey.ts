@@ -65,7 +65,7 @@ export class SegmentSurvey {
       }
       const flaw = this.placement.check(bytes, at, this.position, endOffset);
       if (flaw !== null) return this.skipDamage(flaw);
-      this.addHole(baseOffset(bytes, at));
+      this.addHole(baseOffset(bytes, at), this.position);
       const run = this.parts.at(-1);
       if (run !== undefined && "end" in run && run.end === this.position) run.end = scan.nextPosition;
       else this.parts.push({ position: this.position, end: scan.nextPosition });
@@ -106,14 +106,17 @@ export class SegmentSurvey {
 
   private finish(): true {
     if (this.isCut || this.placement.isIncomplete(this.endOffset)) this.flaw ??= `${this.segment.path} is incomplete`;
-    this.addHole(this.endOffset);
+    this.addHole(this.endOffset, this.limit);
     return true;
   }
 
-  /** Ends the damaged part, if there is one, at offset `to`. */
-  private addHole(to: number): void {
+  /** Ends the damaged part, if there is one, at offset `to` and position `end`. */
+  private addHole(to: number, end: number): void {
     const { flaw, intactEnd } = this;
-    if (flaw !== null && to > intactEnd) this.parts.push({ from: intactEnd, to, detail: flaw });
+    if (flaw !== null && to > intactEnd) {
+      const position = this.parts.findLast((part) => "end" in part)?.end ?? 0;
+      this.parts.push({ from: intactEnd, to, detail: flaw, place: { position, size: end - position } });
+    }
     this.flaw = null;
   }
 }
