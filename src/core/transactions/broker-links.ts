@@ -43,6 +43,18 @@ export class BrokerLinks {
     else link.callNewest(api, body, handler, api.maxVersion, this.options.requestTimeoutMs, minVersion);
   }
 
+  /**
+   * Fails the calls to a broker that has been fenced or has restarted. If its machine is gone, they
+   * would otherwise wait for their timeout.
+   */
+  closeIfGone(brokerId: number, image: MetadataImage): void {
+    const existing = this.links.get(brokerId);
+    const broker = image.cluster.brokers.get(brokerId);
+    if (existing === undefined || (broker?.fenced === false && broker.epoch === existing.brokerEpoch)) return;
+    this.links.delete(brokerId);
+    existing.link.close();
+  }
+
   close(): void {
     const links = [...this.links.values()];
     this.links.clear();

@@ -82,6 +82,11 @@ export class MarkerSender implements TurnTask, TimerTask {
         else this.fenced.push(pending);
       }
     }
+    for (const outbox of this.outboxes.values()) {
+      if (outbox.inFlight.length === 0) continue;
+      this.delayed = this.delayed.concat(outbox.waiting.splice(0));
+      this.links.closeIfGone(outbox.brokerId, image);
+    }
     if (this.delayed.length > 0) this.resendDelayed();
   }
 
