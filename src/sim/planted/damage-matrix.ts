@@ -4,6 +4,8 @@ import type { VoterMemory } from "../../core/raft/raft-options.js";
 import { Standing } from "../../core/raft/standing.js";
 import { ClockCheck } from "../../core/server/broker/clock-check.js";
 import { IndexFile } from "../../core/storage/index-file.js";
+import { LogDirectory } from "../../core/storage/log-directory.js";
+import { StorageError } from "../../core/storage/storage-error.js";
 import { createMissingLogsEmpty, truncateAtHoles } from "./damage.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
@@ -32,6 +34,22 @@ export const MATRIX_BUGS: readonly MatrixBug[] = [
     what: "the index files of closed segments are not compared with their checksums",
     cases: /^records-transaction-index\/(remove|empty)\/.*\/clean\//,
     plant: () => replaceMethod(IndexFile, "expect", () => () => true),
+  },
+  {
+    name: "unusable-directory-stops-the-node",
+    what: "a node does not start if one of its log directories cannot be used",
+    cases: /^second-directory\/unusable\//,
+    plant: () =>
+      replaceMethod(LogDirectory, "open", (original) => {
+        return function open(this: unknown, ...args: never[]): unknown {
+          try {
+            return original.apply(this, args);
+          } catch (error) {
+            if (!(error instanceof StorageError)) throw error;
+            throw new StorageError("IN_USE", error.path, error.message);
+          }
+        };
+      }),
   },
   {
     name: "lone-clock-trusted",
