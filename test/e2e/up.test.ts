@@ -140,8 +140,8 @@ test("damaged data is reported at startup, along with the remedy", async (contex
   await shell.stop(first);
   const file = `${join(directory, "broker-1")}/meta.properties`;
   await writeFile(file, "scribble");
-  // Otherwise the broker would restore the file from its inventory.
-  await rm(join(directory, "broker-1", "holdfast.inventory"));
+  // With these files, the broker would write a new one.
+  for (const name of ["holdfast.inventory", "holdfast.version"]) await rm(join(directory, "broker-1", name));
   const { code, stderr } = await shell.run(["up", "--no-console", "--data-dir", directory]);
   assert.equal(code, 1);
   assert.ok(stderr.startsWith(`holdfast: Broker 1 exited during startup. ${file} is not readable`), stderr);

@@ -13,10 +13,6 @@ function startWithTopic(): SimulatedCluster {
   cluster.untilReady();
   const topics = [{ name: "kept", numPartitions: 1, replicationFactor: 3 }];
   cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
-  // A restart empties the memory from which recent batches would be read.
-  for (const id of cluster.ids) cluster.shutdown(id);
-  cluster.startAll();
-  cluster.untilReady();
   return cluster;
 }
 
@@ -54,4 +50,19 @@ test("a leader replaces a damaged snapshot that a node with a new disk needs", (
   cluster.untilReady(15_000);
   assert.ok(cluster.node(follower).image?.topics.byName.has("kept"));
   assert.ok(!cluster.files(leader, FOLDER).includes(damaged));
+});
+
+test("a folder that replaces the metadata log's while the node runs leaves no segment behind", () => {
+  const cluster = startWithTopic();
+  repairAll(cluster);
+  const disk = cluster.disk(1);
+  const [segment] = cluster.files(1, FOLDER).filter((name) => name.endsWith(".log"));
+  const foreign = "00000000000000000001.log";
+  const file = disk.requireFile(`${FOLDER}/${segment}`);
+  const topics = [{ name: "later", numPartitions: 1, replicationFactor: 3 }];
+  cluster.request(1, Apis.CreateTopics, 7, { topics, timeoutMs: 5000 });
+  cluster.until(() => file.size > 0, 10_000, "the new segment has a batch");
+  disk.add(`${FOLDER}/${foreign}`, file.copy());
+  new DiskDamage(disk, new SeededRandom(1)).remove(`${FOLDER}/${segment}`);
+  cluster.until(() => !cluster.files(1, FOLDER).includes(foreign), 10_000, "the foreign segment is renamed");
 });

@@ -1,4 +1,5 @@
 import { DiskError, type Ports, type Timer, type TimerTask } from "../ports/index.js";
+import { renameUnknownSegments } from "../storage/damage/lost-files.js";
 import type { Log } from "../storage/log.js";
 import { readSnapshot } from "./snapshot-reader.js";
 import type { SnapshotStore, StoredSnapshot } from "./snapshot-store.js";
@@ -37,8 +38,10 @@ export class MetadataRepair implements TimerTask {
     if (segment === undefined) return;
     this.neededOffset = Math.max(this.neededOffset, log.endOffsetOf(segment));
     // The hole may have been found in the middle of a read, so the log is rolled in a later turn.
-    this.timer ??= this.ports.timers.schedule(0, {
+    this.timer?.cancel();
+    this.timer = this.ports.timers.schedule(0, {
       onTimer: () => {
+        log.guard(() => renameUnknownSegments(log));
         if (log.holes.of(log.activeSegment) !== undefined && log.activeSegment.size > 0) {
           this.neededOffset = log.appendEndOffset;
           log.roll();

@@ -59,7 +59,9 @@ export function readOwner(
   const isRestored = listed !== null && isDamaged(stored, listed, user);
   if (isRestored)
     logger.warn(`${META_PROPERTIES} is damaged or missing, and is restored from the inventory.`, { path });
-  const meta = isRestored ? listed : checkOwner(ports, path, user, stored);
+  // Without the inventory, a ruined file is as good as none: the directory gets a new id.
+  const isRuined = stamp?.isListed === true && user.clusterId !== null && stored?.clusterId === null;
+  const meta = isRestored ? listed : checkOwner(ports, path, user, isRuined ? null : stored);
   if (stamp?.isListed !== true || Number.isNaN(stamp.format)) {
     disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(user.release, true));
   }

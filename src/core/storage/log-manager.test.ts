@@ -49,8 +49,8 @@ test("an unusable data directory is rejected with an error that names the direct
       "DAMAGED",
       (ports) => {
         writeFile(ports, "/data/meta.properties", "nonsense\n");
-        // The inventory has a second copy.
-        ports.disk.remove("/data/holdfast.inventory");
+        // With these files, the node would write a new one.
+        for (const name of ["holdfast.inventory", "holdfast.version"]) ports.disk.remove(`/data/${name}`);
         return openingError(ports);
       },
     ],

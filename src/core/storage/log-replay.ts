@@ -1,4 +1,5 @@
 import { baseOffset, batchBytes, computeCrc, crc, producerId } from "../protocol/records/batch.js";
+import { BatchPlacement } from "./damage/batch-placement.js";
 import type { Log } from "./log.js";
 import { SegmentScan } from "./log-scan.js";
 import { ProducerState } from "./producer-state.js";
@@ -105,8 +106,13 @@ export function visitBatches(
       : Math.min(log.tail.at(memoryFrom).position, segment.size);
   if (position < fileEnd) {
     const scan = new SegmentScan(log.context, segment, position, fileEnd);
+    const placement =
+      position === 0
+        ? new BatchPlacement(log, segment, segment.baseOffset)
+        : new BatchPlacement(log, segment, -1, segment.offsetIndex.offsetAtPosition(position));
+    const endOffset = log.endOffsetOf(segment);
     while (scan.next()) {
-      if (segment.isForeign(scan.bytes, scan.at, scan.position)) return false;
+      if (placement.check(scan.bytes, scan.at, scan.position, endOffset) !== null) return false;
       if (crc(scan.bytes, scan.at) !== computeCrc(log.context.ports.digest, scan.bytes, scan.at)) return false;
       visit(scan.bytes, scan.at);
     }

@@ -84,3 +84,22 @@ test("the scrubber checks the file even if the records are still in memory", () 
   for (let i = 0; i < 3; i++) ports.advance(1000);
   assert.deepEqual([log.tail.startOffset, log.holes.all.at(0)?.from], [0, 0]);
 });
+
+test("a truncation does not index a batch whose offset is damaged", () => {
+  const opened = openLog({ indexIntervalBytes: 1 });
+  for (let i = 0; i < 8; i++) opened.log.appendAsLeader(batchOf(["x"], { timestamp: 1000 + i }), 0);
+  opened.ports.settle();
+  closeCleanly(opened);
+  const { ports, log } = openLog({ indexIntervalBytes: 1 }, {}, opened.ports);
+  const { path, size } = log.activeSegment;
+  ports.disk.flip(path, (size / 8) * 5 + 7, 4);
+  log.truncateTo(6);
+  assert.deepEqual([log.damage?.reason, log.activeSegment.offsetOfMaxTimestamp], ["holes", 5]);
+});
+
+test("a directory whose meta.properties and inventory are both ruined still opens with its records", () => {
+  const { ports } = closedLog("a");
+  for (const name of ["meta.properties", "holdfast.inventory"])
+    ports.disk.writeFileAtomicallySync(`/data/${name}`, new Uint8Array(40));
+  assert.equal(openLog({}, {}, ports).log.logEndOffset, 1);
+});

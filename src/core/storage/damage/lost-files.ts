@@ -1,4 +1,4 @@
-import { METADATA_TOPIC, PARTITION_METADATA } from "../file-names.js";
+import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, PARTITION_METADATA, parseOffsetName } from "../file-names.js";
 import type { Log } from "../log.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../meta-properties.js";
 import type { Segment } from "../segment.js";
@@ -23,6 +23,21 @@ export function restoreLostDirectory(log: Log): void {
 /** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
 export function findMissingSegments(log: Log): void {
   for (const segment of log.segmentList) if (isFileLost(log, segment)) log.holes.addRebuild(segment, segment.path);
+}
+
+/**
+ * Renames segment files that the running log does not know, such as those of a folder that has
+ * replaced its own. The next start would load them. Throws DiskError.
+ */
+export function renameUnknownSegments(log: Log): void {
+  const { disk } = log.context.ports;
+  if (log.pendingTruncations.length > 0 || !disk.exists(log.directory)) return;
+  const known = new Set(log.segmentList.map(({ baseOffset }) => baseOffset));
+  for (const { name } of disk.list(log.directory)) {
+    const base = parseOffsetName(name, LOG_SUFFIX);
+    if (base >= 0 && !known.has(base))
+      disk.rename(`${log.directory}/${name}`, `${log.directory}/${name}${DAMAGED_FILE_SUFFIX}`);
+  }
 }
 
 /**
