@@ -1,4 +1,3 @@
-import type { DiskCompletion, DiskError } from "../ports/index.js";
 import {
   BATCH_HEADER_BYTES,
   baseOffset,
@@ -10,27 +9,21 @@ import {
   partitionLeaderEpoch,
   producerId,
 } from "../protocol/records/batch.js";
-import { asciiBytes, readEpochCheckpoint } from "./checkpoint-file.js";
-import { finishSwaps } from "./compaction/unfinished-swaps.js";
+import { readEpochCheckpoint } from "./checkpoint-file.js";
 import { FOREIGN_FILE } from "./damage/batch-placement.js";
 import { checksum } from "./damage/checksum.js";
+import { readDamageFile, removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import type { ListedLog } from "./damage/inventory.js";
 import { ListedSegments } from "./damage/listed-segments.js";
 import { findNextBatch } from "./damage/next-batch.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
 import type { WrittenEnd } from "./damage/written-ends.js";
 import {
-  CLEANED_FILE_SUFFIX,
   DAMAGE_FILE,
   DELETED_FILE_SUFFIX,
-  INDEX_SUFFIX,
   LEADER_EPOCH_CHECKPOINT,
   LOG_SUFFIX,
   parseOffsetName,
-  SWAP_FILE_SUFFIX,
-  TEMPORARY_SUFFIX,
-  TIME_INDEX_SUFFIX,
-  TRANSACTION_INDEX_SUFFIX,
   TRUNCATION_FILE,
 } from "./file-names.js";
 import { Log } from "./log.js";
@@ -38,8 +31,15 @@ import type { LogConfig } from "./log-config.js";
 import type { LogContext, LogIdentity } from "./log-context.js";
 import { rebuildProducers } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
-import { readText } from "./meta-properties.js";
 import type { Segment } from "./segment.js";
+import {
+  attachSegment,
+  readHeader,
+  removeLeftovers,
+  removeOrphans,
+  rewriteFrom,
+  scannedEndOffset,
+} from "./stored-segments.js";
 
 /** Information about a log that is available before the log is read. */
 export interface LoadOptions {
@@ -74,7 +74,6 @@ export interface LoadOptions {
 
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;
-const REWRITE_BYTES = 1048576;
 const REJECTED = "an earlier start rejected a batch";
 const WRONG_OFFSET = "a batch has the wrong offset";
 const MAX_RELATIVE_OFFSET = 2147483647;
@@ -87,7 +86,7 @@ const MAX_RELATIVE_OFFSET = 2147483647;
  * `step()` until it returns true. Throws DiskError. Longer than 500 lines because all recovery
  * steps share the current position in the log.
  */
-export class LogLoader implements DiskCompletion {
+export class LogLoader {
   readonly log: Log;
   private readonly context: LogContext;
   private readonly options: LoadOptions;
@@ -170,22 +169,14 @@ export class LogLoader implements DiskCompletion {
     return true;
   }
 
-  onDiskDone(error: DiskError | null): void {
-    if (error !== null) {
-      this.context.ports.logger.warn("Failed to delete segment files left over from an earlier run.", {
-        error: error.message,
-      });
-    }
-  }
-
   private open(): void {
     const { log, options } = this;
     const { disk, clock } = this.context.ports;
-    const names = this.removeLeftovers(disk.list(log.directory));
+    const names = removeLeftovers(log);
     let bases = names.map((name) => parseOffsetName(name, LOG_SUFFIX)).filter((base) => base >= 0);
     bases.sort((a, b) => a - b);
     const present = new Set(names);
-    this.readDamageFile(present);
+    if (present.has(DAMAGE_FILE)) this.restoreDamage();
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     log.logStartOffset = options.logStartOffset;
     log.gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);
@@ -199,8 +190,10 @@ export class LogLoader implements DiskCompletion {
       bases.unshift(options.logStartOffset);
       disk.open(log.newSegment(bases[0], 0).path, true).close();
     }
-    const unindexed = new Set(bases.map((base) => this.attachSegment(base)).filter((segment) => segment !== null));
-    this.removeOrphans(present, bases);
+    const unindexed = new Set(
+      bases.map((base) => attachSegment(log, base, this.isClean)).filter((segment) => segment !== null),
+    );
+    removeOrphans(log, present, bases);
     // The inventory of a clean stop is exact, so anything beyond it means that the inventory is old.
     if (listed?.isExceeded() === true) this.isClean = false;
     if (bases.length === 0) {
@@ -229,72 +222,12 @@ export class LogLoader implements DiskCompletion {
       log.epochs.replace(options.listed.epochs.filter(({ startOffset }) => startOffset < this.savedEnd));
   }
 
-  /** Adds the segment of an existing file. Returns the segment if it lacks an index, otherwise null. */
-  private attachSegment(base: number): Segment | null {
-    const { disk, clock } = this.context.ports;
-    const segment = this.log.addSegment(base, clock.wallMs());
-    const file = disk.open(segment.path, false);
-    const header = new Uint8Array(BATCH_HEADER_BYTES);
-    segment.size = file.size();
-    segment.writtenBytes = segment.size;
-    segment.modifiedMs = file.modifiedMs();
-    if (segment.size > 0 && file.readSync(header, 0, header.length, 0) === header.length)
-      segment.firstCrc = crc(header, 0);
-    file.close();
-    segment.maxTimestamp = -2;
-    segment.firstTimestamp = -2;
-    segment.nameDirty = !this.isClean;
-    segment.dirty = !this.isClean;
-    segment.indexesDirty = !this.isClean;
-    const attached = [segment.offsetIndex.attach(), segment.timeIndex.attach()];
-    segment.transactionIndex.attach();
-    return attached.includes(false) ? segment : null;
-  }
-
-  private readDamageFile(present: ReadonlySet<string>): void {
-    if (!present.has(DAMAGE_FILE)) return;
-    const path = `${this.log.directory}/${DAMAGE_FILE}`;
-    const match = /^(\d+) (\d+)(?: (\d+))?\n$/.exec(readText(this.context.ports.disk, path) ?? "");
-    // Even if the damage file is unreadable, its existence means that the log is damaged somewhere.
-    this.damagedFrom = match === null ? 0 : Number(match[1]);
-    this.rejectedHeader = Number(match?.[3] ?? -1);
-    if (match !== null) this.durableEnd = Math.max(this.durableEnd, Number(match[2]));
+  private restoreDamage(): void {
+    const { offset, expectedEnd, rejectedHeader } = readDamageFile(this.log);
+    this.damagedFrom = offset;
+    this.rejectedHeader = rejectedHeader;
+    this.durableEnd = Math.max(this.durableEnd, expectedEnd);
     this.isClean = false;
-  }
-
-  /**
-   * Removes files that an interrupted run left behind. Returns the names of the remaining files.
-   */
-  private removeLeftovers(entries: readonly { name: string; isDirectory: boolean }[]): string[] {
-    const { disk } = this.context.ports;
-    const { log } = this;
-    const { directory } = log;
-    const names: string[] = [];
-    for (const entry of entries) {
-      const path = `${directory}/${entry.name}`;
-      if (entry.isDirectory) {
-        if (entry.name.endsWith(`${DELETED_FILE_SUFFIX}.d`)) disk.removeTree(path, this);
-      } else if (
-        entry.name.endsWith(DELETED_FILE_SUFFIX) ||
-        entry.name.endsWith(CLEANED_FILE_SUFFIX) ||
-        entry.name.endsWith(TEMPORARY_SUFFIX)
-      ) {
-        disk.remove(path);
-      } else {
-        names.push(entry.name);
-      }
-    }
-    return names.some((name) => name.endsWith(SWAP_FILE_SUFFIX)) ? finishSwaps(this.context, log, names) : names;
-  }
-
-  private removeOrphans(present: ReadonlySet<string>, bases: readonly number[]): void {
-    const segmentBases = new Set(bases);
-    for (const name of present) {
-      for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
-        const base = parseOffsetName(name, suffix);
-        if (base >= 0 && !segmentBases.has(base)) this.context.ports.disk.remove(`${this.log.directory}/${name}`);
-      }
-    }
   }
 
   /** Determines the offsets from which the log is recovered and the producer state is rebuilt. */
@@ -351,24 +284,9 @@ export class LogLoader implements DiskCompletion {
       // The inventory has already confirmed the size of this segment.
       if (this.options.listed !== undefined && next <= this.savedEnd && segments[i].maxTimestamp !== -2) continue;
       if (segments[i].offsetIndex.lastOffset >= next) return i;
-      if (i + 1 === this.recoverIndex && this.segmentEndOffset(segments[i]) > next) return i;
+      if (i + 1 === this.recoverIndex && scannedEndOffset(this.log, segments[i]) > next) return i;
     }
     return segments.length;
-  }
-
-  /**
-   * Returns the end offset of a segment. Reads only the batches after the last index entry, and
-   * does not validate them.
-   */
-  private segmentEndOffset(segment: Segment): number {
-    const { offsetIndex } = segment;
-    const scan = new SegmentScan(this.context, segment, Math.max(0, offsetIndex.lastPosition), segment.writtenBytes);
-    let end = segment.baseOffset;
-    while (scan.next()) end = lastOffset(scan.bytes, scan.at) + 1;
-    offsetIndex.release();
-    // An incomplete batch at the end means that a power failure undid a truncation of this file, so
-    // the segment must be checked again.
-    return scan.flaw === null ? end : Number.MAX_SAFE_INTEGER;
   }
 
   /** Updates the producer state from a segment that needs no recovery. */
@@ -694,7 +612,7 @@ export class LogLoader implements DiskCompletion {
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];
     if (kept.length > 0) {
       // The damage file comes first, because the log will look complete without these segments.
-      this.writeDamageFile(this.nextOffset);
+      this.recordDamage(this.nextOffset);
       const from = kept[0].baseOffset;
       const folder = new SetAsideFolder(log, from, Math.max(from, this.durableEnd), "the log is damaged before them");
       for (const other of kept.toReversed()) folder.move(other);
@@ -714,7 +632,7 @@ export class LogLoader implements DiskCompletion {
         expectedEnd: this.durableEnd,
         detail: `${flaw}, in ${segment.path} at ${position}`,
       };
-      this.writeDamageFile(this.nextOffset);
+      this.recordDamage(this.nextOffset);
       logger.error("A log is damaged below its durable end; this replica cannot lead until it has caught up again.", {
         topic: log.topic,
         partition: log.partition,
@@ -739,41 +657,21 @@ export class LogLoader implements DiskCompletion {
     this.index = log.segmentList.length;
   }
 
-  private writeDamageFile(offset: number): void {
+  private recordDamage(offset: number): void {
     // The voter file remembers the end of the metadata log.
     if (this.options.isMetadata === true) return;
-    const path = `${this.log.directory}/${DAMAGE_FILE}`;
-    const header = this.rejectedHeader < 0 ? "" : ` ${this.rejectedHeader}`;
-    this.context.ports.disk.writeFileAtomicallySync(path, asciiBytes(`${offset} ${this.durableEnd}${header}\n`));
-  }
-
-  /**
-   * Rewrites all data above the recovery point. After a failed sync, another sync would cover only
-   * the data written since the failure.
-   */
-  private rewrite(): void {
-    const { log, options } = this;
-    const piece = new Uint8Array(REWRITE_BYTES);
-    for (let i = log.segmentIndexFor(options.recoveryPoint); i < log.segmentList.length; i++) {
-      const segment = log.segmentList[i];
-      const file = segment.file.open(true);
-      const end = Math.min(segment.size, segment.writtenBytes);
-      for (let at = 0; at < end; at += piece.length) {
-        const read = file.readSync(piece, 0, Math.min(piece.length, end - at), at);
-        file.writeSync(piece.subarray(0, read), at);
-      }
-    }
+    writeDamageFile(this.log, { offset, expectedEnd: this.durableEnd, rejectedHeader: this.rejectedHeader });
   }
 
   private finish(): void {
     const { log, options } = this;
-    if (options.mustRewrite) this.rewrite();
+    if (options.mustRewrite) rewriteFrom(log, options.recoveryPoint);
     const end = this.nextOffset;
     log.appendEndOffset = end;
     log.logEndOffset = end;
     log.flushedOffset = this.isClean ? end : Math.min(options.recoveryPoint, end);
     if (end < this.durableEnd && log.logStartOffset < this.durableEnd && log.damage === null) {
-      this.writeDamageFile(end);
+      this.recordDamage(end);
       log.damage = {
         offset: end,
         reason: "missing bytes",
@@ -790,9 +688,7 @@ export class LogLoader implements DiskCompletion {
         },
       );
     }
-    if (this.damagedFrom >= 0 && log.damage === null) {
-      this.context.ports.disk.remove(`${log.directory}/${DAMAGE_FILE}`);
-    }
+    if (this.damagedFrom >= 0 && log.damage === null) removeDamageFile(log);
     log.checkedFrom = Math.min(log.checkedFrom, end);
     log.gapsEnd = Math.min(log.gapsEnd, end);
     this.requireReplayAfterHoles();
@@ -840,12 +736,6 @@ export class LogLoader implements DiskCompletion {
     const { from: offset, detail } = log.holes.of(stale)?.holes[0] ?? { from: stale.baseOffset, detail: stale.path };
     log.damage ??= { offset, reason: "holes", expectedEnd: this.durableEnd, detail };
   }
-}
-
-/** Returns the batch header at `position` of a segment's file; null if the file ends before it. */
-function readHeader(segment: Segment, position: number): Uint8Array | null {
-  const header = new Uint8Array(BATCH_HEADER_BYTES);
-  return segment.file.open(false).readSync(header, 0, header.length, position) === header.length ? header : null;
 }
 
 /**

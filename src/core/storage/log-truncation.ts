@@ -1,8 +1,9 @@
 import { assert } from "../base/assert.js";
 import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
+import { removeDamageFile } from "./damage/damage-file.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
-import { DAMAGE_FILE, TRUNCATION_FILE } from "./file-names.js";
+import { TRUNCATION_FILE } from "./file-names.js";
 import type { Log } from "./log.js";
 import { rebuildProducers, visitBatches } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";
@@ -221,7 +222,7 @@ export class Truncation implements DiskCompletion {
     else {
       for (const segment of log.segmentList) segment.saveIndexes();
       log.context.ports.disk.remove(truncationMarkerPath(log));
-      if (log.damage === null) log.context.ports.disk.remove(`${log.directory}/${DAMAGE_FILE}`);
+      if (log.damage === null) removeDamageFile(log);
       log.noteEnd();
     }
     log.writer.release();

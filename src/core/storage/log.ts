@@ -3,10 +3,9 @@ import type { Uuid } from "../base/uuid.js";
 import { DiskError } from "../ports/index.js";
 import type { CheckedBatch } from "../protocol/records/validate.js";
 import { AppendResult } from "./append-result.js";
-import { asciiBytes } from "./checkpoint-file.js";
+import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { LogHoles } from "./damage/log-holes.js";
 import type { EndSlot } from "./damage/written-ends.js";
-import { DAMAGE_FILE } from "./file-names.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
 import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
@@ -461,10 +460,7 @@ export class Log {
     if (context.events?.active) context.events.emit(event);
     // A log without a directory had nothing that a restart could forget.
     if (this.hasDirectory && damage.expectedEnd > 0)
-      this.guard(() => {
-        const content = asciiBytes(`${damage.offset} ${damage.expectedEnd}\n`);
-        this.context.ports.disk.writeFileAtomicallySync(`${this.directory}/${DAMAGE_FILE}`, content);
-      });
+      this.guard(() => writeDamageFile(this, { ...damage, rejectedHeader: -1 }));
     this.listener?.onLogDamaged(this);
   }
 
@@ -474,7 +470,7 @@ export class Log {
     this.damage = null;
     // A truncation removes the file when the damaged bytes are gone.
     if (this.pendingTruncations.length > 0) return;
-    this.guard(() => this.context.ports.disk.remove(`${this.directory}/${DAMAGE_FILE}`));
+    this.guard(() => removeDamageFile(this));
   }
 
   /**
