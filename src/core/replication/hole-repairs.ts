@@ -113,8 +113,14 @@ export class HoleRepairs implements TimerTask {
     } else if (segment.isRemoved || log.holes.of(segment) === undefined) {
       this.repairSegments(partition, repair, segments);
     } else {
+      const { truncations } = log;
       const source = (from: number, to: number, done: (filling: Filling | null) => void): void =>
-        this.ask(partition, log, { from, to, segment, isAccepted: repair.accepting.length > 0, answers: [] }, done);
+        this.ask(
+          partition,
+          log,
+          { from, to, segment, truncations, isAccepted: repair.accepting.length > 0, answers: [] },
+          done,
+        );
       new SegmentRepair(log, segment, source).start(() => this.repairSegments(partition, repair, segments));
     }
   }
@@ -173,10 +179,11 @@ export class HoleRepairs implements TimerTask {
   private withoutBatches(
     partition: Partition,
     log: Log,
-    { from, to, segment, isAccepted, answers }: Search,
+    { from, to, segment, truncations, isAccepted, answers }: Search,
   ): Filling | null {
     const flaw = log.holes.of(segment);
     if (flaw === undefined || segment.isRemoved || log.failure !== null || to > log.appendEndOffset) return null;
+    if (log.truncations !== truncations) return null;
     const isAnswered = answers.every(([, { kind }]) => kind !== "unavailable");
     const ofLeader = answers.find(([id]) => id === partition.leaderId)?.[1];
     const deleted = (isAnswered ? answers.map(([, answer]) => answer) : [ofLeader]).find(
@@ -221,6 +228,8 @@ interface Search {
   readonly from: number;
   readonly to: number;
   readonly segment: Segment;
+  /** `Log.truncations` when the search began. After a truncation, the answers are about other records. */
+  readonly truncations: number;
   readonly isAccepted: boolean;
   readonly answers: [brokerId: number, answer: PeerAnswer][];
 }

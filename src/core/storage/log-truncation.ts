@@ -39,6 +39,7 @@ export function truncateLog(log: Log, offset: number, keepsAll: boolean): void {
     retireSegments(removed);
     markExcessBytes(log, segment, point.position);
     segment.truncate(point.endOffset, point.position, log.context.ports.clock.wallMs());
+    log.holes.onTruncated(segment, point.endOffset);
     // The last remaining batch may end before a gap, and the next one must then be indexed.
     if (point.position > 0 && point.endOffset <= log.gapsEnd) segment.nextOffset = -1;
     log.appendEndOffset = point.endOffset;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DAMAGE_FILE } from "../file-names.js";
 import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
-import { batchOf } from "../testing/batches.js";
+import { batchOf, readNow } from "../testing/batches.js";
 import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
 
 const DAMAGE_PATH = `/data/t-0/${DAMAGE_FILE}`;
@@ -26,6 +26,31 @@ function withFileOf(other: OpenedLog, { ports, log }: OpenedLog): OpenedLog {
 test("the file of another log is noticed although it starts with the same batch", () => {
   const { log } = withFileOf(closedLog("same", "x", "y"), closedLog("same", "a", "b"));
   assert.deepEqual([log.damage?.offset, log.logEndOffset], [1, 1]);
+});
+
+test("the later segments of another log's folder do not count as this log's newest records", () => {
+  const own = closedLog("a", "b");
+  const other = openLog();
+  appendTexts(other.log, "x", "y");
+  other.log.roll();
+  appendTexts(other.log, "z");
+  other.ports.settle();
+  const later = other.log.activeSegment.path;
+  own.ports.disk.writeFileAtomicallySync(later, other.ports.disk.readFile(later));
+  const { path } = own.log.activeSegment;
+  own.ports.disk.writeFileAtomicallySync(path, other.ports.disk.readFile(path));
+  const { log } = openLog({}, {}, own.ports);
+  assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
+});
+
+test("a truncation removes the holes above it", () => {
+  const { ports, log } = openLog({}, {}, closedLog("a", "b", "c").ports);
+  ports.disk.flip(log.activeSegment.path, log.activeSegment.size - 2);
+  readNow(ports, log, 0);
+  assert.equal(log.holes.all.length, 1);
+  log.truncateTo(2);
+  appendTexts(log, "new");
+  assert.deepEqual(log.holes.all, []);
 });
 
 test("a damaged log keeps its damage file until the bytes that it rejected are durably gone", () => {

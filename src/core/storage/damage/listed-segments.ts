@@ -1,5 +1,7 @@
+import { computeCrc, crc } from "../../protocol/records/batch.js";
 import { DAMAGED_FILE_SUFFIX } from "../file-names.js";
 import type { Log } from "../log.js";
+import { SegmentScan } from "../log-scan.js";
 import type { Segment } from "../segment.js";
 import type { ListedLog, ListedSegment } from "./inventory.js";
 
@@ -21,7 +23,7 @@ export class ListedSegments {
   /**
    * Returns the base offsets of the log's segments, given those of the files. Creates an empty file
    * for each missing segment. Renames files that overlap a listed segment, such as those of an
-   * older version of the directory. Throws DiskError.
+   * older version of the directory, and the unlisted files of another log's folder. Throws DiskError.
    */
   reconcile(found: readonly number[]): number[] {
     const { log, listed, validEnd } = this;
@@ -34,6 +36,13 @@ export class ListedSegments {
       log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
       bases.delete(base);
     }
+    const unlisted = found.filter((base) => base >= validEnd);
+    if (unlisted.length > 0 && this.isForeignFolder(bases, bases.size < found.length)) {
+      for (const base of unlisted) {
+        log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
+        bases.delete(base);
+      }
+    }
     listed.forEach(({ baseOffset }, index) => {
       const end = listed[index + 1]?.baseOffset ?? validEnd;
       if (bases.has(baseOffset) || end <= Math.max(log.logStartOffset, baseOffset)) return;
@@ -43,6 +52,18 @@ export class ListedSegments {
       bases.add(baseOffset);
     });
     return [...bases].sort((a, b) => a - b);
+  }
+
+  /** Returns whether none of the listed files is there, but files that contradict the list are. */
+  private isForeignFolder(bases: ReadonlySet<number>, hasOverlaps: boolean): boolean {
+    let isContradicted = hasOverlaps;
+    for (const { baseOffset, seal } of this.listed) {
+      if (!bases.has(baseOffset) || seal.firstCrc < 0 || baseOffset >= this.validEnd) continue;
+      const stored = intactFirstCrc(this.log, baseOffset);
+      if (stored === seal.firstCrc) return false;
+      isContradicted ||= stored >= 0;
+    }
+    return isContradicted;
   }
 
   /** Returns whether the log has a later segment, or a larger last one, than the inventory lists. */
@@ -108,6 +129,19 @@ export class ListedSegments {
     if (isIntact) return hasTransactions;
     segment.needsReplay = !hasTransactions;
     return true;
+  }
+}
+
+/** Returns the CRC of the first batch in a segment's file; −1 unless it is intact. Throws DiskError. */
+function intactFirstCrc(log: Log, baseOffset: number): number {
+  const segment = log.newSegment(baseOffset, 0);
+  try {
+    const scan = new SegmentScan(log.context, segment, 0, segment.file.open(false).size());
+    if (!scan.next()) return -1;
+    const stored = crc(scan.bytes, scan.at);
+    return stored === computeCrc(log.context.ports.digest, scan.bytes, scan.at) ? stored : -1;
+  } finally {
+    segment.closeFile();
   }
 }
 

@@ -97,6 +97,15 @@ export class LogHoles {
     this.flag(segment, { holes: [], isSurveyed: false, isCut: false, isIrreparable: false });
   }
 
+  /** Forgets what a truncation of `segment` to `endOffset` has removed. */
+  onTruncated(segment: Segment, endOffset: number): void {
+    const flaw = this.of(segment);
+    if (flaw === undefined || flaw.holes.every(({ to }) => to <= endOffset)) return;
+    const [first] = flaw.holes;
+    if (first.from >= endOffset && !flaw.isCut) this.remove(segment);
+    else this.flaws?.set(segment, { ...flaw, isSurveyed: false });
+  }
+
   remove(segment: Segment): void {
     this.flaws?.delete(segment);
   }
