@@ -73,3 +73,13 @@ test("a full disk loses no record that retention keeps", () => {
   cluster.disk(1).behaviour.capacityBytes *= 2;
   assert.equal(restart(cluster, acknowledged), 0);
 });
+
+test("a node with a full disk says what is wrong if another log's file is in its metadata log", () => {
+  const { cluster } = fill({});
+  const disk = cluster.disk(1);
+  const [first, metadata] = ["t-0", "__cluster_metadata-0"].map((name) => `/data/${name}/${"0".repeat(20)}.log`);
+  disk.requireFile(metadata).overwrite(disk.requireFile(first).contents());
+  for (const name of cluster.files(1, "/data/__cluster_metadata-0"))
+    if (name.endsWith(".checkpoint")) disk.remove(`/data/__cluster_metadata-0/${name}`);
+  assert.throws(() => cluster.start(1), /The metadata log in .* is damaged.*holdfast recover/);
+});

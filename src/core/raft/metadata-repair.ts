@@ -68,6 +68,12 @@ export class MetadataRepair implements TimerTask {
   /** Returns whether the latest snapshot replaces the damage, so that all older files must go. */
   isCoveredBy({ latest }: SnapshotStore): boolean {
     if (this.neededOffset < 0 || latest === null || latest.offset < this.neededOffset) return false;
+    // A truncation may have made a damaged segment the active one again.
+    const segment = this.log.holes.segments.at(-1);
+    if (segment !== undefined && this.log.endOffsetOf(segment) > latest.offset) {
+      this.onHole();
+      return false;
+    }
     this.ports.logger.info("A new snapshot has replaced damaged metadata files.", { offset: latest.offset });
     this.log.context.repairStats.holesRepaired += this.log.holes.all.length;
     this.neededOffset = -1;

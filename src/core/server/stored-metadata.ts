@@ -2,6 +2,7 @@ import type { MetadataImage } from "../metadata/image.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import type { Ports } from "../ports/index.js";
 import { decodeMetadataRecord, type MetadataRecord } from "../protocol/metadata-records.js";
+import { ProtocolError } from "../protocol/protocol-error.js";
 import {
   baseOffset,
   batchBytes,
@@ -60,6 +61,8 @@ export function readStoredMetadata(ports: Ports, directory: string): StoredMetad
       if (lastOffset(bytes, at) <= last.offset) continue;
       // Records after a gap may refer to the missing ones.
       if (baseOffset(bytes, at) > last.offset + 1) break;
+      const records = isControl(bytes, at) ? [] : decodeRecords(ports, bytes, at);
+      if (records === null) break;
       last.epoch = partitionLeaderEpoch(bytes, at);
       last.offset = lastOffset(bytes, at);
       if (isControl(bytes, at)) continue;
@@ -68,7 +71,7 @@ export function readStoredMetadata(ports: Ports, directory: string): StoredMetad
         lastOffset: last.offset,
         epoch: last.epoch,
         appendTimestamp: maxTimestamp(bytes, at),
-        records: decodeRecords(ports, bytes, at),
+        records,
       });
     }
   }
@@ -80,12 +83,18 @@ function isIntact({ digest }: Ports, bytes: Uint8Array, at: number): boolean {
   return batchFlaw(bytes, at, bytes.length) === null && crc(bytes, at) === computeCrc(digest, bytes, at);
 }
 
-function decodeRecords({ compression }: Ports, bytes: Uint8Array, at: number): MetadataRecord[] {
+/** Returns the records of a batch; null if they are not metadata, as in another log's file. */
+function decodeRecords({ compression }: Ports, bytes: Uint8Array, at: number): MetadataRecord[] | null {
   const records: MetadataRecord[] = [];
   const cursor = new RecordCursor(compression);
   cursor.reset(bytes, at);
-  while (cursor.next()) {
-    records.push(decodeMetadataRecord(cursor.bytes, cursor.valueAt, cursor.valueAt + cursor.valueLength));
+  try {
+    while (cursor.next()) {
+      records.push(decodeMetadataRecord(cursor.bytes, cursor.valueAt, cursor.valueAt + cursor.valueLength));
+    }
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    return null;
   }
   return records;
 }
