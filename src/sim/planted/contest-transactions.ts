@@ -1,4 +1,5 @@
 import type { Scenario } from "../scenario.js";
+import { fault, repeated } from "./focus.js";
 
 const PRODUCERS = ["x0", "x1", "x2"];
 const TAKEOVERS = 60;
@@ -29,5 +30,21 @@ export function withContestedTransactions(scenario: Scenario): Scenario {
         producer: i % PRODUCERS.length,
       })),
     },
+  };
+}
+
+/** Crashes one broker after another while transactions run, so that many end during a failover. */
+export function withFailingCoordinators(scenario: Scenario): Scenario {
+  const faults = repeated(scenario, 2500, (atMs, index) => [
+    fault(atMs, "pause", { target: "node", node: (index + 1) % 3, durationMs: 600 }),
+    fault(atMs + 400, "crash", { target: "node", node: index % 3, durationMs: 1000 }),
+  ]);
+  const producers = PRODUCERS.map((name) => ({ name, isV2: true }));
+  return {
+    ...withContestedTransactions(scenario),
+    restore: undefined,
+    network: { ...scenario.network, spikeOneOf: 10, spikeUs: 20_000 },
+    faults,
+    transactions: { partitions: 3, timeoutMs: 5000, producers, takeovers: [] },
   };
 }

@@ -6,31 +6,14 @@ import { Log } from "../../core/storage/log.js";
 import { LogManager } from "../../core/storage/log-manager.js";
 import { Truncation } from "../../core/storage/log-truncation.js";
 import type { ChosenDamage } from "../random-damage.js";
-import type { Fault, Scenario } from "../scenario.js";
+import { type Focus, fault, only } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 const FIRST_SEGMENT = "/t0-0/0{20}\\.log$";
 const LATER_SEGMENT = "/t0-0/0+[1-9]\\d?\\.log$";
 
-function fault(atMs: number, kind: Fault["kind"], more: Partial<Fault>): Fault {
-  return { atMs, kind, target: "leader", node: 0, durationMs: 500, a: 0, b: 0, ...more };
-}
-
-/** Returns a focus with only these faults, on one replicated partition with small segments. */
-function only(...faults: Fault[]): (scenario: Scenario) => Scenario {
-  return (scenario) => ({
-    ...scenario,
-    topics: [{ name: "t0", partitions: 1, replicationFactor: 3, minInsync: 2 }],
-    segmentBytes: 4096,
-    groups: [],
-    transactions: null,
-    restore: undefined,
-    faults,
-  });
-}
-
 /** Returns a focus in which the partition's leader is damaged while all nodes are down. */
-function damageLeader(damage: ChosenDamage): (scenario: Scenario) => Scenario {
+function damageLeader(damage: ChosenDamage): Focus {
   return only(fault(12_000, "damage-in-outage", { damage }));
 }
 
@@ -38,7 +21,7 @@ function damageLeader(damage: ChosenDamage): (scenario: Scenario) => Scenario {
  * Returns a focus in which one voter lags, the other two stop, and one of them is damaged. The
  * damaged and the lagging voter return first.
  */
-function damageWhileOneLags(damage: ChosenDamage): (scenario: Scenario) => Scenario {
+function damageWhileOneLags(damage: ChosenDamage): Focus {
   const focus = only(
     fault(4000, "crash", { target: "node", node: 0, durationMs: 8000 }),
     fault(11_000, "crash", { target: "node", node: 1, durationMs: 10_000 }),

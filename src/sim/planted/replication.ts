@@ -4,6 +4,7 @@ import { Partition } from "../../core/replication/partition.js";
 import { type PartitionFetchState, ReplicaFetcher } from "../../core/replication/replica-fetcher.js";
 import { type EpochEndOffset, LeaderEpochs } from "../../core/storage/leader-epochs.js";
 import type { Log } from "../../core/storage/log.js";
+import { again, fault } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
@@ -70,7 +71,25 @@ export const EXPANSION_BEFORE_EPOCH_START: PlantedBug = {
   name: "isr-expansion-before-epoch-start",
   what: "a follower enters the ISR at the leader's high watermark, before it has reached the start of the leader's epoch",
   invariants: [2, 11],
-  within: 60,
+  within: 20,
+  // A follower with a slow disk is a few batches behind when the leader fails.
+  focus: again(
+    5000,
+    (atMs, index) => [
+      fault(atMs, "slow-disk", { target: "follower", durationMs: 3000, a: 24 }),
+      fault(atMs, "crash", { target: "follower", a: 24, durationMs: 100 }),
+      fault(atMs + 100 + index * 20, "crash", { durationMs: 3000 }),
+    ],
+    {
+      batchesPerSecond: 40,
+      producers: 3,
+      inFlight: 5,
+      fetchBytes: 200,
+      ackAfter: "fsync",
+      setsTimeouts: false,
+      disk: { readUs: 100, writeUs: 500, syncUs: 5000 },
+    },
+  ),
   plant: () =>
     replaceMethod(Partition, "startLeading", (original) => {
       return function startLeading(this: Partition, log: Log): unknown {

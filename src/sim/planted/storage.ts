@@ -7,6 +7,8 @@ import { LogSyncer } from "../../core/storage/log-syncer.js";
 import { MemoryTail } from "../../core/storage/memory-tail.js";
 import { readText } from "../../core/storage/meta-properties.js";
 import { ProducerState } from "../../core/storage/producer-state.js";
+import { truncateAtHoles } from "./damage.js";
+import { again, fault } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
@@ -61,7 +63,8 @@ export const FSYNC_RETRIED: PlantedBug = {
   // Invariant 12 breaks if the lost data is in the middle of a file, because the log has a gap
   // after the restart.
   invariants: [13, 14, 12, 35],
-  within: 400,
+  within: 5,
+  focus: again(5000, (atMs) => [fault(atMs, "disk-errors"), fault(atMs + 1500, "power-loss")], { ackAfter: "fsync" }),
   plant: () =>
     replaceMethod(LogSyncer, "onDiskDone", (original) => {
       return function onDiskDone(this: unknown, _error: DiskError | null): unknown {
@@ -85,11 +88,18 @@ export const ISR_KEPT_AFTER_POWER_LOSS: PlantedBug = {
   name: "isr-seat-kept-after-a-loss-of-power",
   what: "a broker that lost written data reports its previous broker epoch, so it stays in the ISR and ELR",
   invariants: [15, 1, 2],
-  within: 40,
+  within: 5,
+  // With a minimum ISR of 3, a replica that leaves the ISR enters the ELR.
+  focus: again(4000, (atMs) => [fault(atMs, "power-loss", { durationMs: 20 })], {
+    ackAfter: "write",
+    topics: [{ name: "t0", partitions: 1, replicationFactor: 3, minInsync: 3 }],
+  }),
   plant: () =>
     replaceMethod(LogDirectory, "readCheckpoints", (original) => {
-      return function readCheckpoints(this: DirectoryState): unknown {
-        const result = original.call(this);
+      return function readCheckpoints(this: DirectoryState, ...args: never[]): unknown {
+        const result = original.apply(this, args);
+        // Otherwise its replicas would still be compared with the others before they lead.
+        Object.defineProperty(this, "isUnverified", { value: false });
         const epoch = readText(this.ports.disk, `${this.path}/holdfast.broker-epoch`)?.split("\n")[0] ?? "";
         if (/^\d+$/.test(epoch)) this.previousBrokerEpoch = Number(epoch);
         return result;
@@ -105,9 +115,11 @@ export const TRUNCATED_AT_BAD_CRC: PlantedBug = {
   name: "log-cut-at-first-bad-crc",
   what: "a log is truncated at the first batch with a wrong CRC, wherever it is",
   invariants: [14, 9],
-  within: 40,
+  within: 10,
+  focus: again(3000, (atMs) => [fault(atMs, "rot", { durationMs: 20 })], { segmentBytes: 1 << 20 }),
   plant: () =>
     combineRemovals([
+      truncateAtHoles(),
       replaceMethod(LogLoader, "endAt", (original) => {
         return function endAt(this: { durableEnd: number }, ...args: never[]): unknown {
           this.durableEnd = 0;

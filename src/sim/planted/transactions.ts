@@ -8,7 +8,7 @@ import type { Outcome } from "../../core/transactions/rules.js";
 import type { Transaction } from "../../core/transactions/transaction.js";
 import { TransactionCoordinator } from "../../core/transactions/transaction-coordinator.js";
 import { TransactionShard } from "../../core/transactions/transaction-shard.js";
-import { withContestedTransactions } from "./contest-transactions.js";
+import { withContestedTransactions, withFailingCoordinators } from "./contest-transactions.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
 /**
@@ -18,8 +18,8 @@ export const NO_LEADER_TAKEN_FOR_DELETED: PlantedBug = {
   name: "no-leader-taken-for-deleted",
   what: "a partition without a leader counts as if it had the transaction's marker",
   invariants: [17, 18, 19, 20, 31],
-  within: 200,
-  seed: 20,
+  within: 10,
+  focus: withFailingCoordinators,
   plant: () =>
     replaceMethod(MarkerSender, "delay", () => {
       return function delay(wanted: { ending: Ending; topic: string; partition: number }): void {
@@ -90,8 +90,8 @@ export const MARKERS_BEFORE_DECISION: PlantedBug = {
   name: "markers-before-decision",
   what: "a new coordinator sends the markers of an uncommitted decision",
   invariants: [18, 19],
-  within: 200,
-  seed: 64,
+  within: 10,
+  focus: withFailingCoordinators,
   plant: () =>
     replaceMethod(TransactionShard, "endWhenCommitted", () => {
       return function endWhenCommitted(this: { end(transaction: Transaction): void }, transaction: Transaction): void {
