@@ -75,6 +75,7 @@ export interface LoadOptions {
 /** Number of bytes to scan in one step. This amount takes a few milliseconds. */
 const STEP_BYTES = 2097152;
 const REJECTED = "an earlier start rejected a batch";
+const UNEXPECTED = "a batch follows the end at which the broker stopped";
 const WRONG_OFFSET = "a batch has the wrong offset";
 const MAX_RELATIVE_OFFSET = 2147483647;
 
@@ -108,6 +109,8 @@ export class LogLoader {
   private rejectedHeader: number;
   /** Leader epoch of the last checked batch; −1 if there is none. */
   private lastEpoch: number;
+  /** Offset at which a clean stop left the log, if its files now go further; −1 otherwise. */
+  private exactEnd = -1;
   private mustRebuildEpochs: boolean;
   private isClean: boolean;
   private isOpen: boolean;
@@ -194,8 +197,12 @@ export class LogLoader {
       bases.map((base) => attachSegment(log, base, this.isClean)).filter((segment) => segment !== null),
     );
     removeOrphans(log, present, bases);
-    // The inventory of a clean stop is exact, so anything beyond it means that the inventory is old.
-    if (listed?.isExceeded() === true) this.isClean = false;
+    // The inventory of a clean stop is exact, so anything beyond it is not this log's, unless the
+    // inventory is old.
+    if (this.isClean && listed?.isExceeded() === true) {
+      this.isClean = false;
+      this.exactEnd = this.savedEnd;
+    }
     if (bases.length === 0) {
       const segment = log.addSegment(options.logStartOffset, clock.wallMs());
       segment.file.open(true);
@@ -401,6 +408,7 @@ export class LogLoader {
     if (nextOffset === this.damagedFrom && checksum(bytes, at, at + BATCH_HEADER_BYTES) === this.rejectedHeader) {
       return REJECTED;
     }
+    if (nextOffset === this.exactEnd) return UNEXPECTED;
     if (first < nextOffset) return `a batch starts at offset ${first}, below ${nextOffset}`;
     if (last - segment.baseOffset > MAX_RELATIVE_OFFSET) return "an offset is out of range";
     const isInPlace =
@@ -549,8 +557,11 @@ export class LogLoader {
       timeIndex.reset();
       if (log.producers.endOffset <= segment.baseOffset) transactionIndex.reset();
       if (log.holes.of(segment)?.holes.length === 0) log.holes.remove(segment);
-      // Only the inventory knows which batch should come first.
-      if (this.options.listed === undefined || segment.baseOffset >= this.savedEnd) segment.firstCrc = -1;
+      if (this.options.listed === undefined || segment.baseOffset >= this.savedEnd) {
+        // The inventory does not know which batch should come first.
+        const noted = this.options.knownEnd?.firstBatch;
+        segment.firstCrc = noted?.segment === segment.baseOffset ? noted.crc : -1;
+      }
       this.indexedOffset = -1;
       segment.nextOffset = segment.baseOffset;
       segment.maxTimestamp = -1;
@@ -606,7 +617,7 @@ export class LogLoader {
     // copying a compacted log and had not listed the gap yet.
     const { knownEnd, isMetadata } = this.options;
     const isSuspect = flaw.startsWith(WRONG_OFFSET) && knownEnd === undefined && isMetadata !== true;
-    const isDamage = this.nextOffset < this.durableEnd || isSuspect || flaw === REJECTED;
+    const isDamage = this.nextOffset < this.durableEnd || isSuspect || flaw === REJECTED || flaw === UNEXPECTED;
     const header = isDamage ? readHeader(segment, position) : null;
     this.rejectedHeader = header === null ? -1 : checksum(header);
     const kept = isDamage ? later.filter(({ size }) => size > 0) : [];

@@ -263,7 +263,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     log.setHighWatermark(Math.min(Math.max(record.highWatermark, log.logStartOffset), log.appendEndOffset));
     this.byName.set(key, log);
     this.byDirectory.get(directory)?.set(key, log);
-    log.endSlot = directory.ends.slotOf(log.topicId, log.partition);
+    log.endSlot = directory.ends.slotsOf(log.topicId, log.partition);
     log.noteEnd();
     if (log.recovery.needsSync) new RecoverySync(log).start();
     if (log.flushAfterWrite) log.flush();
@@ -370,7 +370,7 @@ export class LogManager implements CheckpointerOwner, TimerTask {
     const log = new Log(this.context, identity, options.config);
     log.hasDirectory = false;
     log.addSegment(0, this.ports.clock.wallMs());
-    log.endSlot = directory.ends.slotOf(topicId, partition);
+    log.endSlot = directory.ends.slotsOf(topicId, partition);
     const key = partitionDirectoryName(topic, partition);
     const { missingEnd } = options;
     if (missingEnd !== undefined) {

@@ -5,7 +5,7 @@ import type { CheckedBatch } from "../protocol/records/validate.js";
 import { AppendResult } from "./append-result.js";
 import { removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
 import { LogHoles } from "./damage/log-holes.js";
-import type { EndSlot } from "./damage/written-ends.js";
+import type { LogSlots } from "./damage/written-ends.js";
 import { PartitionMetadataTask } from "./first-syncs.js";
 import { LeaderEpochs } from "./leader-epochs.js";
 import { type AppendOrigin, appendAsFollower, appendAsLeader } from "./log-append.js";
@@ -155,7 +155,7 @@ export class Log {
    */
   checkedFrom: number;
   /** Place in which each write is noted; null for the metadata log. */
-  endSlot: EndSlot | null;
+  endSlot: LogSlots | null;
   /** Cleaning in progress; null if there is none. */
   compaction: RunningCompaction | null;
   /** Result of the last append. The next append overwrites it. */
@@ -407,8 +407,11 @@ export class Log {
   /** Notes `logEndOffset` outside of the log's own files. See `WrittenEnds`. */
   noteEnd(): void {
     // While a log is being emptied to restart at a higher offset, its files still end below that.
-    const isRestarting = this.pendingTruncations.length > 0 && this.logEndOffset <= this.segmentList[0].baseOffset;
+    const isTruncating = this.pendingTruncations.length > 0;
+    const isRestarting = isTruncating && this.logEndOffset <= this.segmentList[0].baseOffset;
     this.endSlot?.note(isRestarting ? 0 : this.logEndOffset, this.epochs.latestEpoch, this.gapsEnd);
+    const { baseOffset, firstCrc } = this.activeSegment;
+    this.endSlot?.noteFirstBatch(baseOffset, isTruncating || this.logEndOffset <= baseOffset ? -1 : firstCrc);
   }
 
   private isEarlySyncDue(): boolean {

@@ -31,6 +31,7 @@ export function rollLog(log: Log, nowMs: number, baseOffset: number): Segment {
   // Create the file immediately, because its name records where the log continues, even while the
   // file is empty.
   if (log.pendingTruncations.length === 0) log.guard(() => segment.file.open(true));
+  log.noteEnd();
   log.syncer.request(baseOffset);
   return segment;
 }

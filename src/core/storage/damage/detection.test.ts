@@ -43,6 +43,24 @@ test("the later segments of another log's folder do not count as this log's newe
   assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
 });
 
+test("a log that was empty at a clean stop does not adopt another log's records", () => {
+  const empty = openLog();
+  empty.log.activeSegment.file.open(true);
+  empty.ports.settle();
+  closeCleanly(empty);
+  const opened = withFileOf(closedLog("x"), empty);
+  for (const { log } of [opened, reopenAfterCrash(opened)])
+    assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
+});
+
+test("after a kill, the file of another log is noticed in a segment that is too new for the inventory", () => {
+  const own = openLog();
+  appendTexts(own.log, "a");
+  own.ports.settle();
+  const { log } = withFileOf(closedLog("x", "y"), { ...own, ports: own.ports.afterCrash() });
+  assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
+});
+
 test("a truncation removes the holes above it", () => {
   const { ports, log } = openLog({}, {}, closedLog("a", "b", "c").ports);
   ports.disk.flip(log.activeSegment.path, log.activeSegment.size - 2);

@@ -9,7 +9,8 @@ export const WRITTEN_ENDS_FILE = "holdfast.ends";
 
 /**
  * A slot has a checksum, two hashes that identify the log, an epoch and two offsets. The first
- * slot identifies the boot instead.
+ * slot identifies the boot instead. Each log has a second slot, with the base offset and the first
+ * CRC of its active segment.
  */
 const SLOT_BYTES = 32;
 
@@ -20,6 +21,8 @@ export interface WrittenEnd {
   readonly epoch: number;
   /** See `Log.gapsEnd`. */
   readonly gapsEnd?: number;
+  /** The batch with which the active segment began, which the inventory may not list yet. */
+  readonly firstBatch?: { readonly segment: number; readonly crc: number };
 }
 
 /**
@@ -69,30 +72,38 @@ export class WrittenEnds {
 
   /** Returns the noted end of a log; null if there is none. */
   endOf(topicId: Uuid, partition: number): WrittenEnd | null {
-    return this.slots.get(keyOf(topicId, partition))?.end ?? null;
+    const [end, first] = namesOf(topicId, partition).map((name) => this.slots.get(keyOf(name))?.end);
+    if (end === undefined || first === undefined || first.offset === 0) return end ?? null;
+    return { ...end, firstBatch: { segment: first.offset - 1, crc: first.epoch >>> 0 } };
   }
 
-  /** Returns the slot in which a log notes its end. */
-  slotOf(topicId: Uuid, partition: number): EndSlot {
-    const key = keyOf(topicId, partition);
+  /** Returns the slots in which a log notes its end. */
+  slotsOf(topicId: Uuid, partition: number): LogSlots {
+    const [end, first] = namesOf(topicId, partition).map((name) => this.slotNamed(name));
+    return new LogSlots(end, first);
+  }
+
+  private slotNamed(name: string): EndSlot {
+    const key = keyOf(name);
     let slot = this.slots.get(key);
     if (slot === undefined) {
       const position = this.freePositions.pop() ?? this.size;
       this.size = Math.max(this.size, position + SLOT_BYTES);
-      slot = new EndSlot(this, position, newSlot(`${topicId} ${partition}`));
+      slot = new EndSlot(this, position, newSlot(name));
       this.slots.set(key, slot);
     }
     return slot;
   }
 
-  /** Frees the slot of a deleted log. */
+  /** Frees the slots of a deleted log. */
   forget(topicId: Uuid, partition: number): void {
-    const key = keyOf(topicId, partition);
-    const slot = this.slots.get(key);
-    if (slot === undefined) return;
-    this.slots.delete(key);
-    this.freePositions.push(slot.position);
-    if (slot.end.offset > 0) this.write(new Uint8Array(SLOT_BYTES), slot.position);
+    for (const key of namesOf(topicId, partition).map(keyOf)) {
+      const slot = this.slots.get(key);
+      if (slot === undefined) continue;
+      this.slots.delete(key);
+      this.freePositions.push(slot.position);
+      if (slot.end.offset > 0) this.write(new Uint8Array(SLOT_BYTES), slot.position);
+    }
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -135,8 +146,27 @@ export class WrittenEnds {
   }
 }
 
-/** The place of one log in `WrittenEnds`. */
-export class EndSlot {
+/** The places of one log in `WrittenEnds`. */
+export class LogSlots {
+  private readonly end: EndSlot;
+  private readonly first: EndSlot;
+
+  constructor(end: EndSlot, first: EndSlot) {
+    this.end = end;
+    this.first = first;
+  }
+
+  note(offset: number, epoch: number, gapsEnd: number): void {
+    this.end.note(offset, epoch, gapsEnd);
+  }
+
+  /** Notes the first CRC of the active segment; −1 if it is not settled. */
+  noteFirstBatch(segment: number, crc: number): void {
+    this.first.note(crc < 0 ? 0 : segment + 1, crc | 0, 0);
+  }
+}
+
+class EndSlot {
   readonly position: number;
   private readonly file: WrittenEnds;
   private readonly bytes: Uint8Array;
@@ -172,8 +202,12 @@ function newSlot(name: string): Uint8Array {
   return bytes;
 }
 
-function keyOf(topicId: Uuid, partition: number): string {
-  return keyAt(newSlot(`${topicId} ${partition}`), 0) as string;
+function namesOf(topicId: Uuid, partition: number): string[] {
+  return [`${topicId} ${partition}`, `${topicId} ${partition} first`];
+}
+
+function keyOf(name: string): string {
+  return keyAt(newSlot(name), 0) as string;
 }
 
 /** Returns the key of the slot at `at`, or null if the slot is free or damaged. */
