@@ -5,6 +5,7 @@ import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
 import { batchOf, readNow } from "../testing/batches.js";
 import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
+import { TestPorts } from "../testing/ports.js";
 
 const DAMAGE_PATH = `/data/t-0/${DAMAGE_FILE}`;
 
@@ -59,6 +60,21 @@ test("after a kill, the file of another log is noticed in a segment that is too 
   own.ports.settle();
   const { log } = withFileOf(closedLog("x", "y"), { ...own, ports: own.ports.afterCrash() });
   assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
+});
+
+test("a copy of the ends file is not believed, because it may be outdated", () => {
+  const withIdentity = (ports: TestPorts, identity: string) => {
+    const open = ports.disk.open.bind(ports.disk);
+    ports.disk.open = (path, create) =>
+      Object.assign(open(path, create), { identity: () => (path.endsWith(".ends") ? identity : "") });
+    return openLog({}, {}, ports);
+  };
+  for (const identity of ["original", "copy"]) {
+    const { ports, log } = withIdentity(new TestPorts(), "original");
+    appendTexts(log, "a");
+    ports.settle();
+    assert.equal(withIdentity(ports.afterCrash(), identity).log.isUnverified, identity === "copy");
+  }
 });
 
 test("a truncation removes the holes above it", () => {

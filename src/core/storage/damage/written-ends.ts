@@ -4,12 +4,13 @@ import { type Disk, DiskError, type DiskFile } from "../../ports/index.js";
 import { asciiBytes } from "../checkpoint-file.js";
 import { readBytes } from "../meta-properties.js";
 import { checksum } from "./checksum.js";
+import { identityOf } from "./identified-write.js";
 
 export const WRITTEN_ENDS_FILE = "holdfast.ends";
 
 /**
  * A slot has a checksum, two hashes that identify the log, an epoch and two offsets. The first
- * slot identifies the boot instead. Each log has a second slot, with the base offset and the first
+ * slot identifies the boot and the file instead. Each log has a second slot, with the base offset and the first
  * CRC of its active segment.
  */
 const SLOT_BYTES = 32;
@@ -53,7 +54,10 @@ export class WrittenEnds {
   /** Reads the ends that an earlier process noted during this boot. Throws DiskError. */
   load(): void {
     const bytes = readBytes(this.disk, this.path);
-    if (bytes === null || keyAt(bytes, 0) !== keyAt(newSlot(this.disk.bootId()), 0)) return;
+    if (bytes === null) return;
+    // A copy may be outdated. Only `adoptCopy` and earlier releases leave out the file's identity.
+    const names = [this.headName(identityOf(this.disk, this.path)), this.disk.bootId()];
+    if (!names.some((name) => keyAt(bytes, 0) === keyOf(name))) return;
     this.isCurrent = true;
     this.size = bytes.length - (bytes.length % SLOT_BYTES);
     for (let at = SLOT_BYTES; at < this.size; at += SLOT_BYTES) {
@@ -67,7 +71,11 @@ export class WrittenEnds {
   open(): void {
     if (!this.isCurrent) this.disk.remove(this.path);
     this.file = this.disk.open(this.path, true);
-    if (!this.isCurrent) this.file.writeSync(newSlot(this.disk.bootId()), 0);
+    this.file.writeSync(newSlot(this.headName(this.file.identity?.() ?? "")), 0);
+  }
+
+  private headName(identity: string): string {
+    return `${this.disk.bootId()} ${identity}`;
   }
 
   /** Returns the noted end of a log; null if there is none. */
