@@ -10,6 +10,8 @@ import type { World } from "./world.js";
 const SHUTDOWN_MS = 15_000;
 /** Time limit for a shutdown that is in progress when all faults are healed, in ms. */
 const HEALED_SHUTDOWN_MS = 3000;
+/** Time after healing within which a damaged directory fails, in ms. */
+const LATE_FAILURE_MS = 6000;
 /** Maximum time that one follower stays paused while the other is elected leader, in ms. */
 const SUCCESSION_MS = 6000;
 const POLL_INTERVAL_MS = 20;
@@ -68,10 +70,16 @@ export class FaultInjector {
       node.disk.behaviour.readUs = world.scenario.disk.readUs;
       if (node.process !== null) world.simulation.unstall(node.process);
       if (!node.running) world.startNode(node);
-      else if (node.program?.hasOfflineDirectory?.())
-        this.crash(node, 0, "restarted to use its failed directory again");
-      else this.killIfStuck(node, HEALED_SHUTDOWN_MS);
+      else if (!this.restartIfOffline(node)) this.killIfStuck(node, HEALED_SHUTDOWN_MS);
+      // A directory that has just been damaged fails only when it is next used.
+      if (node.damaged) world.later(LATE_FAILURE_MS * 1000, () => this.restartIfOffline(node));
     }
+  }
+
+  /** Restarts a node that has a failed directory, as an operator would. */
+  private restartIfOffline(node: SimNode): boolean {
+    const isOffline = node.program?.hasOfflineDirectory?.() === true;
+    return isOffline && this.crash(node, 0, "restarted to use its failed directory again");
   }
 
   private resolveTarget(fault: Fault): SimNode | null {

@@ -66,3 +66,20 @@ test("a folder that replaces the metadata log's while the node runs leaves no se
   new DiskDamage(disk, new SeededRandom(1)).remove(`${FOLDER}/${segment}`);
   cluster.until(() => !cluster.files(1, FOLDER).includes(foreign), 10_000, "the foreign segment is renamed");
 });
+
+test("a voter that is killed right after its start still knows how far its log went", () => {
+  const cluster = startWithTopic();
+  const recordedEnd = () => {
+    const text = new TextDecoder().decode(cluster.disk(1).requireFile("/data/holdfast.voter").contents());
+    return Math.max(...[...text.matchAll(/"endOffset":(\d+)/g)].map(([, offset]) => Number(offset)));
+  };
+  cluster.kill(1);
+  const promised = recordedEnd();
+  assert.ok(promised > 0);
+  cluster.disk(1).behaviour.syncUs = 10_000;
+  cluster.start(1);
+  for (let ms = 0; ms < 100; ms++) {
+    assert.ok(recordedEnd() >= promised, `${recordedEnd()} of ${promised} after ${ms} ms`);
+    cluster.run(1);
+  }
+});

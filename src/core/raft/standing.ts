@@ -110,7 +110,9 @@ export class Standing implements VoterFileOwner {
       stored.epochsChecksum >= 0 &&
       log.logStartOffset <= stored.startOffset &&
       epochsChecksum(log, stored.startOffset, stored.endOffset) !== stored.epochsChecksum;
-    this.isLogDamaged = !isLogUsable || log.damage !== null || hasOtherEpochs;
+    const hasOtherEnd =
+      stored.endOffset > log.logStartOffset && log.epochs.epochForOffset(stored.endOffset - 1) !== stored.lastEpoch;
+    this.isLogDamaged = !isLogUsable || log.damage !== null || hasOtherEpochs || hasOtherEnd;
     if (memory.record === null) {
       this.isBlank = found?.epoch === 0 && raftLog.endOffset === 0 && !this.isLogDamaged;
       this.isAmnesiac = !this.isBlank && (memory.wasListed || found === null || this.isLogDamaged);
@@ -231,9 +233,11 @@ export class Standing implements VoterFileOwner {
     const standing = { election, isBlank, isAmnesiac, claim, votedUpTo, isTrusted: false };
     if (this.isLogDamaged) return { ...stored, ...standing };
     const known = Math.max(raftLog.highWatermark, this.file.durable.highWatermark);
+    // A loaded log counts as unsynced until it has been synced again, but its promises still hold.
+    const promised = Math.min(this.file.durable.endOffset, log.logEndOffset);
     return {
       ...standing,
-      ...this.describeLog(log.flushedOffset),
+      ...this.describeLog(Math.max(log.flushedOffset, promised)),
       highWatermark: Math.min(known, raftLog.endOffset),
       snapshotOffset: keeper.latestStamp?.offset ?? -1,
       snapshotTimestamp: keeper.latestStamp?.timestamp ?? -1,

@@ -307,7 +307,8 @@ export class LogDirectory {
       };
     }
     const writtenPoint = this.isSameBoot && !isClean ? listed.writtenPoint : -1;
-    return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed };
+    const isEmpty = Math.max(listed.recoveryPoint, writtenPoint) <= 0 && this.ends.isUnwritten(topicId, partition);
+    return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed, isEmpty };
   }
 
   /**

@@ -68,6 +68,8 @@ export interface LoadOptions {
   readonly listed?: ListedLog;
   /** End that the log is known to have reached, beyond the two points above; absent if unknown. */
   readonly knownEnd?: WrittenEnd;
+  /** Whether the previous run is known to have written nothing to the log. */
+  readonly isEmpty?: boolean;
   /** Whether this is the metadata log, which is never compacted and is always read in full. */
   readonly isMetadata?: boolean;
 }
@@ -109,8 +111,8 @@ export class LogLoader {
   private rejectedHeader: number;
   /** Leader epoch of the last checked batch; −1 if there is none. */
   private lastEpoch: number;
-  /** Offset at which a clean stop left the log, if its files now go further; −1 otherwise. */
-  private exactEnd = -1;
+  /** Offset at which the previous run is known to have left the log; −1 if its files may go further. */
+  private exactEnd: number;
   private mustRebuildEpochs: boolean;
   private isClean: boolean;
   private isOpen: boolean;
@@ -139,6 +141,7 @@ export class LogLoader {
     this.damagedFrom = -1;
     this.rejectedHeader = -1;
     this.lastEpoch = -1;
+    this.exactEnd = options.isEmpty === true ? 0 : -1;
     this.mustRebuildEpochs = false;
     this.isClean = options.clean;
     this.isOpen = false;

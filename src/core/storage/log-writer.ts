@@ -118,6 +118,7 @@ export class LogWriter implements TurnTask, DiskCompletion {
     this.writingBytes = bytes;
     try {
       segment.truncateExcess();
+      if (segment.writtenBytes === 0) this.log.endSlot?.noteFirstBatch(segment.baseOffset, segment.firstCrc);
       segment.file.open(true).write(segment.writtenBytes, chunks, this);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;

@@ -65,6 +65,9 @@ export class ImageChecker {
     if (state.node.damaged && !returned) return; // The controller does not know of the restart yet.
     // Only the other replicas can reveal a rollback, and only once this one leads.
     if (state.node.damaged && state.node.wasRolledBack && what.startsWith("is in the ELR")) return;
+    // An unverified member of the ELR is elected only after a comparison with another one.
+    const isUnverified = state.tracked.some((each) => each.checker === checker && each.log?.isUnverified === true);
+    if (state.node.damaged && isUnverified && what.startsWith("is in the ELR")) return;
     if (!this.isLoaded(state, checker)) return;
     // A replica with a damaged log neither becomes leader nor counts as caught up, because its
     // fetches reveal the damage to the leader.

@@ -15,6 +15,7 @@ export interface LogProbe {
   readonly topicId: string;
   /** The log directory that contains the log's folder. */
   readonly parentDirectory: string;
+  readonly isUnverified?: boolean;
   readonly logStartOffset: number;
   readonly highWatermark: number;
   readonly appendEndOffset: number;

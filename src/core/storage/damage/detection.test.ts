@@ -62,6 +62,16 @@ test("after a kill, the file of another log is noticed in a segment that is too 
   assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
 });
 
+test("a log that was empty at a kill does not adopt another log's records", () => {
+  const { ports, log, manager } = openLog();
+  log.activeSegment.file.open(true);
+  ports.settle();
+  manager.checkpointNow();
+  ports.settle();
+  const opened = withFileOf(closedLog("x"), { log, manager, ports: ports.afterCrash() });
+  assert.deepEqual([opened.log.damage?.offset, opened.log.logEndOffset], [0, 0]);
+});
+
 test("a copy of the ends file is not believed, because it may be outdated", () => {
   const withIdentity = (ports: TestPorts, identity: string) => {
     const open = ports.disk.open.bind(ports.disk);

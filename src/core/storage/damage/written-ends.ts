@@ -85,6 +85,11 @@ export class WrittenEnds {
     return { ...end, firstBatch: { segment: first.offset - 1, crc: first.epoch >>> 0 } };
   }
 
+  /** Returns whether the file shows that nothing was written to a log. */
+  isUnwritten(topicId: Uuid, partition: number): boolean {
+    return this.isCurrent && !namesOf(topicId, partition).some((name) => this.slots.has(keyOf(name)));
+  }
+
   /** Returns the slots in which a log notes its end. */
   slotsOf(topicId: Uuid, partition: number): LogSlots {
     const [end, first] = namesOf(topicId, partition).map((name) => this.slotNamed(name));
