@@ -1,33 +1,27 @@
-// Runs the unit tests of a folder in one process. Node's test runner starts a process for each
-// file, and for most files, reloading the broker's modules takes longer than the tests.
-import { readFileSync, writeFileSync } from "node:fs";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
+// Groups the unit tests that can share a process. For most files, loading the broker's modules
+// takes longer than the tests.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { root } from "./build.mjs";
 
 /** Matches tests that leave no state in their process, and captures their folder. */
-const JOINABLE = /^dist[\\/]src[\\/](core[\\/][a-z]+|admin|console|learn)[\\/]/;
-
-/** Matches code that would affect the tests of other files in the same process. */
-const PROCESS_WIDE = /^(before|after)(Each)?\(|\bmock\.|process\.env/m;
+const JOINABLE = /^(src\/(?:core|sim|admin|console|learn|cli)|test\/(?:sim|house|unit))\//;
 
 /**
- * Returns the files to pass to the test runner. Files that can share a process are replaced by one
- * file in `directory` that imports them.
+ * Matches code that would affect the tests of other files in the same process. The simulator's
+ * checkers and planted bugs replace methods of the core's classes.
  */
-export function joinTestFiles(files, directory) {
+const PROCESS_WIDE =
+  /^(before|after)(Each)?\(|\bmock\.|process\.env|\b(productionParts|listenToLogs|replaceMethod|World)\b|\.plant\(/m;
+
+/** Returns the test files of each process, by the folder's or the single file's name. */
+export function joinTestFiles(files) {
   const groups = new Map();
-  const separate = [];
   for (const file of files) {
     const folder = JOINABLE.exec(file)?.[1];
-    if (folder === undefined || PROCESS_WIDE.test(readFileSync(resolve(root, file), "utf8"))) separate.push(file);
-    else groups.set(folder, [...(groups.get(folder) ?? []), file]);
+    const isAlone = folder === undefined || PROCESS_WIDE.test(readFileSync(join(root, file), "utf8"));
+    const name = isAlone ? file : `${folder}/`;
+    groups.set(name, [...(groups.get(name) ?? []), file]);
   }
-  const joined = [...groups].map(([folder, members]) => {
-    const path = resolve(directory, `${folder.replace(/\W/, "-")}.test.mjs`);
-    const urls = members.map((file) => pathToFileURL(resolve(root, file)));
-    writeFileSync(path, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
-    return path;
-  });
-  return [...joined, ...separate];
+  return groups;
 }

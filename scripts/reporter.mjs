@@ -1,39 +1,36 @@
-// Prints each test result as one line of JSON, so that results can be counted without parsing the
-// runner's text output.
-export default async function* lines(source) {
-  // If an error is thrown after its test has ended, the file fails with just "test failed". The
-  // error itself arrives earlier, as a diagnostic.
-  let lateError = null;
-  for await (const event of source) {
-    if (event.type === "test:diagnostic" && event.data.message.includes("asynchronous activity"))
-      lateError = event.data.message;
-    if (event.type !== "test:pass" && event.type !== "test:fail") continue;
-    const { name, file, skip, todo, details, nesting } = event.data;
-    if (nesting === 0) yield line("time", testName(file), details?.duration_ms ?? 0);
-    if (details?.type === "suite") continue;
-    const where = testName(file, name);
-    if (skip !== undefined && skip !== false)
-      yield line("skip", where, skip === true ? "no reason given" : String(skip));
-    else if (todo !== undefined && todo !== false) yield line("fail", where, "marked as todo");
-    else if (event.type === "test:pass") yield line("pass", where, "");
-    else {
-      const message = String(details?.error?.cause?.message ?? details?.error?.message ?? "");
-      yield line("fail", where, (message === "test failed" ? (lateError ?? message) : message).split("\n")[0]);
-      lateError = null;
-    }
+// Appends each test result as one line of JSON to the file in this module's `?report=`. It runs in the
+// process of the test file, so it writes synchronously: tests that look for leaks must not find a
+// pending write.
+import { appendFileSync } from "node:fs";
+import { inspect } from "node:util";
+
+const REPORT = new URL(import.meta.url).searchParams.get("report");
+
+export default async function* report(source) {
+  for await (const { type, data } of source) {
+    // An error that is thrown after its test has ended arrives only as a diagnostic.
+    if (type === "test:diagnostic" && data.message.includes("asynchronous activity"))
+      write("fail", "after its test", data.message);
+    if (type !== "test:pass" && type !== "test:fail") continue;
+    const { name, skip, todo, details } = data;
+    const isSuite = details?.type === "suite";
+    if (type === "test:fail" && !(isSuite && details.error?.failureType === "subtestsFailed"))
+      write("fail", name, describe(details.error));
+    else if (skip !== undefined && skip !== false) write("skip", name, skip === true ? "no reason given" : skip);
+    else if (todo !== undefined && todo !== false) write("fail", name, "marked as todo");
+    else if (!isSuite) write("pass", name, "", details.duration_ms);
   }
+  write("end", "", "");
+  // Node requires a reporter to be a generator, even if it prints nothing.
+  yield* [];
 }
 
-/**
- * Returns the path and name of a test. If a file crashed or timed out, the test runner reports it
- * as a test whose name is the file's path.
- */
-function testName(file, name = "") {
-  if (!file) return name;
-  const path = file.replace(/^.*\/dist\//, "").replace(/\.js$/, ".ts");
-  return file.endsWith(name) ? path : `${path} › ${name}`;
+/** Returns the whole message of the error that a test threw, with its stack and its causes. */
+function describe(error) {
+  const thrown = error?.cause ?? error;
+  return typeof thrown === "string" ? thrown : inspect(thrown, { depth: 4 });
 }
 
-function line(kind, name, detail) {
-  return `${JSON.stringify({ kind, name, detail })}\n`;
+function write(kind, name, detail, ms) {
+  appendFileSync(REPORT, `${JSON.stringify({ kind, name, detail, ms })}\n`);
 }

@@ -5,7 +5,7 @@
 //   start [up's arguments]   install and build what is outdated, then run the cluster in this process
 //   build                    install and build
 //   prepare                  called by npm and pnpm before packing and when installing from git
-//   test [suite…] [--all] [--engine kafka] [--emulate win32|darwin]    the quick suites, or the given ones, with a summary line per suite
+//   test [suite…] [path…]    the quick suites, or the given ones; CONTRIBUTING.md lists the options
 //   check                    format, lint, types, house rules, quick tests
 //   bench [arguments]        benchmarks, compared with Apache Kafka
 //   sim [arguments]          the simulator
@@ -17,7 +17,8 @@ import { pathToFileURL } from "node:url";
 import { build, root } from "./build.mjs";
 import { install, isBuildNeeded } from "./install.mjs";
 import { onInterruption } from "./interruption.mjs";
-import { emulationEnvironment, runSuites } from "./suites.mjs";
+import { simulatorArguments } from "./seeds.mjs";
+import { emulationEnvironment } from "./suites.mjs";
 
 const [verb = "help", ...words] = process.argv.slice(2);
 const parent = process.ppid;
@@ -42,11 +43,16 @@ switch (verb) {
     await prepareTab();
     break;
   case "test": {
-    chooseEngine(words);
-    const system = chooseSystem(words);
+    const engine = takeOption("--engine", ["holdfast", "kafka"]);
+    const system = takeOption("--emulate", ["win32", "darwin"]);
+    if (system.length > 0 && process.platform !== "linux") fail("--emulate only works on Linux.");
     await prepare();
-    Object.assign(process.env, system);
-    process.exitCode = await runSuites(words);
+    // Several tests run `npm start` or `npm pack`, which would otherwise build it at the same time.
+    await prepareTab();
+    // On Apache Kafka's own brokers, the client tests show whether the tests themselves are right.
+    if (engine.length > 0) process.env.HOLDFAST_TEST_ENGINE = engine[1];
+    if (system.length > 0) Object.assign(process.env, emulationEnvironment(system[1]));
+    await test(words, [...engine, ...system]);
     break;
   }
   case "check":
@@ -54,7 +60,7 @@ switch (verb) {
     if ((await node([join("node_modules", "@biomejs", "biome", "bin", "biome"), "ci", "--error-on-warnings"])) !== 0)
       fail("The format or lint check failed. `npx biome check --write` fixes most problems.");
     await prepare();
-    process.exitCode = await runSuites(["house", "unit"]);
+    await test(["house", "unit"]);
     break;
   case "bench":
     await prepare();
@@ -62,9 +68,7 @@ switch (verb) {
     break;
   case "sim":
     await prepare();
-    // Each seed runs on one thread. Parallel garbage collection would take cores away from other
-    // processes.
-    process.exitCode = await node(["--single-threaded-gc", join("dist", "src", "cli", "sim.js"), ...words]);
+    process.exitCode = await node(simulatorArguments(words));
     break;
   case "site":
     await prepare();
@@ -75,29 +79,19 @@ switch (verb) {
     process.exitCode = 2;
 }
 
-/**
- * Selects the engine for the tests. With `--engine kafka`, client tests run against Apache Kafka's
- * own brokers, which shows whether the tests themselves are right.
- */
-function chooseEngine(options) {
-  const at = options.indexOf("--engine");
-  if (at < 0) return;
-  const [, engine] = options.splice(at, 2);
-  if (engine !== "holdfast" && engine !== "kafka") fail(`--engine is ${engine}, but must be holdfast or kafka.`);
-  process.env.HOLDFAST_TEST_ENGINE = engine;
+/** Removes an option and its value from the arguments. Returns both, or nothing if it is absent. */
+function takeOption(name, allowed) {
+  const at = words.indexOf(name);
+  if (at < 0) return [];
+  const taken = words.splice(at, 2);
+  if (!allowed.includes(taken[1])) fail(`${name} is ${taken[1]}, but must be ${allowed.join(" or ")}.`);
+  return taken;
 }
 
-/**
- * With `--emulate win32` or `--emulate darwin`, tests on Linux run under the rules of Windows or
- * macOS.
- */
-function chooseSystem(options) {
-  const at = options.indexOf("--emulate");
-  if (at < 0) return {};
-  const [, system] = options.splice(at, 2);
-  if (system !== "win32" && system !== "darwin") fail(`--emulate is ${system}, but must be win32 or darwin.`);
-  if (process.platform !== "linux") fail("--emulate only works on Linux.");
-  return emulationEnvironment(system);
+async function test(selection, options) {
+  // The summary imports a module that exists only after the build.
+  const { runTests } = await import("./run-tests.mjs");
+  process.exitCode = await runTests(selection, options);
 }
 
 async function prepare() {

@@ -8,26 +8,33 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { isAlive } from "../../src/cluster/process-identity.js";
 import { until } from "../support/cluster.js";
-import { root } from "./source.js";
+import { filesBelow, read, root } from "./source.js";
 
 const skip = process.platform === "linux" ? false : "processes of a run are found through /proc, which only Linux has";
 
-/** Runs test files with the given names and contents, and returns the failures that are reported. */
-function failuresOf(contents: Readonly<Record<string, string>>, fileTimeoutMs: number): string[] {
+/** Returns a program that runs the jobs and prints their summary, as `npm test` does. */
+function runner(jobs: readonly object[]): string[] {
+  const url = (name: string) => JSON.stringify(pathToFileURL(join(root, "scripts", name)));
+  const program = `
+    import { runQueue } from ${url("test-queue.mjs")};
+    import { printJob, printSummary } from ${url("test-summary.mjs")};
+    const lane = { atOnce: 1 };
+    const common = { suite: "x", timeoutMs: 60_000, repeat: "the command" };
+    const jobs = ${JSON.stringify(jobs)}.map((job) => ({ ...common, ...job, lane: job.lane && lane }));
+    printSummary(await runQueue(jobs, printJob));`;
+  return ["--input-type=module", "-e", program];
+}
+
+/** Runs test files with the given names and contents. Returns what the runner prints. */
+function outputOf(contents: Readonly<Record<string, string>>, settings: object = {}): string {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-failures-"));
   try {
-    const files = Object.entries(contents).map(([name, code]) => {
-      writeFileSync(join(folder, name), `import { test } from "node:test"; ${code}`);
-      return join(folder, name);
+    const jobs = Object.entries(contents).map(([name, code]) => {
+      const file = join(folder, `${name}.mjs`);
+      writeFileSync(file, `import { after, test } from "node:test"; ${code}`);
+      return { name, files: [file], ...settings };
     });
-    const suites = pathToFileURL(join(root, "scripts", "suites.mjs")).href;
-    const program = `
-      import { runFiles } from ${JSON.stringify(suites)};
-      const result = { name: "x", passed: 0, failed: 0, skips: [], failures: [], fileMs: new Map() };
-      await runFiles(${JSON.stringify(files)}, { name: "x" }, result, ${fileTimeoutMs});
-      process.stdout.write("\\n" + JSON.stringify(result));`;
-    const output = execFileSync(process.execPath, ["--input-type=module", "-e", program], { encoding: "utf8" });
-    return JSON.parse(output.slice(output.lastIndexOf("\n"))).failures;
+    return execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -37,17 +44,55 @@ test("a run with hanging test files ends and reports each of them by name", () =
   // Both files hang. A passing second file would be unreliable, because it could exceed the time
   // limit on a slow machine.
   const hangs = 'test("hangs", () => new Promise((done) => setTimeout(done, 60000)));';
-  const failures = failuresOf({ "first.test.mjs": hangs, "second.test.mjs": hangs }, 1000);
-  // Node 24 also names the test within the file.
-  const reported = failures.map((failure) => failure.replace(" › hangs", "")).sort();
-  assert.equal(reported.length, 2, failures.join("\n"));
-  assert.match(reported[0], /first\.test\.mjs: test timed out after 1000ms$/);
-  assert.match(reported[1], /second\.test\.mjs: test timed out after 1000ms$/);
+  const output = outputOf({ first: hangs, second: hangs }, { timeoutMs: 1000 });
+  assert.match(output, /^FAILED: first\n +timed out after 1000 ms$/m);
+  assert.match(output, /^FAILED: second\n +timed out after 1000 ms$/m);
 });
 
-test("an error that is thrown after its test has ended is reported with its message", () => {
-  const code = 'test("passes", () => void setTimeout(() => Promise.reject(new Error("too late"))));';
-  assert.match(failuresOf({ "late.test.mjs": code }, 60_000).join("\n"), /^\S*late\.test\.mjs: .*too late.*$/);
+test("each way in which a test file can fail is counted, and explained after the summary", () => {
+  const output = outputOf({
+    passes: 'test("passes", () => {}); test("skips", { skip: "a reason" }, () => {});',
+    throws: 'test("fails", () => { console.log("a clue"); throw new Error("line 1\\nline 2"); });',
+    late: 'test("passes", () => void setTimeout(() => Promise.reject(new Error("too late"))));',
+    hook: 'after(() => { throw new Error("no cleanup"); }); test("passes", () => {});',
+    exits: 'test("exits", () => process.exit(0)); test("never runs", () => {});',
+    broken: 'throw new Error("cannot load");',
+  });
+  const [, failures] = output.split(/^x +3 passed, 5 failed, 1 skipped.*\n +skipped: skips: a reason$/m);
+  assert.ok(failures !== undefined, output);
+  assert.match(
+    failures,
+    /^FAILED: throws › fails\n +Error: line 1\n +line 2\n.*^ +a clue\nRepeat with: the command$/ms,
+  );
+  assert.match(failures, /^FAILED: late.*\n.*too late/m);
+  assert.match(failures, /^FAILED: hook.*\n.*no cleanup/m);
+  assert.match(failures, /^FAILED: exits\n +the process exited without finishing its tests$/m);
+  assert.match(failures, /^FAILED: broken\n +the process exited with 1\n.*Error: cannot load/ms);
+  assert.match(failures, /\n3 passed, 5 failed\n$/);
+});
+
+test("a lane runs one job at a time, the longest first, and a command counts as one test", () => {
+  const times: Record<string, number> = JSON.parse(read("scripts/test-times.json"));
+  const [longest] = Object.keys(times).sort((a, b) => times[b] - times[a]);
+  const jobs = [
+    { name: "short", lane: true, args: ["-e", "process.exit(3)"] },
+    { name: longest, lane: true, args: ["-e", ""] },
+  ];
+  const output = execFileSync(process.execPath, runner(jobs), { encoding: "utf8" });
+  const [first, second] = output.split("\n");
+  assert.ok(first.startsWith("ok") && first.endsWith(`${longest} (x)`), output);
+  assert.match(second, /^FAILED .* short \(x\)$/);
+  assert.match(output, /\n1 passed, 1 failed\n$/);
+});
+
+test("every test file belongs to a suite that `.ci/run` runs", async () => {
+  const { SUITES } = await import(pathToFileURL(join(root, "scripts", "suites.mjs")).href);
+  const gate = (SUITES as { stage: string; files?(path: string): boolean }[]).filter(({ stage }) => stage !== "full");
+  const files = ["src", "test"].flatMap((folder) => filesBelow(folder, /\.test\.ts$/));
+  assert.deepEqual(
+    files.filter((file) => !gate.some((suite) => suite.files?.(file))),
+    [],
+  );
 });
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
@@ -72,14 +117,8 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
           setInterval(() => {}, 1000);
         }));`,
       );
-      const suites = pathToFileURL(join(root, "scripts", "suites.mjs")).href;
-      const program = `
-        import { runFiles } from ${JSON.stringify(suites)};
-        const result = { name: "x", passed: 0, failed: 0, skips: [], failures: [], fileMs: new Map() };
-        await runFiles([${JSON.stringify(file)}], { name: "x" }, result);
-        process.stdout.write("went on");`;
       const env = { ...process.env, TMPDIR: temporary };
-      const child = spawn(process.execPath, ["--input-type=module", "-e", program], {
+      const child = spawn(process.execPath, runner([{ name: "busy", files: [file] }]), {
         env,
         stdio: ["ignore", "pipe", 2],
       });
@@ -94,7 +133,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const) {
       assert.deepEqual(await closed, [signal === "SIGINT" ? 130 : 143, null]);
       assert.ok(!isAlive({ pid, started: "" }));
       assert.deepEqual(readdirSync(temporary), []);
-      assert.doesNotMatch(output, /went on/);
+      assert.doesNotMatch(output, /passed/);
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }

@@ -1,0 +1,104 @@
+// Turns the arguments of `npm test` into jobs, runs them and prints the summary.
+import { join, relative, sep } from "node:path";
+import { collect, root } from "./build.mjs";
+import { joinTestFiles } from "./join-tests.mjs";
+import { SUITES } from "./suites.mjs";
+import { runQueue, saveTimes } from "./test-queue.mjs";
+import { printJob, printSummary } from "./test-summary.mjs";
+import { missingTool } from "./test-tools.mjs";
+
+const FLAGS = ["--all", "--list", "--verbose", "--save-times"];
+/**
+ * Time limits for a job of a quick suite and of any other suite, in ms. They are several times the
+ * duration of the longest job, and only end a job that hangs.
+ */
+const QUICK_TIMEOUT_MS = 600_000;
+const TIMEOUT_MS = 1_200_000;
+
+/**
+ * Runs the suites, stages and paths that `words` name. `options` are the arguments that a command
+ * needs in order to repeat a job under the same conditions. Returns the exit code.
+ */
+export async function runTests(words, options = []) {
+  const flags = words.filter((word) => word.startsWith("--"));
+  const paths = words.filter((word) => word.includes("/"));
+  const names = words.filter((word) => !flags.includes(word) && !paths.includes(word));
+  const suites = SUITES.filter((suite) =>
+    names.length > 0 ? isNamed(suite, names) : suite.stage === "quick" || flags.includes("--all") || paths.length > 0,
+  );
+  const files = testFiles().filter((file) => paths.length === 0 || paths.some((path) => file.startsWith(path)));
+  const problem = usageProblem(flags, names, paths, files);
+  if (problem !== null) return fail(problem);
+  const jobs = [];
+  const notRun = [];
+  const taken = new Set();
+  for (const suite of suites) {
+    // A path alone runs each file once, in the first suite that has it.
+    const own = files.filter((file) => suite.files?.(file) && !taken.has(file));
+    if (names.length === 0 && paths.length > 0) for (const file of own) taken.add(file);
+    const commands = paths.length === 0 ? (suite.commands?.() ?? []) : [];
+    if (own.length + commands.length === 0) continue;
+    const missing = missingTool(suite.needs);
+    if (missing === null || (suite.optionalNeeds && process.env.CI !== "true"))
+      jobs.push(...jobsOf(suite, own, commands, options));
+    else notRun.push(withoutTool(suite, missing));
+  }
+  if (jobs.length + notRun.length === 0) return fail(`No test matches ${words.join(" ")}.`);
+  if (flags.includes("--list")) {
+    for (const { repeat } of jobs) process.stdout.write(`${repeat}\n`);
+    return 0;
+  }
+  const outcomes = await runQueue(jobs, (outcome) => printJob(outcome, flags.includes("--verbose")));
+  if (flags.includes("--save-times")) saveTimes(outcomes);
+  return printSummary([...outcomes, ...notRun]) === 0 ? 0 : 1;
+}
+
+/** Returns the sources of all tests, relative to the root. */
+function testFiles() {
+  return ["src", "test"]
+    .flatMap((folder) => collect(join(root, "dist", folder), /\.test\.js$/))
+    .map((path) => relative(join(root, "dist"), path).split(sep).join("/").replace(/\.js$/, ".ts"))
+    .sort();
+}
+
+/**
+ * Returns whether a suite is selected by its name or its stage. "interop" selects all "interop-…"
+ * suites, and "platform" also selects "platform-…".
+ */
+function isNamed({ name, stage }, names) {
+  const family = /^(interop|platform)-/.exec(name)?.[1];
+  return [name, stage, family].some((each) => names.includes(each));
+}
+
+function usageProblem(flags, names, paths, files) {
+  const flag = flags.find((each) => !FLAGS.includes(each));
+  if (flag !== undefined) return `Unknown option: ${flag}. Available: ${FLAGS.join(", ")}, --engine, --emulate.`;
+  const name = names.find((each) => !SUITES.some((suite) => isNamed(suite, [each])));
+  if (name !== undefined) return `Unknown suite: ${name}. Available: ${SUITES.map((each) => each.name).join(", ")}.`;
+  const path = paths.find((each) => !files.some((file) => file.startsWith(each)));
+  return path === undefined ? null : `No test file begins with ${path}. Paths are relative to the repository's root.`;
+}
+
+function jobsOf(suite, files, commands, options) {
+  const { environment, isBackground, lane, stage } = suite;
+  const timeoutMs = suite.timeoutMs ?? (stage === "quick" ? QUICK_TIMEOUT_MS : TIMEOUT_MS);
+  const common = { suite: suite.name, environment, isBackground, lane, timeoutMs };
+  const groups = stage === "quick" ? [...joinTestFiles(files)] : files.map((file) => [file, [file]]);
+  const fileJobs = groups.map(([name, members]) => ({
+    name,
+    files: members.map((file) => join(root, "dist", file.replace(/\.ts$/, ".js"))),
+    repeat: ["npm test --", suite.name, name, ...options].join(" "),
+  }));
+  return [...fileJobs, ...commands].map((job) => ({ ...common, ...job }));
+}
+
+/** Returns the outcome of a suite that lacks a tool: a failure in CI, and a skip elsewhere. */
+function withoutTool({ name }, reason) {
+  const event = { kind: process.env.CI === "true" ? "fail" : "skip", name: "could not run", detail: reason };
+  return { job: { suite: name, name, repeat: `npm test -- ${name}` }, events: [event], output: "", ms: 0, cpuMs: null };
+}
+
+function fail(message) {
+  process.stderr.write(`${message}\n`);
+  return 2;
+}

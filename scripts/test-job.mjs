@@ -1,0 +1,117 @@
+// Runs one test file or command in its own process and temporary folder.
+import { spawn } from "node:child_process";
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync } from "node:fs";
+import { getPriority, setPriority, tmpdir } from "node:os";
+import { join } from "node:path";
+import { root } from "./build.mjs";
+import { isInterrupted, onInterruption } from "./interruption.mjs";
+import { clearScratch, removeScratch } from "./scratch.mjs";
+
+/** Niceness of background jobs. With a higher value, busy tests could starve them until they time out. */
+const BACKGROUND_NICENESS = 5;
+/**
+ * V8's flags for the processes of test files, but not for the programs that they start. Most tests
+ * end before optimized code has paid for its compilation, so optimizing later saves a seventh of
+ * their processor time. Newer versions of Node do not have that flag.
+ */
+const V8_FLAGS = process.versions.node.startsWith("20.") ? ["--interrupt-budget=400000", "--single-threaded-gc"] : [];
+/** Unit of the times in /proc, which is the same on every Linux. */
+const MS_PER_TICK = 10;
+
+/**
+ * Runs a job and returns its outcome. The job's process imports the test `files`, or runs Node with
+ * `args`, which counts as one test. If a hanging test or an open handle keeps the process running
+ * past `timeoutMs`, it is terminated along with the processes that it started, and the job fails.
+ */
+export async function runJob(job) {
+  const { files, args, environment, timeoutMs, isBackground } = job;
+  const scratch = mkdtempSync(join(tmpdir(), "holdfast-tests-"));
+  // The report and the output are outside the temporary folder, which belongs to the tests.
+  const results = mkdtempSync(join(tmpdir(), "holdfast-results-"));
+  const [report, log] = [join(results, "report.jsonl"), join(results, "output")];
+  const begin = Date.now();
+  const descriptor = openSync(log, "a");
+  const child = spawn(process.execPath, args ?? testArguments(files, report), {
+    cwd: root,
+    stdio: ["ignore", descriptor, descriptor],
+    env: { ...inheritedEnvironment(), ...environment, TMPDIR: scratch, TEMP: scratch, TMP: scratch },
+  });
+  closeSync(descriptor);
+  if (isBackground) setPriority(child.pid, Math.max(getPriority(), BACKGROUND_NICENESS));
+  const forget = onInterruption(() => clearScratch(scratch, child).then(() => removeScratch(results)));
+  let clearing = null;
+  const timer = setTimeout(() => {
+    clearing = clearScratch(scratch, child);
+  }, timeoutMs);
+  const { exit, cpuMs } = await new Promise((resolve) =>
+    child.on("close", (code, signal) => {
+      // After an interruption, the promise never settles, so that no other job starts.
+      if (!isInterrupted()) resolve({ exit: code ?? signal, cpuMs: takeProcessorTime() });
+    }),
+  );
+  clearTimeout(timer);
+  await clearing;
+  forget();
+  const events = args === undefined ? readEvents(report) : commandEvents(exit);
+  const problem = clearing === null ? unreportedProblem(events, exit) : `timed out after ${timeoutMs} ms`;
+  if (problem !== null) events.push({ kind: "fail", name: "", detail: problem });
+  const output = readFileSync(log, "utf8");
+  removeScratch(scratch);
+  removeScratch(results);
+  return { job, events, output, ms: Date.now() - begin, cpuMs };
+}
+
+/**
+ * Returns Node's arguments for running test files. Source maps stay off, because reading them takes
+ * longer than most unit tests. The summary maps the stack traces of failures instead.
+ */
+function testArguments(files, report) {
+  // Node mistakes the drive letter of a Windows path for a URL scheme.
+  const reporter = new URL("reporter.mjs", import.meta.url);
+  reporter.searchParams.set("report", report);
+  const program = files.length === 1 ? [] : [join(root, "scripts", "import-all.mjs")];
+  return [...V8_FLAGS, `--test-reporter=${reporter}`, ...program, ...files];
+}
+
+function inheritedEnvironment() {
+  // When a test runs jobs, NODE_TEST_CONTEXT would make them report to the outer test runner.
+  const { NODE_TEST_CONTEXT: _, NODE_EXTRA_CA_CERTS: authorities, ...inherited } = process.env;
+  // Extra CA certificates make Node several times slower to start, and the tests start thousands of
+  // processes. `withRegistryAccess` restores the certificates for npm.
+  return authorities ? { ...inherited, REGISTRY_CA_CERTS: authorities } : inherited;
+}
+
+function readEvents(report) {
+  // The last piece is empty, or a line that a killed process did not finish.
+  const lines = existsSync(report) ? readFileSync(report, "utf8").split("\n").slice(0, -1) : [];
+  return lines.map((line) => JSON.parse(line));
+}
+
+function commandEvents(exit) {
+  return exit === 0 ? [{ kind: "pass", name: "" }, { kind: "end" }] : [];
+}
+
+/** Returns what went wrong with the process beyond its failed tests, or null if nothing did. */
+function unreportedProblem(events, exit) {
+  const isComplete = events.at(-1)?.kind === "end";
+  if (isComplete && (exit === 0 || events.some(({ kind }) => kind === "fail"))) return null;
+  return exit === 0 ? "the process exited without finishing its tests" : `the process exited with ${exit}`;
+}
+
+let countedMs = 0;
+
+/**
+ * Returns the processor time of the processes that have exited since the last call, including their
+ * descendants, in ms. Returns null on systems other than Linux.
+ */
+export function takeProcessorTime() {
+  if (!existsSync("/proc/self/stat")) return null;
+  const stat = readFileSync("/proc/self/stat", "utf8");
+  const [user, system] = stat
+    .slice(stat.lastIndexOf(")") + 2)
+    .split(" ")
+    .slice(13, 15);
+  const before = countedMs;
+  countedMs = (Number(user) + Number(system)) * MS_PER_TICK;
+  return countedMs - before;
+}

@@ -1,0 +1,67 @@
+// Prints the results of a test run. Failures come last, so that the end of a log explains them.
+import { mapStackTrace } from "../dist/src/runtime/process/source-positions.js";
+
+/** Number of jobs in the list of those that used the most processor time. */
+const COSTLIEST = 15;
+/** Number of lines that are shown of a failed job's output. */
+const OUTPUT_LINES = 200;
+
+const print = (line = "") => process.stdout.write(`${line}\n`);
+const eventsOf = (outcomes, kind) => outcomes.flatMap(({ events }) => events.filter((event) => event.kind === kind));
+const seconds = (ms) => `${(ms / 1000).toFixed(1)} s`;
+const cpuMsOf = (outcomes) => outcomes.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+
+/** Prints a job's result, duration and processor time. With `verbose`, also those of its tests. */
+export function printJob(outcome, verbose = false) {
+  const { job, ms, cpuMs } = outcome;
+  const result = eventsOf([outcome], "fail").length === 0 ? "ok" : "FAILED";
+  const cpu = cpuMs === null ? "" : `${seconds(cpuMs).padStart(9)} CPU`;
+  print(`${result.padEnd(6)}${seconds(ms).padStart(9)}${cpu}  ${job.name} (${job.suite})`);
+  if (verbose)
+    for (const test of eventsOf([outcome], "pass")) print(`${seconds(test.ms ?? ms).padStart(15)}  ${test.name}`);
+}
+
+/** Prints the summary and the failures. Returns the number of failed tests. */
+export function printSummary(outcomes) {
+  const measured = outcomes.filter(({ cpuMs }) => cpuMs !== null);
+  if (measured.length > COSTLIEST) {
+    print("\nMost processor time:");
+    for (const outcome of measured.toSorted((a, b) => b.cpuMs - a.cpuMs).slice(0, COSTLIEST)) printJob(outcome);
+  }
+  print();
+  for (const suite of [...new Set(outcomes.map(({ job }) => job.suite))].sort()) {
+    const own = outcomes.filter(({ job }) => job.suite === suite);
+    const [passed, failed, skips] = ["pass", "fail", "skip"].map((kind) => eventsOf(own, kind));
+    const cpu = measured.length === 0 ? "" : `  (${seconds(cpuMsOf(own))} CPU)`;
+    print(`${suite.padEnd(18)} ${passed.length} passed, ${failed.length} failed, ${skips.length} skipped${cpu}`);
+    for (const { name, detail } of skips) print(`    skipped: ${name}: ${detail}`);
+  }
+  if (measured.length > 0) print(`Processor time in all: ${seconds(cpuMsOf(measured))}`);
+  for (const outcome of outcomes) printFailures(outcome);
+  const failed = eventsOf(outcomes, "fail").length;
+  print(`\n${eventsOf(outcomes, "pass").length} passed, ${failed} failed`);
+  return failed;
+}
+
+function printFailures(outcome) {
+  const { job, output } = outcome;
+  const failures = eventsOf([outcome], "fail");
+  if (failures.length === 0) return;
+  // A failed hook fails every test of its file with the same error.
+  const shown = new Set();
+  for (const { name, detail } of failures) {
+    print(`\nFAILED: ${job.name}${name === "" ? "" : ` › ${name}`}`);
+    print(indent(shown.has(detail) ? "The same error as above." : mapStackTrace(detail)));
+    shown.add(detail);
+  }
+  if (output !== "") {
+    const lines = output.trimEnd().split("\n");
+    print(lines.length > OUTPUT_LINES ? `The last ${OUTPUT_LINES} lines of its output:` : "Its output:");
+    print(indent(mapStackTrace(lines.slice(-OUTPUT_LINES).join("\n"))));
+  }
+  print(`Repeat with: ${job.repeat}`);
+}
+
+function indent(text) {
+  return text.replace(/^/gm, "    ");
+}

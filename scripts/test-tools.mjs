@@ -1,0 +1,47 @@
+// Finds the tools that test suites need.
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+
+/** For each tool, a function that returns why it is missing, or null if it is installed. */
+const TOOLS = {
+  java: () =>
+    spawnSync("javac", ["-version"]).status === 0
+      ? null
+      : "a Java 17 development kit (java and javac) is not on the PATH",
+  kafka: () => {
+    const home = process.env.KAFKA_HOME;
+    if (home) return hasJars(join(home, "libs")) ? null : `KAFKA_HOME is ${home}, which contains no libs/*.jar`;
+    const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "holdfast", "kafka-4.3.1");
+    if (hasJars(cache)) return null;
+    if (spawnSync("mvn", ["-v"]).status === 0) return null;
+    return "Apache Kafka 4.3.1 is needed: set KAFKA_HOME, or install Maven, which fetches it";
+  },
+  kcat: () => (spawnSync("kcat", ["-V"]).status === 0 ? null : "kcat is not on the PATH"),
+  // The clients are downloaded once and then cached.
+  python: () =>
+    spawnSync("python3", ["-m", "pip", "--version"]).status === 0
+      ? null
+      : "Python 3 with pip (python3 -m pip) is not on the PATH",
+  go: () => (spawnSync("go", ["version"]).status === 0 ? null : "Go is not on the PATH"),
+  chromium: () => {
+    const path = process.env.CHROMIUM_PATH ?? "/usr/bin/chromium";
+    return existsSync(path) ? null : "Chromium is needed: install it, or set CHROMIUM_PATH";
+  },
+};
+
+function hasJars(folder) {
+  return existsSync(folder) && readdirSync(folder).some((name) => name.endsWith(".jar"));
+}
+
+const reasons = new Map();
+
+/** Returns why one of the tools is missing, or null if all are installed. */
+export function missingTool(names = []) {
+  for (const name of names) {
+    if (!reasons.has(name)) reasons.set(name, TOOLS[name]());
+    if (reasons.get(name) !== null) return reasons.get(name);
+  }
+  return null;
+}
