@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { after, before, test } from "node:test";
+import { engine, makeTopic, untilServing } from "../support/cluster.js";
+import { openGreedyReaders } from "../support/greedy-readers.js";
+import { freePorts, NodeGroup } from "../support/node-group.js";
+import { produceOnce } from "../support/produce-once.js";
+import { readAll } from "../support/workload.js";
+
+// Tests clients that request a lot of data but read none of it, alongside a client that reads
+// normally.
+
+const MB = 1048576;
+const BUFFER_LIMIT_MB = 64;
+const CLIENTS = 60;
+const BATCHES = 60;
+const skip =
+  engine === "kafka"
+    ? "needs a config of Holdfast"
+    : process.platform === "linux"
+      ? false
+      : "memory is read from /proc";
+let group: NodeGroup;
+
+before(async () => {
+  if (skip !== false) return;
+  const ports = await freePorts(1);
+  const [port] = ports.brokers;
+  const [controller] = ports.controllers;
+  const properties = {
+    "process.roles": "broker,controller",
+    "controller.quorum.voters": `1@127.0.0.1:${controller}`,
+    "controller.listener.names": "CONTROLLER",
+    listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controller}`,
+    "holdfast.buffered.responses.max.bytes": String(BUFFER_LIMIT_MB * MB),
+  };
+  group = await NodeGroup.make([{ id: 1, port, properties }]);
+  await group.format(1);
+  await group.start();
+  await untilServing(group);
+});
+after(() => group?.end());
+
+async function residentMb(): Promise<number> {
+  const status = await readFile(`/proc/${group.node(1).pid}/status`, "utf8");
+  return Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1]) / 1024;
+}
+
+test("unread responses use bounded memory and do not block other clients", {
+  skip,
+}, async () => {
+  const topic = await makeTopic(group, "large:1:1");
+  const { port } = group.node(1).plan;
+  for (let i = 0; i < BATCHES; i++) {
+    assert.equal(await produceOnce(port, topic, 0, { acks: -1, timeoutMs: 30_000, bytes: MB - 200 }), "NONE");
+  }
+  const before = await residentMb();
+  const idle = await openGreedyReaders(port, topic, CLIENTS);
+  const read = await readAll(group, topic);
+  assert.equal(read.length, BATCHES);
+  const grown = (await residentMb()) - before;
+  assert.ok(grown < 6 * BUFFER_LIMIT_MB, `${Math.round(grown)} MB more`);
+  for (const socket of idle) socket.destroy();
+});
