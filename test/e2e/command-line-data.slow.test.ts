@@ -3,10 +3,9 @@ import { spawn } from "node:child_process";
 import { readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { engine, until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
-import type { Outcome, Running } from "../support/main-process.js";
+import { MAIN, type Outcome, type Running } from "../support/main-process.js";
 import { unlessOnWindows } from "../support/windows.js";
 
 // Tests the group, config, record and trace commands on one cluster, including every kind of
@@ -292,9 +291,8 @@ test("`events` prints the events of all brokers that match the filters", {
 test("`consume` exits with code 0 when its output pipe is closed", {
   skip: unlessOnWindows("programs as shell scripts"),
 }, async () => {
-  const main = fileURLToPath(new URL("../../src/cli/main.js", import.meta.url));
   const script = `"$0" "$1" consume orders -f --from-beginning --bootstrap-server ${servers} | head -n 1; echo "\${PIPESTATUS[0]}"`;
-  const shell = spawn("bash", ["-c", script, process.execPath, main], { stdio: ["ignore", "pipe", "inherit"] });
+  const shell = spawn("bash", ["-c", script, process.execPath, MAIN], { stdio: ["ignore", "pipe", "inherit"] });
   let text = "";
   shell.stdout.on("data", (chunk: Buffer) => {
     text += chunk.toString();

@@ -45,7 +45,7 @@ afterEach(() => {
 });
 
 function holdfast(args: readonly string[], input = ""): Promise<Outcome> {
-  return start(args, input).ended;
+  return args[0] === "up" ? start(args, input).ended : shell.run(args, input);
 }
 
 /** Starts `up --json` and waits until it has printed its ready line. */
@@ -208,7 +208,7 @@ test("a killed `up` leaves no brokers or data behind, and the next `up` removes 
   const older = join(dirname(directory), `cluster-${first.ready.clusterId}`);
   await mkdir(older);
   await writeFile(join(older, "owner.json"), JSON.stringify({ pid: first.child.pid, started: "1" }));
-  const second = await up("--no-console");
+  const second = await up("--no-console", "-n", "1");
   assert.ok(!existsSync(older), "swept");
   assert.equal((await holdfast(["env"])).stdout, `export KAFKA_BROKERS=${second.ready.bootstrapServers}\n`);
   await shell.stop(second);

@@ -10,52 +10,43 @@ before(async () => {
 });
 after(() => cli?.close());
 
-/** Runs holdfast commands in order within a single `exec`. Returns their output. */
-async function runInExec(options: readonly string[], commands: readonly (readonly string[])[]): Promise<string> {
-  const script = `
-    const { spawnSync } = require("node:child_process");
-    for (const words of ${JSON.stringify(commands)}) {
-      const { status } = spawnSync(process.execPath, [${JSON.stringify(MAIN)}, ...words], { stdio: "inherit" });
-      if (status !== 0) process.exit(status);
-    }`;
-  const { code, stdout, stderr } = await cli.run(["exec", ...options, "--", process.execPath, "-e", script]);
-  return code === 0 ? stdout : `code ${code}: ${stderr}`;
-}
+/** A command for `exec` that prints the address of its cluster and keeps running. */
+const WAITING = [process.execPath, "-e", "console.log(process.env.KAFKA_BROKERS); setInterval(() => {}, 1000);"];
 
-const read = ["consume", "orders", "--from-beginning"];
-
-test("commands within `exec --in-process` can skip time and restore a snapshot", async () => {
+test("commands within `exec --in-process` can skip time and restore a snapshot", async (context) => {
   const file = join(cli.scratch, "seeded.snapshot");
-  const output = await runInExec(
-    ["--in-process", "--topic", "orders"],
-    [
-      ["produce", "orders", "tea"],
-      ["snapshot", "save", file, "--json"],
-      ["time", "advance", "7d1h", "--json"],
-      ["produce", "orders", "coffee"],
-      read,
-      ["snapshot", "restore", file, "--json"],
-      read,
-    ],
-  );
-  const [saved, advanced, kept, restored, ...rest] = output.trim().split("\n");
-  assert.deepEqual(JSON.parse(saved), { file, topics: ["orders"] });
-  const { skippedMs, now } = JSON.parse(advanced) as { skippedMs: number; now: number };
+  const running = cli.start(["exec", "--in-process", "--topic", "orders", "--", ...WAITING]);
+  context.after(() => {
+    running.child.kill("SIGTERM");
+    return running.ended;
+  });
+  const [address] = await running.lines(1);
+  const within = async (...words: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await cli.run(words, "", { KAFKA_BROKERS: address });
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  await within("produce", "orders", "tea");
+  assert.deepEqual(JSON.parse(await within("snapshot", "save", file, "--json")), { file, topics: ["orders"] });
+  const { skippedMs, now } = JSON.parse(await within("time", "advance", "7d1h", "--json"));
   assert.equal(skippedMs, 169 * 3_600_000);
-  assert.equal(kept, "coffee");
-  assert.equal(JSON.parse(restored).file, file);
-  assert.ok(now - JSON.parse(restored).now > skippedMs / 2, "the brokers' clocks are back, too");
-  assert.deepEqual(rest, ["tea"]);
+  await within("produce", "orders", "coffee");
+  assert.equal(await within("consume", "orders", "--from-beginning"), "coffee\n");
+  const restored = JSON.parse(await within("snapshot", "restore", file, "--json"));
+  assert.equal(restored.file, file);
+  assert.ok(now - restored.now > skippedMs / 2, "the brokers' clocks are back, too");
+  assert.equal(await within("consume", "orders", "--from-beginning"), "tea\n");
 });
 
 test("without --in-process, `time advance` fails with an error that names the option", async () => {
-  const output = await runInExec(["--brokers", "1"], [["time", "advance", "8d"]]);
-  assert.match(output, /^code 2: .*can skip time\.\n.*`holdfast exec --in-process -- COMMAND`/s);
+  const advance = [process.execPath, MAIN, "time", "advance", "8d"];
+  const { code, stderr } = await cli.run(["exec", "--brokers", "1", "--", ...advance]);
+  assert.equal(code, 2, stderr);
+  assert.match(stderr, /can skip time\.\n.*`holdfast exec --in-process -- COMMAND`/s);
 });
 
 test("commands outside `exec` find its cluster only if that cluster is specified explicitly", async () => {
-  const script = `process.stdout.write(process.env.KAFKA_BROKERS + "\\n"); setInterval(() => {}, 1000);`;
-  const running = cli.start(["exec", "--in-process", "--brokers", "1", "--", process.execPath, "-e", script]);
+  const running = cli.start(["exec", "--in-process", "--brokers", "1", "--", ...WAITING]);
   const [address] = await running.lines(1);
   const { code, stderr } = await cli.run(["topic", "list"]);
   assert.equal(code, 2);

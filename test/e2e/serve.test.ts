@@ -10,6 +10,7 @@ import { parseProperties } from "../../src/core/config/properties.js";
 import { engine, until } from "../support/cluster.js";
 import { type Outcome, startMain } from "../support/main-process.js";
 import { freePorts } from "../support/node-group.js";
+import { runMain } from "../support/run-main.js";
 import { EXIT_CODE_AFTER_SIGNAL, unlessOnWindows } from "../support/windows.js";
 
 // Tests `format` and `serve` on a single node as operators use them, including messages and exit
@@ -50,7 +51,7 @@ beforeEach(async () => {
 });
 
 function holdfast(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<Outcome> {
-  return startMain(args, env).ended;
+  return runMain(args, env);
 }
 
 test("an invalid TLS setting is reported by name and value before the node starts listening", { skip }, async () => {

@@ -1,17 +1,16 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { engine, until } from "../support/cluster.js";
+import { MAIN } from "../support/main-process.js";
+import { repositoryRoot } from "../support/repository.js";
 
 // Runs commands in a pseudo-terminal created by script(1), to test what users see and how the
 // commands respond to key presses.
 
-const MAIN = fileURLToPath(new URL("../../src/cli/main.js", import.meta.url));
 const skip =
   spawnSync("script", ["--version"]).status === 0
     ? false
@@ -67,7 +66,7 @@ test("in a terminal, `up` shows a banner and accepts keys to kill a broker, rest
 test("Ctrl-C stops the cluster cleanly, even though npm, the script and the supervisor get the signal at the same time", {
   skip,
 }, async () => {
-  const root = repositoryRoot(dirname(MAIN));
+  const root = repositoryRoot();
   // --json keeps the terminal in its normal mode, so that Ctrl-C becomes a signal to the whole
   // foreground process group.
   const terminal = new Terminal("npm start --silent -- --any-port --no-console --json", root);
@@ -80,9 +79,3 @@ test("Ctrl-C stops the cluster cleanly, even though npm, the script and the supe
   for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: "ESRCH" });
   assert.doesNotMatch(terminal.text, /died|bug in Holdfast/);
 });
-
-function repositoryRoot(folder: string): string {
-  if (existsSync(join(folder, "scripts", "run.mjs"))) return folder;
-  const above = dirname(folder);
-  return above === folder ? process.cwd() : repositoryRoot(above);
-}

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { engine } from "./cluster.js";
 import { type Outcome, type Running, startMain } from "./main-process.js";
+import { runMain } from "./run-main.js";
 
 /**
  * Runs commands as a shell would. The commands use their own runtime directory, so that they do not
@@ -24,17 +25,22 @@ export class CommandLine {
     return rm(this.scratch, { recursive: true, force: true, maxRetries: 5 });
   }
 
+  /** Starts a command as a separate process. */
   start(args: readonly string[], input: string | Uint8Array = "", environment: Record<string, string> = {}): Running {
-    const own = { XDG_RUNTIME_DIR: this.scratch, HOLDFAST_ENGINE: engine, KAFKA_BROKERS: "" };
-    return startMain(args, { ...own, ...environment }, input);
+    return startMain(args, this.variables(environment), input);
   }
 
+  /** Runs a command to completion, within this process unless it needs its own (see `runMain`). */
   run(
     args: readonly string[],
     input: string | Uint8Array = "",
     environment: Record<string, string> = {},
   ): Promise<Outcome> {
-    return this.start(args, input, environment).ended;
+    return runMain(args, this.variables(environment), input);
+  }
+
+  private variables(environment: Record<string, string>): Record<string, string> {
+    return { XDG_RUNTIME_DIR: this.scratch, HOLDFAST_ENGINE: engine, KAFKA_BROKERS: "", ...environment };
   }
 
   /**

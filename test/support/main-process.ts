@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 
-/** Path of the command line's entry point, which `holdfast` runs. */
-export const MAIN = fileURLToPath(new URL("../../src/cli/main.js", import.meta.url));
+/** Path of the `holdfast` command, which runs the bundle that users get. */
+export const MAIN = fileURLToPath(new URL("../../../bin/holdfast.js", import.meta.url));
 
 export interface Outcome {
   readonly code: number | null;

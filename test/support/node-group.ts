@@ -11,7 +11,8 @@ import { choosePorts } from "../../src/cluster/port-plan.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import type { RunningCluster } from "./cluster.js";
 import { chooseKafkaJvm } from "./kafka-jvm.js";
-import { MAIN, type Outcome, startMain } from "./main-process.js";
+import { MAIN, type Outcome } from "./main-process.js";
+import { runMain } from "./run-main.js";
 
 /** A node that runs from its own properties file. */
 export interface NodeSpec {
@@ -41,7 +42,7 @@ export async function freePorts(count: number): Promise<FreePorts> {
 
 /** Runs the command line to completion. */
 export function holdfast(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Outcome> {
-  return startMain(args, env).ended;
+  return runMain(args, env);
 }
 
 /**
