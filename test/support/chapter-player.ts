@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
 import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { assignRoles, type Chapter, ChapterRun, lessonTopicName, type Move } from "../../src/learn/chapters/chapter.js";
 import { type ChapterHost, makeMove } from "../../src/learn/chapters/moves.js";
@@ -6,7 +7,6 @@ import { Play } from "../../src/learn/story/play.js";
 import { Story } from "../../src/learn/story/story.js";
 import { writeLink } from "../../src/learn/tab/link.js";
 import { type Command, type Script, SERVING_US } from "../../src/learn/tab/protocol.js";
-import type { SimulatedCluster } from "../../src/learn/tab/simulated-cluster.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 import { RELEASE } from "../../src/runtime/release.js";
 

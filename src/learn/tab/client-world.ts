@@ -1,13 +1,9 @@
-import type { ClientRuntime } from "../../admin/client-runtime.js";
+import { createClientRuntime } from "../../cluster/simulated/client-runtime.js";
+import { SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
 import { brokerAddresses, Target } from "../../console/server/target.js";
-import { SeededRandom } from "../../core/base/random.js";
 import type { SimEvent } from "../../sim/kernel/event-queue.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
-import { START_WALL_MS } from "../../sim/kernel/simulation.js";
-import { SimTimers } from "../../sim/kernel/time.js";
-import { SIM_CODECS } from "../../sim/ports.js";
 import type { Moment } from "./protocol.js";
-import { SimulatedCluster } from "./simulated-cluster.js";
 
 /**
  * A simulated cluster and one client on its own machine. The client is ordinary promise-based code
@@ -72,24 +68,4 @@ export class ClientWorld {
     simulation.nowUs = Math.max(simulation.nowUs, us);
     return true;
   }
-}
-
-/**
- * Returns the clock, timers and network of the client's process. The clock shows the exact virtual
- * time.
- */
-function createClientRuntime(cluster: SimulatedCluster, client: SimProcess, seed: number): ClientRuntime {
-  const { simulation } = cluster;
-  const timers = new SimTimers(simulation, client);
-  const random = new SeededRandom(seed + 11);
-  const later: ClientRuntime["later"] = (ms, body) => timers.schedule(ms, { onTimer: body });
-  return {
-    network: cluster.network.portFor(client),
-    recordPorts: () => Promise.resolve(SIM_CODECS),
-    wallMs: () => Math.floor(START_WALL_MS + simulation.nowUs / 1000),
-    monotonicNs: () => simulation.nowUs * 1000,
-    later,
-    pause: (ms) => new Promise((resolve) => void later(ms, resolve)),
-    below: (bound) => random.below(bound),
-  };
 }

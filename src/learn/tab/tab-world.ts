@@ -1,5 +1,6 @@
 import { Hono } from "hono/tiny";
 import { Failure } from "../../admin/failure.js";
+import type { SimulatedCluster } from "../../cluster/simulated/simulated-cluster.js";
 import { ConsoleFeed } from "../../console/server/feed.js";
 import { ProcessHistory } from "../../console/server/process-history.js";
 import { addRoutes } from "../../console/server/routes.js";
@@ -7,7 +8,6 @@ import { TraceHash } from "../../sim/kernel/trace.js";
 import { courseRoutes } from "../server/routes.js";
 import { ClientWorld } from "./client-world.js";
 import { type Action, type Command, type Moment, type Script, SERVING_US } from "./protocol.js";
-import type { SimulatedCluster } from "./simulated-cluster.js";
 
 /** A response from one of the console's routes. */
 export interface RouteResponse {

@@ -1,8 +1,14 @@
 import { Failure } from "../../admin/failure.js";
-import { clusterDefaults } from "../../cluster/cluster-defaults.js";
-import { ClusterFaults } from "../../cluster/cluster-faults.js";
-import { corruptLog } from "../../cluster/corrupt-log.js";
-import type { Corruption, CorruptionSpec } from "../../cluster/corruption.js";
+import { type BrokerEvent, EventFeed } from "../../core/base/events.js";
+import type { FaultState } from "../../runtime/faults/fault-state.js";
+import { BROKER_PORT, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.js";
+import { SimCluster } from "../../sim/cluster.js";
+import type { SimProcess } from "../../sim/kernel/process.js";
+import type { SimNode } from "../../sim/sim-node.js";
+import { clusterDefaults } from "../cluster-defaults.js";
+import { ClusterFaults } from "../cluster-faults.js";
+import { corruptLog } from "../corrupt-log.js";
+import type { Corruption, CorruptionSpec } from "../corruption.js";
 import {
   type BrokerState,
   type RunningBroker,
@@ -10,13 +16,7 @@ import {
   requireBroker,
   STOP_LIMIT_MS,
   subscribeToAll,
-} from "../../cluster/running-cluster.js";
-import { type BrokerEvent, EventFeed } from "../../core/base/events.js";
-import type { FaultState } from "../../runtime/faults/fault-state.js";
-import { BROKER_PORT, BrokerProgram, CLUSTER_ID } from "../../sim/broker-program.js";
-import { SimCluster } from "../../sim/cluster.js";
-import type { SimProcess } from "../../sim/kernel/process.js";
-import type { SimNode } from "../../sim/sim-node.js";
+} from "../running-cluster.js";
 
 const BROKER_COUNT = 3;
 /** Typical latencies of an idle local network and a laptop's disks. */

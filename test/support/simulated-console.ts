@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
+import { Hono } from "hono";
+import type { Admin } from "../../src/admin/admin.js";
+import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
+import { ConsoleFeed } from "../../src/console/server/feed.js";
+import { ProcessHistory } from "../../src/console/server/process-history.js";
+import { addRoutes } from "../../src/console/server/routes.js";
+import { ClientWorld } from "../../src/learn/tab/client-world.js";
+
+/** Virtual time that an operation may take, in µs. */
+const LIMIT_US = 120_000_000;
+
+/**
+ * Three simulated brokers with an admin client and the console's routes. Timeouts cost no real time,
+ * and every run is the same.
+ */
+export class SimulatedConsole {
+  private readonly world = new ClientWorld(1, () => setImmediate());
+  private readonly app = new Hono();
+
+  private constructor() {
+    const { target } = this.world;
+    const feed = new ConsoleFeed(target, true);
+    addRoutes(this.app, { target, feed, registry: null, connect: null, history: new ProcessHistory(target) });
+  }
+
+  static async start(): Promise<SimulatedConsole> {
+    const started = new SimulatedConsole();
+    started.cluster.startAll();
+    await started.pass(2000);
+    return started;
+  }
+
+  get cluster(): SimulatedCluster {
+    return this.world.cluster;
+  }
+
+  /** Lets `ms` milliseconds of virtual time pass. */
+  async pass(ms: number): Promise<void> {
+    await this.world.play(this.world.us + ms * 1000, () => false);
+  }
+
+  /** Runs `work` with an admin client, while virtual time passes. */
+  admin<R>(work: (admin: Admin) => Promise<R>): Promise<R> {
+    return this.finish(this.world.target.ask(work));
+  }
+
+  /** Calls a route: with GET, or with POST if there is a `body`. Asserts the response's `status`. */
+  async route<R>(path: string, body?: object, status = 200): Promise<R> {
+    // Reading the body of a real request takes real time, during which the simulation would continue.
+    const request = {
+      method: body === undefined ? "GET" : "POST",
+      url: `http://console${path}`,
+      headers: new Headers(),
+      text: async () => JSON.stringify(body),
+      json: async () => body,
+    };
+    const response = await this.finish(Promise.resolve(this.app.fetch(request as unknown as Request)));
+    const text = await response.text();
+    assert.equal(response.status, status, `${path}: ${text}`);
+    return JSON.parse(text) as R;
+  }
+
+  private async finish<R>(pending: Promise<R>): Promise<R> {
+    let isSettled = false;
+    const settle = (): void => {
+      isSettled = true;
+    };
+    pending.then(settle, settle);
+    this.world.hasNews = true;
+    await this.world.play(this.world.us + LIMIT_US, () => isSettled);
+    assert.ok(isSettled, `no result within ${LIMIT_US / 1e6} s of virtual time`);
+    return pending;
+  }
+}
