@@ -9,8 +9,9 @@ import { javaClient } from "../support/java.js";
 // Tests Apache Kafka's Java client with its default settings: idempotent, acks=all, five requests
 // in flight.
 
-const PARTITIONS = 3;
 const CODECS = ["none", "gzip", "snappy", "lz4", "zstd"];
+/** Each codec has three consecutive partitions, so that every broker leads one of them. */
+const PARTITIONS = 3 * CODECS.length;
 let cluster: LocalCluster;
 
 before(async () => {
@@ -19,32 +20,30 @@ before(async () => {
 afterEach(() => restartStopped(cluster));
 after(() => cluster.stop());
 
-for (const codec of CODECS) {
-  test(`${codec}: sent records are read exactly once and in order`, async () => {
-    const topic = await makeTopic(cluster, `calm-${codec}:${PARTITIONS}:3`);
-    const count = 3000;
-    const producer = await produce(topic, count, codec, 0);
-    await producer.ended;
-    await check(producer, topic, count);
-  });
+test("with every codec, sent records are read exactly once and in order", async () => {
+  const topic = await makeTopic(cluster, `calm:${PARTITIONS}:3`);
+  const count = 1000 * PARTITIONS;
+  const producer = await produce(topic, count, 0);
+  await producer.ended;
+  await check(producer, topic, count);
+});
 
-  test(`${codec}: records are read exactly once and in order, even if the leader is killed`, async () => {
-    const topic = await makeTopic(cluster, `killed-${codec}:${PARTITIONS}:3`);
-    const count = 1500;
-    const producer = await produce(topic, count, codec, 1000);
-    await producer.untilAcknowledged(count / 3);
-    const leader = await leaderOf(cluster, topic, 0);
-    await cluster.broker(leader).kill();
-    await producer.ended;
-    await check(producer, topic, count);
-    await cluster.restart(leader);
-    await untilInSync(cluster, topic);
-    await check(producer, topic, count);
-  });
-}
+test("with every codec, records are read exactly once and in order, even if a leader is killed", async () => {
+  const topic = await makeTopic(cluster, `killed:${PARTITIONS}:3`);
+  const count = 500 * PARTITIONS;
+  const leader = await leaderOf(cluster, topic, 0);
+  const producer = await produce(topic, count, 1000);
+  await producer.untilAcknowledged(count / 3);
+  await cluster.broker(leader).kill();
+  await producer.ended;
+  await check(producer, topic, count);
+  await cluster.restart(leader);
+  await untilInSync(cluster, topic);
+  await check(producer, topic, count);
+});
 
-function produce(topic: string, count: number, codec: string, perSecond: number): Promise<ExchangeClient> {
-  const args = [topic, PARTITIONS, count, 200, codec, perSecond].map(String);
+function produce(topic: string, count: number, perSecond: number): Promise<ExchangeClient> {
+  const args = [topic, PARTITIONS, count, 200, CODECS.join(), perSecond].map(String);
   return javaClient(["produce", cluster.bootstrapServers, ...args]);
 }
 

@@ -1,5 +1,6 @@
 import { after, afterEach, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { barrier } from "../support/barrier.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.js";
 import { type Acknowledged, assertExactlyOnceInOrder } from "../support/history.js";
 import { codecs, kafkaJs, readWithKafkaJs } from "../support/kafkajs.js";
@@ -30,24 +31,31 @@ for (const [name, compression] of Object.entries(codecs)) {
     const acknowledged = await produce(topic, compression, () => undefined);
     await check(topic, acknowledged);
   });
-
-  test(`${name}: records are read exactly once and in order, even if the leader is killed`, async () => {
-    const topic = await makeTopic(cluster, `killed-${name}:${PARTITIONS}:3`);
-    const leader = await leaderOf(cluster, topic, 0);
-    const acknowledged = await produce(topic, compression, (round) => {
-      if (round === ROUNDS / 2) void cluster.broker(leader).kill();
-    });
-    await check(topic, acknowledged);
-    await cluster.restart(leader);
-    await untilInSync(cluster, topic);
-    await check(topic, acknowledged);
-  });
 }
+
+test("with every codec, records are read exactly once and in order, even if a leader is killed", async () => {
+  const topics = Object.keys(codecs).map((name) => `killed-${name}`);
+  for (const topic of topics) await makeTopic(cluster, `${topic}:${PARTITIONS}:3`);
+  // With three partitions on three brokers, each broker leads one partition of each topic.
+  const leader = await leaderOf(cluster, topics[0], 0);
+  const halfway = barrier(topics.length, () => void cluster.broker(leader).kill());
+  const acknowledged = await Promise.all(
+    Object.values(codecs).map((compression, i) =>
+      produce(topics[i], compression, (round) => (round === ROUNDS / 2 ? halfway() : undefined)),
+    ),
+  );
+  for (const [i, topic] of topics.entries()) await check(topic, acknowledged[i]);
+  await cluster.restart(leader);
+  for (const [i, topic] of topics.entries()) {
+    await untilInSync(cluster, topic);
+    await check(topic, acknowledged[i]);
+  }
+});
 
 async function produce(
   topic: string,
   compression: (typeof codecs)[keyof typeof codecs],
-  beforeRound: (round: number) => void,
+  beforeRound: (round: number) => Promise<void> | undefined,
 ): Promise<Acknowledged[]> {
   const producer = kafkaJs(cluster.bootstrapServers).producer({ idempotent: true, maxInFlightRequests: 1 });
   await producer.connect();
@@ -64,7 +72,7 @@ async function produce(
   };
   try {
     for (let round = 0; round < ROUNDS; round++) {
-      beforeRound(round);
+      await beforeRound(round);
       const first = round * RECORDS_PER_SEND * PARTITIONS;
       await Promise.all(Array.from({ length: PARTITIONS }, (_, partition) => send(partition, first + partition)));
     }

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { pause } from "../../src/admin/readiness.js";
+import { describeTopics } from "../../src/admin/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
-import { leaderOf, makeTopic, startCluster, untilInSync } from "../support/cluster.js";
+import { barrier } from "../support/barrier.js";
+import { makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.js";
 import { kcat as runKcat } from "../support/kcat.js";
 
 // Tests kcat, which includes an older librdkafka, as an idempotent producer, a consumer and a group
@@ -19,32 +21,37 @@ after(() => cluster.stop());
 const kcat = (args: readonly string[], input: Iterable<string> | AsyncIterable<string> = []) =>
   runKcat(["-b", cluster.bootstrapServers, ...args], input);
 const lines = (count: number) => Array.from({ length: count }, (_, i) => `${i} ${"and so on ".repeat(10)}`);
-const producer = (topic: string, codec: string) => [
-  ...["-q", "-P", "-t", topic, "-p", "0", "-z", codec],
+const producer = (topic: string, codec: string, partition = 0) => [
+  ...["-q", "-P", "-t", topic, "-p", String(partition), "-z", codec],
   ...["-X", "enable.idempotence=true", "-X", "acks=all", "-X", "linger.ms=5"],
 ];
-const reader = (topic: string) => ["-q", "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e", "-f", "%o %s\\n"];
+const reader = (topic: string) => ["-q", "-C", "-t", topic, "-o", "beginning", "-e", "-f", "%o %s\\n"];
 
-for (const codec of CODECS) {
-  test(`${codec}: every line arrives once and in order, even if the leader is killed`, async () => {
-    const topic = await makeTopic(cluster, `lines-${codec}:1:3`);
-    const typed = lines(900);
-    const leader = await leaderOf(cluster, topic);
-    async function* typing(): AsyncGenerator<string> {
-      for (const [i, line] of typed.entries()) {
-        if (i === 450) await cluster.broker(leader).kill();
-        if (i % 30 === 0) await pause(20);
-        yield line;
-      }
+test("with every codec, every line arrives once and in order, even if the leader is killed", async () => {
+  const topics = CODECS.map((codec) => `lines-${codec}`);
+  for (const topic of topics) await makeTopic(cluster, `${topic}:3:3`);
+  const described = await withAdmin(cluster, (admin) => describeTopics(admin, topics));
+  // Every producer writes to the partition that broker 1 leads.
+  const partitionOf = (topic: string) =>
+    described.find(({ name }) => name === topic)?.partitions.findIndex(({ leader }) => leader === 1);
+  const typed = lines(900);
+  const halfway = barrier(topics.length, () => cluster.broker(1).kill());
+  async function* typing(): AsyncGenerator<string> {
+    for (const [i, line] of typed.entries()) {
+      if (i === 450) await halfway();
+      if (i % 30 === 0) await pause(20);
+      yield line;
     }
-    await kcat(producer(topic, codec), typing());
-    const expected = typed.map((line, offset) => `${offset} ${line}`);
-    assert.deepEqual(await kcat(reader(topic)), expected);
-    await cluster.restart(leader);
+  }
+  await Promise.all(topics.map((topic, i) => kcat(producer(topic, CODECS[i], partitionOf(topic)), typing())));
+  const expected = typed.map((line, offset) => `${offset} ${line}`);
+  for (const topic of topics) assert.deepEqual(await kcat(reader(topic)), expected, topic);
+  await cluster.restart(1);
+  for (const topic of topics) {
     await untilInSync(cluster, topic);
-    assert.deepEqual(await kcat(reader(topic)), expected);
-  });
-}
+    assert.deepEqual(await kcat(reader(topic)), expected, topic);
+  }
+});
 
 test("a new group member resumes from the offsets that the previous member committed", async () => {
   const topic = await makeTopic(cluster, "grouped:1:3");

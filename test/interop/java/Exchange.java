@@ -30,7 +30,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * Apache Kafka's own client with its default configs, controlled by tests from another process.
  *
  * <pre>
- * produce BOOTSTRAP TOPIC PARTITIONS COUNT BYTES CODEC PER_SECOND   prints "ack PARTITION OFFSET SEQUENCE" for each acknowledged record
+ * produce BOOTSTRAP TOPIC PARTITIONS COUNT BYTES CODEC PER_SECOND   prints "ack PARTITION OFFSET SEQUENCE" for each acknowledged record;
+ *                                                                   with "CODEC,CODEC,…", each codec gets an equal range of the partitions
  * read    BOOTSTRAP TOPIC PARTITIONS COUNT [SECONDS]                prints "record PARTITION OFFSET SEQUENCE" until COUNT records were read
  * committed …                                                       like read, with isolation.level=read_committed
  * transact BOOTSTRAP TOPIC PARTITIONS COUNT ID                      commits COUNT transactions with one record per partition, and then prints "ack …" for
@@ -64,12 +65,15 @@ public final class Exchange {
     double perSecond = Double.parseDouble(args[7]);
     Properties properties = new Properties();
     properties.put("bootstrap.servers", args[1]);
-    properties.put("compression.type", args[6]);
     properties.put("key.serializer", ByteArraySerializer.class.getName());
     properties.put("value.serializer", ByteArraySerializer.class.getName());
     AtomicInteger failures = new AtomicInteger();
-    StringBuilder out = new StringBuilder();
-    try (KafkaProducer<byte[], byte[]> producer = new KafkaProducer<>(properties)) {
+    List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+    try {
+      for (String codec : args[6].split(",")) {
+        properties.put("compression.type", codec);
+        producers.add(new KafkaProducer<>(properties));
+      }
       long begin = System.nanoTime();
       for (int i = 0; i < count; i++) {
         if (perSecond > 0) {
@@ -81,7 +85,7 @@ public final class Exchange {
         byte[] value = value(sequence, bytes);
         ProducerRecord<byte[], byte[]> record = new ProducerRecord<>(topic, sequence % partitions, null, value);
         record.headers().add("sequence", Integer.toString(sequence).getBytes(StandardCharsets.UTF_8));
-        producer.send(record, (metadata, error) -> {
+        producers.get(record.partition() * producers.size() / partitions).send(record, (metadata, error) -> {
           if (error != null) {
             failures.incrementAndGet();
             System.out.println("failed " + sequence + " " + error);
@@ -90,6 +94,8 @@ public final class Exchange {
           }
         });
       }
+    } finally {
+      producers.forEach(KafkaProducer::close);
     }
     System.out.println("done " + failures.get());
     System.out.flush();
