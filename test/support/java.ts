@@ -144,7 +144,7 @@ export async function frameworkProgram(className: string, args: readonly string[
  * Returns the jars that Kafka Streams and Connect's file source need in addition to the brokers'
  * jars. If KAFKA_HOME is set, they are already in the Kafka installation.
  */
-async function frameworkJars(): Promise<string[]> {
+export async function frameworkJars(): Promise<string[]> {
   if (existsSync(join(await kafkaJars(), `kafka-streams-${KAFKA_VERSION}.jar`))) return [];
   const names = ["kafka-streams", "connect-file"];
   const folder = await createOnce(join(CACHE, `kafka-frameworks-${KAFKA_VERSION}`), (target) =>

@@ -1,0 +1,11 @@
+import { frameworkJars } from "./java.js";
+import { kafkaJvm } from "./kafka-jvm.js";
+import { goProgram, pythonClients } from "./tools.js";
+
+// A program that fills the tests' cache. Tests download what they lack themselves, but several files
+// would then download the same tools at the same time.
+
+await kafkaJvm();
+await frameworkJars();
+await pythonClients();
+await goProgram();
