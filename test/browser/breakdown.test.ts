@@ -3,14 +3,16 @@ import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics.js";
 import { serveConsole } from "../../src/console/server/serve.js";
 import type { SavedRun } from "../../src/learn/story/run-file.js";
-import { leaderOf, until, untilInSync, withAdmin } from "../support/cluster.js";
+import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
 import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the Breakdown page's story against real broker processes. The tests wait for content on the
 // page, never for a fixed time.
@@ -18,53 +20,51 @@ import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js"
 let stage: Stage;
 let page: Page;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
   page = await stage.breakdown();
 });
 after(() => stage.close());
 
-async function fact(name: string): Promise<string> {
-  return (await page.textContent(`[data-fact=${name}]`)) ?? "";
+function fact(name: string): Locator {
+  return page.locator(`[data-fact=${name}]`).first();
 }
 
 test("pressing Run shows how the record is parsed, replicated and committed", async () => {
   await page.getByRole("button", { name: "Run", exact: true }).first().click();
   await page.waitForSelector(row(2));
   for (const number of [1, 2, 3]) await page.waitForSelector(station(number));
-  assert.equal(await page.locator(station(4, "dark")).count(), 1);
+  await expect(page.locator(station(4, "dark"))).toHaveCount(1);
   await page.getByRole("button", { name: "Show the evidence of step 1" }).click();
-  const evidence = (await page.locator(".evidence").first().textContent()) ?? "";
-  assert.match(evidence, /Connection\s*\d+/);
-  assert.match(evidence, /Correlation id\s*\d+/);
-  assert.match(evidence, /acks\s*all/);
+  for (const text of [/Connection\s*\d+/, /Correlation id\s*\d+/, /acks\s*all/])
+    await expect(page.locator(".evidence").first()).toHaveText(text);
   for (const mark of ["validated", "acknowledged"]) await page.waitForSelector(`[data-journey=${mark}]`);
   await page.waitForSelector("[data-journey=committed]");
-  assert.match((await page.textContent("[data-verdict]")) ?? "", /any one broker/);
+  await expect(page.locator("[data-verdict]").first()).toHaveText(/any one broker/);
 });
 
 test("the partition state on the page matches the state that the brokers report", async () => {
   await untilInSync(stage.cluster, "breakdown");
   const [topic] = await withAdmin(stage.cluster, (admin) => describeTopics(admin, ["breakdown"]));
   const [partition] = topic.partitions;
-  assert.equal(await fact("leader"), String(partition.leader));
-  assert.equal(await fact("epoch"), String(partition.leaderEpoch));
-  assert.equal(await fact("isr"), [...partition.isr].sort().join(", "));
-  assert.equal(await fact("hw"), "1");
-  for (const id of [1, 2, 3]) assert.equal(await page.textContent(`[data-end='${id}']`), "1");
+  await expect(fact("leader")).toHaveText(String(partition.leader));
+  await expect(fact("epoch")).toHaveText(String(partition.leaderEpoch));
+  await expect(fact("isr")).toHaveText([...partition.isr].sort().join(", "));
+  await expect(fact("hw")).toHaveText("1");
+  for (const id of [1, 2, 3]) await expect(page.locator(`[data-end='${id}']`).first()).toHaveText("1");
 });
 
 test("the page shows that the record survives a kill -9 of the leader from a shell", async () => {
   const leader = await leaderOf(stage.cluster, "breakdown");
-  const shown = await page.locator(`[data-lane='${leader}'] code`).textContent();
-  assert.equal(shown, `kill -9 ${stage.cluster.broker(leader).pid}`);
+  await expect(page.locator(`[data-lane='${leader}'] code`)).toHaveText(`kill -9 ${stage.cluster.broker(leader).pid}`);
   process.kill(stage.cluster.broker(leader).pid as number, "SIGKILL");
   await page.waitForSelector(row(3));
   await page.waitForSelector(station(5));
   await page.getByRole("button", { name: "Show the evidence of step 3" }).click();
   const evidence = page.locator("tr.evidence-row", { hasText: "Without a leader" });
-  assert.match((await evidence.textContent()) ?? "", new RegExp(`${leader}, SIGKILL`));
-  assert.notEqual(await fact("leader"), String(leader));
+  await expect(evidence).toHaveText(new RegExp(`${leader}, SIGKILL`));
+  await expect(fact("leader")).not.toHaveText(String(leader));
 
   await page.getByRole("button", { name: "Read it", exact: true }).click();
   await page.waitForSelector(row(4));
@@ -74,20 +74,19 @@ test("the page shows that the record survives a kill -9 of the leader from a she
 
   await page.getByRole("button", { name: "Read from each" }).click();
   await page.waitForSelector("[data-copies]");
-  assert.equal(await page.locator("[data-copies] .good").count(), 2);
-  await stage.shot(page, "breakdown-failure");
+  await expect(page.locator("[data-copies] .good")).toHaveCount(2);
+  await shoot(page, "breakdown-failure");
 
   await lanes(page)
     .getByRole("button", { name: `Start broker ${leader}`, exact: true })
     .click();
   await page.waitForSelector(row(5));
   await untilInSync(stage.cluster, "breakdown");
-  const tracked = await page.locator("[data-tracked='Final']").textContent();
-  assert.equal(tracked, "Delivered");
+  await expect(page.locator("[data-tracked='Final']")).toHaveText("Delivered");
   await page.getByRole("button", { name: "Show the evidence of step 5" }).click();
   const back = page.locator("tr.evidence-row", { hasText: `Broker ${leader} caught up` });
-  assert.match((await back.textContent()) ?? "", /not truncated.* to 1, [\d.]+ ms after its process started/);
-  await stage.shot(page, "breakdown-whole");
+  await expect(back).toHaveText(/not truncated.* to 1, [\d.]+ ms after its process started/);
+  await shoot(page, "breakdown-whole");
 });
 
 test("the timeline can be rewound to a past state and returned to the present", async () => {
@@ -135,7 +134,7 @@ test("the timeline's buttons skip the events that it does not show", async () =>
     ["One event back", "1"],
   ]) {
     await other.getByRole("button", { name }).click();
-    await until(`the slider is at ${position}`, 30_000, async () => (await slider.inputValue()) === position);
+    await expect(slider).toHaveValue(position);
   }
   await other.context().close();
 });
@@ -152,7 +151,7 @@ test("a run saved from real brokers can be replayed on either a real or a simula
     await slider.fill("0");
     await other.waitForSelector(row(5, "dark"));
     await other.getByRole("button", { name: "One event forward" }).click();
-    await until("the slider is at the second event", 30_000, async () => (await slider.inputValue()) === "1");
+    await expect(slider).toHaveValue("1");
     await slider.fill((await slider.getAttribute("max")) ?? "");
     await other.waitForSelector(row(5));
     await other.context().close();
@@ -175,17 +174,17 @@ test("the quiz explains each answer and links to the relevant step", async () =>
 });
 
 test("the user's predictions are graded against the actual outcome", async () => {
-  assert.equal(await page.locator("[data-guess]").count(), 0);
+  await expect(page.locator("[data-guess]")).toHaveCount(0);
   await page.getByRole("button", { name: "Predict first" }).first().click();
   await page.waitForURL(/predict=on/);
   const guess = (kind: string, name: string) =>
     page.locator(`[data-guess=${kind}]`).getByRole("button", { name, exact: true }).click();
-  const end = await fact("hw");
+  const end = String(await fact("hw").textContent());
   await guess("offset", end);
   await page.locator("[data-guess=offset]").getByText("Now press Run.").waitFor();
   await page.getByRole("button", { name: "Run again" }).click();
   await page.locator("[data-guess=offset]").getByText(`Right. It is at offset ${end}`).waitFor();
-  const leader = await fact("leader");
+  const leader = await fact("leader").textContent();
   await guess("leader", "Nobody");
   await page.getByText(`Now kill broker ${leader}.`).waitFor();
   await lanes(page)
@@ -202,7 +201,7 @@ test("the user's predictions are graded against the actual outcome", async () =>
     .getByText(/Right. Broker \d served offset \d+, below high watermark/)
     .waitFor();
   await openTab(page, "Check yourself");
-  assert.match((await page.textContent("[data-score]")) ?? "", /2 of 3 predictions were right/);
+  await expect(page.locator("[data-score]")).toHaveText(/2 of 3 predictions were right/);
   await openLab(page);
   await lanes(page)
     .getByRole("button", { name: `Start broker ${leader}`, exact: true })
@@ -220,7 +219,7 @@ test("an unreplicated record is shown as unavailable until its broker restarts",
   await page.waitForSelector(row(2, "amber"));
   await page.waitForSelector("[data-tracked='After step 2'].is-amber");
   await page.locator("[data-verdict=amber]", { hasText: "One replica, on broker" }).waitFor();
-  const leader = Number(await fact("leader"));
+  const leader = Number(await fact("leader").textContent());
   await lanes(page)
     .getByRole("button", { name: `Kill broker ${leader}`, exact: true })
     .click();
@@ -273,8 +272,8 @@ test("if the event feed is blocked, the page explains why no step is highlighted
   await openLab(blocked);
   await blocked.getByRole("button", { name: "Run", exact: true }).first().click();
   await blocked.getByText(/The producer got offset \d+\. The event feed is down/).waitFor();
-  assert.equal(await blocked.locator("[data-light=dark][data-row]").count(), 5);
-  assert.equal(await blocked.locator("[data-light=dark][data-station]").count(), 7);
+  await expect(blocked.locator("[data-light=dark][data-row]")).toHaveCount(5);
+  await expect(blocked.locator("[data-light=dark][data-station]")).toHaveCount(7);
   await blocked.context().close();
 });
 
@@ -308,12 +307,14 @@ test("keyboard shortcuts control the page, except while the user types in a fiel
   const field = keys.getByRole("region", { name: "Producer" }).getByLabel("message");
   await field.fill("");
   await field.pressSequentially("sk1r");
-  assert.equal(await field.inputValue(), "sk1r");
-  assert.equal(await keys.locator(row(5)).count(), 1);
+  await expect(field).toHaveValue("sk1r");
+  await expect(keys.locator(row(5))).toHaveCount(1);
   await keys.getByLabel("Single-letter keys").uncheck();
   await keys.getByLabel("Single-letter keys").blur();
   await keys.keyboard.press("?");
-  assert.equal(await keys.getByRole("dialog").count(), 0);
+  // The page handles events in order, so it has handled the key once this click shows.
+  await keys.getByLabel("Single-letter keys").check();
+  await expect(keys.getByRole("dialog")).toHaveCount(0);
   await keys.context().close();
 });
 
@@ -336,7 +337,7 @@ test("the Breakdown page is accessible and fits the window at desktop and phone 
     assert.equal(await axe(each), "", `${colorScheme} ${width}`);
     const wide = await each.evaluate("document.documentElement.scrollWidth - innerWidth");
     assert.equal(wide, 0, `${colorScheme} ${width}: the page is wider than its window`);
-    await stage.shot(each, `breakdown-${colorScheme}-${width}`);
+    await shoot(each, `breakdown-${colorScheme}-${width}`);
   }
   await each.context().close();
 });
@@ -355,7 +356,7 @@ test("each tab of “What just happened” is at most two screens tall on a phon
     assert.ok(height <= 2 * 844, `${tab} is ${height} pixels high`);
     assert.equal(await axe(phone), "", tab);
     assert.equal(await phone.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, tab);
-    await stage.shot(phone, `happened-${tab}-390`);
+    await shoot(phone, `happened-${tab}-390`);
   }
   await openTab(phone, "Steps");
   await phone
@@ -422,8 +423,4 @@ test("the page reconnects after the console's server restarts", async () => {
   await lost.waitForSelector("[data-feed=live]");
   await lost.context().close();
   await second.close();
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

@@ -1,16 +1,13 @@
-import { mkdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type Browser, type CDPSession, chromium, type Locator, type Page } from "playwright-core";
 import type { LocalCluster, LocalClusterOptions } from "../../src/cluster/local-cluster.js";
 import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
 import { startCluster } from "../support/cluster.js";
+import { watchPage } from "./pages.js";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-/** Folder for screenshots, which CI keeps. */
-const SCREENSHOTS = process.env.HOLDFAST_SCREENSHOTS ?? join(tmpdir(), "holdfast-screenshots");
 
 /**
  * Chromium features to disable. This list overrides Playwright's, so it includes Playwright's
@@ -70,8 +67,6 @@ export class Stage {
   readonly cluster: LocalCluster;
   readonly server: ConsoleServer;
   readonly browser: Browser;
-  /** Errors that pages logged. Any entry fails a test. */
-  readonly pageErrors: string[] = [];
   private readonly refreshesQuickly: boolean;
 
   private constructor(cluster: LocalCluster, server: ConsoleServer, browser: Browser, refreshesQuickly: boolean) {
@@ -100,11 +95,7 @@ export class Stage {
     });
     if (this.refreshesQuickly) await context.addInitScript(QUICK_REFRESH);
     const page = await context.newPage();
-    page.on("pageerror", (error) => this.pageErrors.push(String(error)));
-    page.on("console", (message) => {
-      if (message.type() === "error" && !/status of (409|403)|ERR_/.test(message.text()))
-        this.pageErrors.push(message.text());
-    });
+    watchPage(page, /status of (409|403)|ERR_/);
     await page.goto(`${(options.server ?? this.server).url}${path}`);
     return page;
   }
@@ -116,10 +107,6 @@ export class Stage {
     await openLab(page);
     return page;
   }
-
-  shot(page: Page, name: string): Promise<void> {
-    return shoot(page, name);
-  }
 }
 
 /**
@@ -128,11 +115,6 @@ export class Stage {
  */
 export function sentencePattern(text: string): RegExp {
   return new RegExp(`^${text.replace(/[.*+?^$()|[\]\\]/g, "\\$&").replace(/\{\w+\}/g, "\\d")}$`);
-}
-
-export async function shoot(page: Page, name: string): Promise<void> {
-  mkdirSync(SCREENSHOTS, { recursive: true });
-  await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
 }
 
 export function launch(): Promise<Browser> {

@@ -15,12 +15,15 @@ import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js"
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks, runShownCommand } from "./operations.js";
+import { shoot } from "./pages.js";
 
 // Tests the changes that operators make to topics, records and brokers in the console.
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   // Each broker has the only replica of one `__consumer_offsets` partition, so stopping a broker
   // leaves some groups without a coordinator.
@@ -82,10 +85,10 @@ test("Topics: partitions can be added and records deleted on a topic's page", as
   await dialog.getByRole("alert").getByText("has no partition 7").waitFor();
   await dialog.getByLabel("Partition").fill("0");
   await dialog.getByText("offsets 0 to 2").waitFor();
-  assert.ok(await dialog.getByRole("button", { name: "Delete records" }).isDisabled());
+  await expect(dialog.getByRole("button", { name: "Delete records" })).toBeDisabled();
   await dialog.getByLabel("Type the topic's name to confirm").fill(name);
   assert.equal(await axe(page), "");
-  await stage.shot(page, "delete-records");
+  await shoot(page, "delete-records");
   await dialog.getByRole("button", { name: "Delete records" }).click();
   await dialog.waitFor({ state: "detached" });
   await page.locator("[data-partition='0']").getByRole("cell", { name: "3", exact: true }).first().waitFor();
@@ -163,7 +166,7 @@ test("Topics: replicas can be reassigned away from a broker after a preview", as
   await dialog.getByRole("checkbox", { name: String(emptied) }).uncheck();
   await dialog.getByText("Records stay available meanwhile").waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "move-replicas");
+  await shoot(page, "move-replicas");
   await dialog.getByRole("button", { name: "Move", exact: true }).click();
   await dialog.waitFor({ state: "detached" });
   await clicks.end("Moving replicas off a broker");
@@ -184,7 +187,7 @@ test("Topics: a reassignment to too few brokers is blocked with an explanation",
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("checkbox", { name: "1" }).uncheck();
   await dialog.getByText("3 replicas need 3 brokers.").waitFor();
-  assert.ok(await dialog.getByRole("button", { name: "Move", exact: true }).isDisabled());
+  await expect(dialog.getByRole("button", { name: "Move", exact: true })).toBeDisabled();
   await dialog.getByLabel("Replicas").fill("2");
   await dialog.getByText("Records stay available meanwhile").waitFor();
   await page.context().close();
@@ -260,7 +263,7 @@ test("Messages: the produce form and the command that it shows send identical re
   await form.getByPlaceholder("a b.png, 6 B of binary data").waitFor();
   await send(2);
   await clicks.end("Sending a file with a timestamp");
-  await stage.shot(page, "produce-file");
+  await shoot(page, "produce-file");
   const text = "\uFEFFa\r\nb";
   await form.getByLabel("Value from a file").setInputFiles({ name: "a.txt", mimeType: "", buffer: Buffer.from(text) });
   await form.getByPlaceholder("binary data").waitFor({ state: "detached" });
@@ -310,7 +313,7 @@ test("Brokers: a broker's config can be changed and reset on a phone", async () 
   await page.getByRole("button", { name: "Reset log.retention.ms" }).click();
   await page.getByRole("dialog").getByText("holdfast config delete broker/2 log.retention.ms").waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "reset-config");
+  await shoot(page, "reset-config");
   await page.getByRole("button", { name: "Reset it" }).click();
   await page.locator("button:focus", { hasText: "Change log.retention.ms" }).waitFor();
   await page.getByText("this broker (dynamic)").waitFor({ state: "detached" });
@@ -381,7 +384,7 @@ test("Topics: a stuck reassignment can be cancelled", async () => {
   await page.getByRole("button", { name: "Cancel the move" }).click();
   await page.getByRole("dialog").getByText(`holdfast topic reassign ${name} --cancel`).waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "cancel-move");
+  await shoot(page, "cancel-move");
   await page.getByRole("button", { name: "Cancel it" }).click();
   await page.locator("[data-moving]").waitFor({ state: "detached" });
   await clicks.end("Cancelling a move");

@@ -4,6 +4,7 @@ import { describeTopics } from "../../src/admin/topics.js";
 import { findChapter } from "../../src/learn/chapters/chapters.js";
 import { until, withAdmin } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 
 // test/sim/tab-chapters.test.ts plays every chapter on simulated brokers. This file plays some of
 // them on real processes, using the page's own buttons. Together, these chapters cover network
@@ -12,6 +13,7 @@ import { axe, Stage, sentencePattern } from "./browser.js";
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
 });
@@ -48,9 +50,9 @@ for (const { id, choice } of [
       // that offset.
       const cell = page.locator(".cell", { has: page.locator("s", { hasText: "Ann paid 20" }) });
       await cell.locator(".tile", { hasText: "Bob paid 50" }).waitFor();
-      assert.equal(await page.locator(".clock strong").textContent(), "1 lost");
+      await expect(page.locator(".clock strong")).toHaveText("1 lost");
     }
-    assert.equal(await page.locator(".failure").count(), 0);
+    await expect(page.locator(".failure")).toHaveCount(0);
     await page.context().close();
   });
 }
@@ -59,7 +61,7 @@ test("the chapter about acks=1 says that only the leader must have the message",
   const page = await stage.page("?chapter=early");
   await page.getByRole("heading", { name: "Acknowledged too early", level: 1 }).waitFor();
   const answer = page.locator(".three div", { hasText: "How many replicas must have it before it is acknowledged?" });
-  assert.equal(await answer.locator("dd").textContent(), "one, the leader");
+  await expect(answer.locator("dd")).toHaveText("one, the leader");
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "All three replicas have it.", level: 1 }).waitFor();
   await page.context().close();
@@ -78,8 +80,4 @@ test("leaving the console mid-chapter restarts the killed broker and deletes the
     return stage.cluster.brokers.every(({ isUp }) => isUp) && !topics.some(({ name }) => name === "lesson-alone");
   });
   await page.context().close();
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

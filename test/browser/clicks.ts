@@ -36,7 +36,7 @@ export class Clicks {
 
   /** Asserts that the task took at most three clicks, and begins the next task. */
   async end(task: string): Promise<void> {
-    const clicks = await this.count();
+    const clicks = await this.read();
     assert.ok(clicks >= 1 && clicks <= MAX_CLICKS, `${task} took ${clicks} clicks`);
     await this.begin();
   }
@@ -46,12 +46,12 @@ export class Clicks {
    * clicks.
    */
   async detour(steps: () => Promise<unknown>): Promise<void> {
-    const before = await this.count();
+    const before = await this.read();
     await steps();
     await this.set(before);
   }
 
-  private count(): Promise<number> {
+  private read(): Promise<number> {
     return this.page.evaluate<number>("Number(sessionStorage.clicks ?? 0)");
   }
 

@@ -9,6 +9,7 @@ import { formatProperties } from "../../src/core/config/properties.js";
 import { Holdfast } from "../../src/index.js";
 import { Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks } from "./operations.js";
 
 // Tests a console that shows several clusters, one of which requires a login.
@@ -17,6 +18,7 @@ let stage: Stage;
 let staging: Holdfast;
 let server: ConsoleServer;
 
+checkPagesAfterEachTest();
 before(async () => {
   [stage, staging] = await Promise.all([
     Stage.open({ topics: [{ name: "live", partitions: 1, replicationFactor: 3 }] }),
@@ -53,8 +55,9 @@ test("the cluster selector opens the current page for another cluster", async ()
   await page.getByLabel("Cluster", { exact: true }).selectOption("staging");
   await page.getByRole("link", { name: "trial" }).first().waitFor();
   await clicks.end("Choosing another cluster");
-  assert.equal(await page.getByText("Read-only").count(), 0);
-  assert.equal(new URL(page.url()).pathname, "/clusters/staging/topics");
+  await expect(page.getByRole("button", { name: "Create a topic" })).toBeEnabled();
+  await expect(page.getByText("Read-only")).toHaveCount(0);
+  await expect(page).toHaveURL(({ pathname }) => pathname === "/clusters/staging/topics");
   await checkLooks(page, "clusters");
   await page.getByRole("link", { name: "trial" }).first().click();
   await page.waitForURL(/\/clusters\/staging\/topics\?.*trial/);
@@ -71,7 +74,6 @@ test("the cluster selector opens the current page for another cluster", async ()
   await page.getByLabel("Cluster", { exact: true }).selectOption("production");
   await page.waitForURL(/\/clusters\/production\/messages/);
   await page.context().close();
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("a read-only cluster rejects changes with an error that names the read.only property", async () => {

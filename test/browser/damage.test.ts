@@ -1,15 +1,16 @@
-import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { makeTopic, until, untilInSync } from "../support/cluster.js";
+import { makeTopic, untilInSync } from "../support/cluster.js";
 import { holdfast } from "../support/node-group.js";
 import { FIRST_SEGMENT, flipBitIn, succeeded } from "../support/recovery.js";
 import { Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks } from "./operations.js";
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open({ brokers: 1, refreshesQuickly: true });
 });
@@ -43,8 +44,5 @@ test("the console shows a bad batch and set-aside data, and names the command th
   await checkLooks(page, "damage");
 
   await run("recover", "--yes");
-  await until("the damage is gone", 30_000, () =>
-    page.getByRole("heading", { name: "The cluster is healthy" }).isVisible(),
-  );
-  assert.deepEqual(stage.pageErrors, []);
+  await expect(page.getByRole("heading", { name: "The cluster is healthy" })).toBeVisible();
 });

@@ -7,6 +7,8 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { until } from "../support/cluster.js";
 import { axe, row, Stage, station } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
 // experiments run only on a scratch cluster.
@@ -15,6 +17,7 @@ let stage: Stage;
 let page: Page;
 let directory = "";
 
+checkPagesAfterEachTest();
 before(async () => {
   directory = await mkdtemp(join(tmpdir(), "holdfast-kept-"));
   stage = await Stage.open({ dataDir: join(directory, "data") });
@@ -46,7 +49,7 @@ async function press(name: string | RegExp): Promise<void> {
 }
 
 test("destructive experiments are disabled on a cluster with persistent data", async () => {
-  assert.equal(await page.getByRole("button", { name: "Kill all and wipe" }).isDisabled(), true);
+  await expect(page.getByRole("button", { name: "Kill all and wipe" })).toBeDisabled();
   assert.equal(await post("/api/fault", { verb: "wipe", broker: 1 }), 409);
   assert.equal(await post("/api/experiment/stale", {}), 409);
   assert.equal(await post("/api/experiment/unclean", { topic: "breakdown-stale", partition: 0 }), 409);
@@ -59,7 +62,7 @@ test("with acks=0 the record is stored but not acknowledged", async () => {
   await page.getByRole("button", { name: "Run", exact: true }).first().click();
   await page.getByText("With acks=0 there is no response").waitFor();
   await page.waitForSelector(row(2));
-  assert.equal(await page.locator("[data-journey=acknowledged]").count(), 0);
+  await expect(page.locator("[data-journey=acknowledged]")).toHaveCount(0);
   await page.getByLabel("acks").selectOption("-1");
 });
 
@@ -92,9 +95,9 @@ test("an out-of-sync replica becomes leader only through an unclean election, wh
   await page
     .locator("[data-stale-outcome]", { hasText: "As predicted: broker 2 is running, its log ends at 1" })
     .waitFor();
-  assert.equal(await page.textContent("[data-fact=leader]"), "none");
+  await expect(page.locator("[data-fact=leader]").first()).toHaveText("none");
   await page.locator("[data-stale]").scrollIntoViewIfNeeded();
-  await stage.shot(page, "stale-offline");
+  await shoot(page, "stale-offline");
   await press("Allow the unclean election");
   await page.waitForSelector("[data-stale='6']");
   await page.waitForSelector(row(3, "red"));
@@ -104,7 +107,7 @@ test("an out-of-sync replica becomes leader only through an unclean election, wh
   await page.waitForSelector(row(5, "red"));
   assert.equal(await axe(page), "");
   await page.locator("[data-stale]").scrollIntoViewIfNeeded();
-  await stage.shot(page, "stale-lost");
+  await shoot(page, "stale-lost");
 });
 
 test("without replication, the page reports the record as lost after the leader's disk is wiped", async () => {
@@ -118,7 +121,7 @@ test("without replication, the page reports the record as lost after the leader'
   await page.waitForSelector(row(3, "red"));
   await press(`Wipe the disk of broker ${leader}`);
   await page.getByText("Lost: every disk that had it was wiped", { exact: true }).waitFor();
-  await stage.shot(page, "wiped");
+  await shoot(page, "wiped");
 });
 
 test("when all brokers are killed and wiped, the predicted loss is shown in red", async () => {
@@ -140,7 +143,7 @@ test("when all brokers are killed and wiped, the predicted loss is shown in red"
   await page.waitForSelector(station(5, "red"));
   await page.locator("[data-verdict=red]", { hasText: "every disk that had it was wiped" }).waitFor();
   for (const each of directories) assert.equal(existsSync(join(each, "breakdown-0")), false, each);
-  await stage.shot(page, "all-wiped");
+  await shoot(page, "all-wiped");
   await press("Start all");
   for (const id of [1, 2, 3]) await page.waitForSelector(`[data-lane='${id}'][data-state=running]`);
   await press("Read it");
@@ -166,11 +169,7 @@ test("the experiments are accessible and fit the window in both themes", async (
     assert.equal(await axe(each), "", theme);
     assert.equal(await each.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, theme);
     await each.locator("[data-stale]").scrollIntoViewIfNeeded();
-    await stage.shot(each, `experiments-${theme}`);
+    await shoot(each, `experiments-${theme}`);
     await each.context().close();
   }
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

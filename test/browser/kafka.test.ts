@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { messageOf } from "../../src/admin/failure.js";
 import { kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
 import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { untilInSync } from "../support/cluster.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { lanes, row, Stage, station } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the console with Apache Kafka brokers, which do not publish events. One console belongs to
 // the supervisor, and another accesses the cluster only through the Kafka protocol.
@@ -17,6 +19,7 @@ const skipReason = await reasonToSkip();
 let stage: Stage;
 let separateConsole: ConsoleServer;
 
+checkPagesAfterEachTest();
 before(async () => {
   if (skipReason !== null) return;
   await chooseKafkaJvm();
@@ -47,12 +50,8 @@ test("with Apache Kafka, both the supervisor's console and a standalone console 
   await send(other);
   const leader = Number(await other.textContent("[data-fact=leader]"));
 
-  assert.equal(
-    await lanes(other)
-      .getByRole("button", { name: `Kill broker ${leader}`, exact: true })
-      .count(),
-    0,
-  );
+  await expect(lanes(other).locator(`[data-lane='${leader}']`)).toBeVisible();
+  await expect(lanes(other).getByRole("button", { name: `Kill broker ${leader}`, exact: true })).toHaveCount(0);
   await lanes(page)
     .getByRole("button", { name: `Kill broker ${leader}`, exact: true })
     .click();
@@ -60,8 +59,8 @@ test("with Apache Kafka, both the supervisor's console and a standalone console 
     await each.waitForSelector(row(3));
     await each.waitForSelector(station(5));
   }
-  assert.match(await evidence(page, 3), new RegExp(`Broker${leader}, .*SIGKILL`));
-  assert.match(await evidence(other, 3), new RegExp(`Broker${leader}, fenced`));
+  await expect(await evidence(page, 3)).toHaveText(new RegExp(`Broker${leader}, .*SIGKILL`));
+  await expect(await evidence(other, 3)).toHaveText(new RegExp(`Broker${leader}, fenced`));
 
   for (const each of [page, other]) {
     await each.getByRole("button", { name: "Read it", exact: true }).click();
@@ -69,22 +68,20 @@ test("with Apache Kafka, both the supervisor's console and a standalone console 
     await each.waitForSelector(station(7));
     await each.getByRole("button", { name: "Read from each" }).click();
     await each.waitForSelector("[data-copies]");
-    assert.equal(await each.locator("[data-copies] .good").count(), 2);
+    await expect(each.locator("[data-copies] .good")).toHaveCount(2);
   }
-  await stage.shot(page, "kafka-failure");
+  await shoot(page, "kafka-failure");
 
   await lanes(page)
     .getByRole("button", { name: `Start broker ${leader}`, exact: true })
     .click();
   for (const each of [page, other]) await each.waitForSelector(row(5));
   await untilInSync(stage.cluster, "breakdown");
-  for (const each of [page, other])
-    assert.equal(await each.locator("[data-tracked='Final']").textContent(), "Delivered");
+  for (const each of [page, other]) await expect(each.locator("[data-tracked='Final']")).toHaveText("Delivered");
   await other.getByRole("button", { name: "Show the evidence of step 5" }).click();
   await other.getByText(`Broker ${leader} caught up`).waitFor();
-  await stage.shot(other, "kafka-whole");
+  await shoot(other, "kafka-whole");
   await checkOperatorPages(other);
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("with Apache Kafka, an out-of-sync replica becomes leader only through an unclean election, which loses records", {
@@ -108,7 +105,6 @@ test("with Apache Kafka, an out-of-sync replica becomes leader only through an u
   await press("Allow the unclean election");
   await page.locator("[data-stale-outcome]", { hasText: /^Lost: broker 2 was elected uncleanly/ }).waitFor();
   await page.waitForSelector(row(3, "red"));
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("with Apache Kafka, a scratch cluster restarts empty after all its disks are wiped", {
@@ -134,10 +130,9 @@ test("with Apache Kafka, a scratch cluster restarts empty after all its disks ar
   await page.waitForSelector(row(4, "red"));
   await page.locator("[data-all-outcome]", { hasText: "As predicted. The consumer got nothing." }).waitFor();
   await send(page);
-  await stage.shot(page, "kafka-scratch");
+  await shoot(page, "kafka-scratch");
   await scratch(false);
   for (const { dataDir } of processes) assert.equal(existsSync(dataDir), false, dataDir);
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 async function scratch(on: boolean): Promise<void> {
@@ -192,7 +187,7 @@ async function send(page: Page): Promise<void> {
   for (const number of [1, 2, 3]) await page.waitForSelector(station(number));
 }
 
-async function evidence(page: Page, step: number): Promise<string> {
+async function evidence(page: Page, step: number): Promise<Locator> {
   await page.getByRole("button", { name: `Show the evidence of step ${step}` }).click();
-  return (await page.locator("tr.evidence-row").last().textContent()) ?? "";
+  return page.locator("tr.evidence-row").last();
 }

@@ -6,12 +6,15 @@ import { learn } from "../../src/learn/chapters/learn.js";
 import { failingDisk } from "../../src/learn/chapters/repair.js";
 import { makeTopic } from "../support/cluster.js";
 import { axe, Stage, sentencePattern } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the lessons on a phone-sized screen, using only the keyboard. The tests share one page.
 
 let stage: Stage;
 let page: Page;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
   page = await stage.page("learn?way=nowhere", { width: 390, height: 844, theme: "light" });
@@ -40,7 +43,7 @@ async function checkPage(name: string): Promise<void> {
     assert.equal(await axe(page), "", `${name}, ${colorScheme}`);
   }
   assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
-  await stage.shot(page, `learn-${name}`);
+  await shoot(page, `learn-${name}`);
 }
 
 test("a link to an unknown lesson shows an error", async () => {
@@ -71,7 +74,7 @@ test("the coding lesson runs the learner's code and reports its errors", async (
   await lines.fill("const one = 1;\nwhile (one === 1) {}");
   await page.keyboard.press("Control+Enter");
   await page.getByText("This loop never ends, so your code was stopped.").waitFor();
-  assert.match((await page.locator("#line-problem").textContent()) ?? "", /^Line 2:/);
+  await expect(page.locator("#line-problem")).toHaveText(/^Line 2:/);
   await lines.fill("nobody();");
   await page.keyboard.press("Control+Enter");
   await page.getByText("nobody is not defined.").waitFor();
@@ -100,15 +103,15 @@ test("the “Look inside” lesson shows that all replicas of a message have the
   await page.getByRole("button", { name: "Follow another" }).waitFor();
   await go().filter({ hasText: "Next" }).waitFor();
   await page.locator(".stops li").nth(11).waitFor();
-  assert.equal(await page.locator(".stops li").count(), 12);
+  await expect(page.locator(".stops li")).toHaveCount(12);
   await checkPage("inside");
   for (const name of ["Open the files", "Next"]) {
     await page.keyboard.press("Enter");
     await go().filter({ hasText: name }).waitFor();
   }
-  const checksums = await page.locator(".files .mono", { hasText: "checksum" }).allTextContents();
-  assert.equal(checksums.length, 3);
-  assert.equal(new Set(checksums).size, 1);
+  const checksums = page.locator(".files .mono", { hasText: "checksum" });
+  await expect(checksums).toHaveCount(3);
+  await expect.poll(async () => new Set(await checksums.allTextContents()).size).toBe(1);
   for (const name of ["Send", "Kill broker"]) {
     await page.keyboard.press("Enter");
     await go().filter({ hasText: name }).waitFor();
@@ -204,8 +207,4 @@ test("the guessing and repair lessons can be completed with the keyboard", async
   await checkPage("guesses");
   await press("Delete them");
   await heading("You have not guessed yet.");
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

@@ -6,9 +6,11 @@ import { RecordSender } from "../../src/admin/record-sender.js";
 import { addPartitions, deleteTopicAndWait } from "../../src/admin/topics.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
   await makeTopic(stage.cluster, "letters:1:3");
@@ -44,7 +46,6 @@ test("choosing another topic on the page shows its messages", async () => {
   await topic.selectOption("letters");
   await page.locator(".record .value", { hasText: "of letters" }).waitFor();
   await page.context().close();
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("a value is shown without altering its large numbers, key order or byte order mark", async () => {
@@ -54,8 +55,9 @@ test("a value is shown without altering its large numbers, key order or byte ord
   const page = await stage.page("messages?topic=stored");
   await page.locator("[data-offset='0'] button").first().click();
   const opened = page.locator("[data-offset='0'] .record-open pre");
-  assert.equal(
-    await opened.textContent(),
+  // Unlike `toHaveText`, this compares white space too.
+  await expect(opened).toHaveJSProperty(
+    "textContent",
     '{\n  "userId": 1712238412889623552,\n  "10": "b",\n  "2": "a",\n  "price": 1e400,\n  "total": 1.10\n}',
   );
   const marked = page.locator("[data-offset='1']");
@@ -64,7 +66,6 @@ test("a value is shown without altering its large numbers, key order or byte ord
   await marked.getByRole("button", { name: "hex", exact: true }).click();
   await marked.getByText("ef bb bf 6d").waitFor();
   await page.context().close();
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("a timestamp outside the range of valid dates is shown as a number", async () => {
@@ -79,7 +80,6 @@ test("a timestamp outside the range of valid dates is shown as a number", async 
   await page.locator("[data-offset='0'] time", { hasText: "8797531652521813" }).waitFor();
   await page.getByText(`Times are in ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`).waitFor();
   await page.context().close();
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("the live tail keeps working when partitions are added or the topic is recreated", async () => {
@@ -100,7 +100,7 @@ test("the live tail keeps working when partitions are added or the topic is recr
   await send("again", 0, [{ value: "new 0" }, { value: "new 1" }]);
   for (const page of pages) {
     for (const value of ["new 0", "new 1"]) await page.locator(".record .value", { hasText: value }).waitFor();
-    assert.equal(await page.locator(".record .value", { hasText: "old" }).count(), 0);
+    await expect(page.locator(".record .value", { hasText: "old" })).toHaveCount(0);
     await page.context().close();
   }
 });
@@ -116,10 +116,9 @@ test("in a topic with hundreds of partitions, a partition can be chosen by typin
   await page.keyboard.type("300");
   await page.keyboard.press("Enter");
   await page.locator(".record .value", { hasText: "in the last" }).waitFor();
-  assert.equal(await page.locator(".record").count(), 1);
+  await expect(page.locator(".record")).toHaveCount(1);
   assert.equal(await axe(page), "");
   await page.context().close();
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("a JavaScript filter works even if its worker takes longer to load than a filter may run", async () => {

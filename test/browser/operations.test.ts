@@ -18,10 +18,13 @@ import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage, scriptsOf } from "./browser.js";
 import { Clicks } from "./clicks.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { sweep } from "./operations.js";
+import { shoot } from "./pages.js";
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open({ refreshesQuickly: true });
   await makeTopic(stage.cluster, "orders:3:3");
@@ -44,9 +47,9 @@ test("the page shows its header in the saved theme before any script or styleshe
   await page.context().route("**/assets/**", (route) => route.abort());
   await page.reload();
   await page.getByText("Opening the console …").waitFor();
-  assert.equal(await page.locator("nav [aria-current]").textContent(), "Topics");
-  assert.equal(await page.title(), "Topics · Holdfast");
-  assert.equal(await page.evaluate("getComputedStyle(document.body).backgroundColor"), "rgb(241, 239, 233)");
+  await expect(page.locator("nav [aria-current]")).toHaveText("Topics");
+  await expect(page).toHaveTitle("Topics · Holdfast");
+  await expect(page.locator("body")).toHaveCSS("background-color", "rgb(241, 239, 233)");
   await page.context().close();
 });
 
@@ -82,10 +85,10 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
   await page.route("**/api/status", (route) => route.abort());
   await page.getByRole("alert").getByText("The console's server is not responding.").waitFor();
   await page.getByText(/The data below is from/).waitFor();
-  assert.ok(await page.getByRole("heading", { name: "Quorum" }).isVisible());
+  await expect(page.getByRole("heading", { name: "Quorum" })).toBeVisible();
   await page.unroute("**/api/status");
   await page.getByRole("alert").waitFor({ state: "detached" });
-  await stage.shot(page, "overview");
+  await shoot(page, "overview");
   await page.context().close();
 });
 
@@ -95,7 +98,7 @@ test("Topics: a topic can be created, configured and deleted", async () => {
   await page.getByLabel("Name").fill("not allowed!");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByRole("alert").waitFor();
-  assert.equal(await page.getByLabel("Name").inputValue(), "not allowed!");
+  await expect(page.getByLabel("Name")).toHaveValue("not allowed!");
   await page.getByLabel("Name").fill("made-here");
   await page.getByLabel("Partitions").fill("2");
   await page.getByRole("button", { name: "Create", exact: true }).click();
@@ -121,7 +124,7 @@ test("Topics: a topic can be created, configured and deleted", async () => {
   assert.equal(configs.find((each) => each.name === "retention.ms")?.value, "3600000");
 
   await page.getByRole("button", { name: "Delete …" }).click();
-  assert.ok(await page.getByRole("button", { name: "Delete it" }).isDisabled());
+  await expect(page.getByRole("button", { name: "Delete it" })).toBeDisabled();
   await page.getByRole("dialog").getByLabel("Name").fill("made-here");
   await page.getByRole("button", { name: "Delete it" }).click();
   await clicks.end("Deleting a topic");
@@ -165,7 +168,7 @@ test("Topics: preferred and unclean leader elections can be run after confirmati
   await page.getByRole("button", { name: "Force a leader" }).click();
   await dialog.getByText(`that only broker ${first} has are lost permanently`).waitFor();
   assert.equal(await axe(page), "");
-  assert.ok(await page.getByRole("button", { name: "Force it" }).isDisabled());
+  await expect(page.getByRole("button", { name: "Force it" })).toBeDisabled();
   await dialog.getByLabel("Type the topic's name to confirm").fill(name);
   await page.keyboard.press("Enter");
   await dialog.waitFor({ state: "detached" });
@@ -195,7 +198,7 @@ test("Messages: produced records can be browsed, filtered and tailed", async () 
   await page.getByRole("button", { name: "Send" }).click();
   await page.locator(".record .value", { hasText: "while live" }).waitFor();
   await page.getByText("3 records").waitFor();
-  await stage.shot(page, "messages");
+  await shoot(page, "messages");
   await page.goto(`${stage.server.url}messages?topic=orders&from=999`);
   await page
     .locator("div.field", { hasText: "Offset" })
@@ -203,8 +206,8 @@ test("Messages: produced records can be browsed, filtered and tailed", async () 
     .getByText(/999 is out of range/)
     .waitFor();
   const offset = page.getByRole("textbox", { name: "Offset" });
-  assert.equal(await offset.inputValue(), "999");
-  assert.equal(await offset.getAttribute("aria-invalid"), "true");
+  await expect(offset).toHaveValue("999");
+  await expect(offset).toHaveAttribute("aria-invalid", "true");
   await offset.fill("1");
   await offset.press("Enter");
   await page.locator(".record .value", { hasText: "second" }).waitFor();
@@ -225,7 +228,7 @@ test("Messages: records that match a JavaScript filter can be exported and resen
   for (const [text, message] of bad) {
     await expression.fill(text);
     await page.getByRole("alert").getByText(message).waitFor();
-    assert.equal(await expression.inputValue(), text);
+    await expect(expression).toHaveValue(text);
   }
   await expression.fill("value.length > 6");
   await page.getByText("2 of 3 loaded records match").waitFor();
@@ -276,15 +279,15 @@ test("Messages: records from all partitions are merged in timestamp order", asyn
     await lines.first().locator(".value").getByText(`n-${from}`, { exact: true }).waitFor();
     for (let at = 0; at < 8; at++) {
       const number = from + at * step;
-      assert.equal(await lines.nth(at).locator(".value").textContent(), `n-${number}`);
-      assert.equal(await lines.nth(at).getAttribute("data-partition"), String(number % 3));
+      await expect(lines.nth(at).locator(".value")).toHaveText(`n-${number}`);
+      await expect(lines.nth(at)).toHaveAttribute("data-partition", String(number % 3));
     }
   };
   await page.getByText("100 of 100 loaded records match; the 3 partitions have 240 offsets.").waitFor();
-  assert.equal(await page.getByLabel(/^Partition/).inputValue(), "all");
+  await expect(page.getByLabel(/^Partition/)).toHaveValue("all");
   await seen(239, -1);
   assert.equal(await axe(page), "");
-  await stage.shot(page, "messages-all");
+  await shoot(page, "messages-all");
   await page.getByRole("button", { name: "Copy 100 as a table" }).click();
   await page.getByText("Copied 100").waitFor();
   const table = (await page.evaluate<string>("navigator.clipboard.readText()")).split("\n");
@@ -312,8 +315,7 @@ test("Messages: records from all partitions are merged in timestamp order", asyn
   await page.getByLabel(/^From/).selectOption("newest");
   await page.getByRole("button", { name: "Search all 240 offsets of 3 partitions" }).click();
   await page.getByText("Searched: 240 of 240 offsets of 3 partitions; 11 match.").waitFor();
-  assert.deepEqual(
-    await lines.locator(".value").allTextContents(),
+  await expect(lines.locator(".value")).toHaveText(
     [7, ...Array.from({ length: 10 }, (_, at) => 70 + at)].map((n) => `n-${n}`),
   );
   await page.getByRole("searchbox").fill("");
@@ -382,7 +384,7 @@ test("Messages: values are decoded with their schemas from the registry", async 
     .locator("[data-offset='4'] .note", { hasText: "The header __value_schema_id has no valid schema id" })
     .waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "messages-decoded");
+  await shoot(page, "messages-decoded");
   await page.getByLabel("Filter by").selectOption("javascript");
   await page.getByLabel("Expression").fill("json?.total > 100");
   await page.getByText("1 of 5 loaded records match").waitFor();
@@ -422,12 +424,12 @@ test("Messages: the page handles values of several megabytes", async () => {
   await field.fill("x".repeat(2_000_000));
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await page.locator("section[aria-label=Produce]").getByRole("alert").getByText("MESSAGE_TOO_LARGE").waitFor();
-  assert.equal((await field.inputValue()).length, 2_000_000);
+  await expect.poll(async () => (await field.inputValue()).length).toBe(2_000_000);
   await page.context().close();
   const story = await stage.breakdown();
   await story.getByRole("region", { name: "Producer" }).getByLabel("message").fill("x".repeat(2_000_000));
   await story.locator("section[aria-label=Producer]").getByRole("alert").getByText("2,000,000 bytes").waitFor();
-  assert.ok(await story.locator("section[aria-label='Producer'] > .primary").isDisabled());
+  await expect(story.locator("section[aria-label='Producer'] > .primary")).toBeDisabled();
   await story.context().close();
 });
 
@@ -469,7 +471,7 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   await page.getByText("breakdown-0: 0 → 1").waitFor();
   // Changing the value requires another dry run.
   await page.getByRole("spinbutton").fill("0");
-  assert.ok(await page.getByRole("button", { name: "Reset", exact: true }).isDisabled());
+  await expect(page.getByRole("button", { name: "Reset", exact: true })).toBeDisabled();
   await withAdmin(stage.cluster, async (admin) => {
     const sender = new RecordSender(admin, "counted", await recordPorts(), 0);
     await sender.open();
@@ -482,10 +484,10 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   const names = page.locator("td.name");
   await page.locator("tr[data-index='0']", { hasText: "far" }).locator("[data-lag]").waitFor();
   const { lag } = (await partitionLagsOf("far"))[0];
-  assert.equal(await page.locator("tr[data-index='0'] [data-lag]").getAttribute("data-lag"), String(lag));
+  await expect(page.locator("tr[data-index='0'] [data-lag]")).toHaveAttribute("data-lag", String(lag));
   await page.getByRole("button", { name: "Lag" }).click();
   await page.waitForURL(/sort=lag/);
-  assert.deepEqual(await names.allTextContents(), ["breakdown-reader", "near", "far"]);
+  await expect(names).toHaveText(["breakdown-reader", "near", "far"]);
   await commitOf("far", lag);
   await page.locator("tr[data-index='0']", { hasText: "far" }).locator("[data-lag='0']").waitFor();
   await page.goto(`${stage.server.url}groups?group=sharing`);
@@ -512,7 +514,7 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   await watching.locator("tr", { hasText: "near" }).locator("[data-lag]").waitFor();
   await watching.getByRole("link", { name: "near" }).click();
   await watching.getByText("this console is read-only").waitFor();
-  assert.ok(await watching.getByRole("button", { name: "Dry run" }).isDisabled());
+  await expect(watching.getByRole("button", { name: "Dry run" })).toBeDisabled();
   await watching.context().close();
   await readOnly.close();
 });
@@ -567,13 +569,13 @@ test("Groups: the page explains why a group is lagging", async () => {
   await form.getByRole("combobox", { name: "To", exact: true }).selectOption("latest");
   await form.getByRole("button", { name: "Dry run" }).click();
   await form.getByText("paced-1: 0 → 3").waitFor();
-  assert.equal(await form.getByRole("listitem").count(), 1);
+  await expect(form.getByRole("listitem")).toHaveCount(1);
   await form.getByRole("button", { name: "Reset", exact: true }).click();
   await why.getByText("and about 2 records are waiting.").waitFor();
   await page.getByRole("region", { name: "Lag per partition" }).getByRole("link", { name: "5" }).click();
   await page.waitForURL(/messages\?topic=paced/);
   await page.waitForSelector("[data-offset='5']");
-  assert.equal(await page.locator("[data-offset]").count(), 2);
+  await expect(page.locator("[data-offset]")).toHaveCount(2);
   await page.goBack();
   await deleteIt();
   await page.waitForURL(/groups$/);
@@ -622,7 +624,7 @@ test("Brokers: the page shows the directories and configs of each broker", async
   await software
     .getByText("Kafka's protocol does not include the release. This broker supports metadata.version up to 4.3-IV0")
     .waitFor();
-  assert.match((await software.textContent()) ?? "", /^Holdfast/);
+  await expect(software).toHaveText(/^Holdfast/);
   await other.getByText("Restart history unknown").first().waitFor();
   await other.context().close();
   await outside.close();
@@ -637,8 +639,8 @@ test("Brokers: the restart history of a broker does not grow when another broker
   const before = [await starts(1).count(), await starts(2).count()];
   await cluster.broker(2).kill();
   await executeCommand(cluster, { verb: "heal", broker: null });
-  await starts(2).nth(before[1]).waitFor({ state: "attached" });
-  assert.deepEqual([await starts(1).count(), await starts(2).count()], [before[0], before[1] + 1]);
+  await expect(starts(2)).toHaveCount(before[1] + 1);
+  await expect(starts(1)).toHaveCount(before[0]);
   await page.context().close();
 });
 
@@ -654,7 +656,7 @@ test("Events: the page shows both broker events and console actions", async () =
   await changed.getByText(/User:ANONYMOUS at 127\.0\.0\.1/).waitFor();
   await page.getByLabel("Kind").selectOption("action");
   await page.locator("tr[data-kind=action]", { hasText: "deleted topic made-here" }).waitFor();
-  await stage.shot(page, "events");
+  await shoot(page, "events");
   await page.context().close();
 });
 
@@ -665,7 +667,7 @@ test("Events: the page marks the gap in its events after reconnecting to the con
   const before = await page.locator("tr[data-kind=feed]").count();
   await first.close();
   await page.locator("[data-lost]", { hasText: /The connection to the console's server was lost at \d/ }).waitFor();
-  assert.equal(await page.locator("tr[data-kind=feed]").count(), before);
+  await expect(page.locator("tr[data-kind=feed]")).toHaveCount(before);
   assert.equal(await axe(page), "");
   const second = await serveConsole(stage.cluster, "127.0.0.1", Number(new URL(first.url).port));
   await page.waitForSelector("[data-feed=live]");
@@ -723,8 +725,4 @@ test("the operator pages are accessible and fit the window at desktop and phone 
     "groups?group=breakdown-reader",
   ];
   await sweep(stage, [...paths, "brokers?broker=2", "events"]);
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

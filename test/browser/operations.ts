@@ -5,7 +5,8 @@ import { promisify } from "node:util";
 import type { Locator, Page } from "playwright-core";
 import { formatShellCommand } from "../../src/console/command-line.js";
 import { repositoryRoot } from "../support/repository.js";
-import { axe, type Stage, shoot } from "./browser.js";
+import { axe, type Stage } from "./browser.js";
+import { shoot } from "./pages.js";
 
 // Helpers for testing the operator pages.
 
@@ -17,7 +18,7 @@ const LOOKS = [
 
 /**
  * Asserts that a page passes axe's checks and fits the window's width, on a phone and on a wide
- * screen. Saves screenshots under the name `shot`, if given. Restores the window's size afterwards.
+ * screen. `shot` names the screenshots for `shoot`. Restores the window's size afterwards.
  */
 export async function checkLooks(page: Page, shot?: string): Promise<void> {
   const size = page.viewportSize();

@@ -1,4 +1,3 @@
-import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
@@ -6,6 +5,8 @@ import { RegistryHttp } from "../../src/console/server/registry/registry-http.js
 import { type ConsoleServer, serveConsole } from "../../src/console/server/serve.js";
 import { makeTopic } from "../support/cluster.js";
 import { Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the console with the real schema registry at HOLDFAST_TEST_REGISTRY. The tests register
 // subjects with random names, and leave some of them behind. services.test.ts uses a mock instead.
@@ -18,6 +19,7 @@ let stage: Stage;
 let server: ConsoleServer;
 let registry: RegistryHttp;
 
+checkPagesAfterEachTest();
 before(async () => {
   if (address === undefined) return;
   registry = new RegistryHttp({ urls: [new URL(address)] });
@@ -118,7 +120,7 @@ for (const { type, reference, line, order } of TYPES) {
       .waitFor();
     await deleteSubject(page, subject);
     await page.getByRole("link", { name: lineSubject }).waitFor();
-    assert.equal(await page.getByRole("link", { name: subject }).count(), 0);
+    await expect(page.getByRole("link", { name: subject })).toHaveCount(0);
     // A new console has no schemas in memory.
     const fresh = await serveConsole(stage.cluster, "127.0.0.1", 0, { schemaRegistry: new URL(registry.shownUrl) });
     try {
@@ -145,7 +147,7 @@ test("an incompatible schema is rejected with the registry's reason", { skip }, 
     .waitFor();
   await page.getByRole("button", { name: "Register", exact: true }).click();
   await page.getByRole("alert").getByText("The schema is not compatible").waitFor();
-  await stage.shot(page, "registry-incompatible");
+  await shoot(page, "registry-incompatible");
   await page.context().close();
 });
 
@@ -156,6 +158,6 @@ test("a Protobuf schema registered as a descriptor is shown in readable form", {
   await registry.request(subject, `/subjects/${subject}/versions`, "POST", body);
   const page = await stage.page(`schemas?subject=${subject}`, { server });
   await page.locator("pre", { hasText: /"name": "M"|message M/ }).waitFor();
-  await stage.shot(page, "registry-descriptor");
+  await shoot(page, "registry-descriptor");
   await page.context().close();
 });

@@ -15,7 +15,9 @@ import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/se
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { runShownCommand, sweep } from "./operations.js";
+import { shoot } from "./pages.js";
 
 // Tests the Access, Schemas and Connect pages. The schema registry and Kafka Connect are mocks that
 // respond like the real services.
@@ -89,6 +91,7 @@ function worker(): (request: MockRequest) => Reply {
   };
 }
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open({
     refreshesQuickly: true,
@@ -160,7 +163,7 @@ test("Schemas: a new version is registered only if it is compatible", async () =
   await page.getByLabel("Compare with").selectOption("1");
   await page.locator("[data-difference]").waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "schemas");
+  await shoot(page, "schemas");
 
   await openFromTopic(page, clicks, "orders-value");
   await page.getByRole("button", { name: "Register a new version" }).click();
@@ -188,11 +191,11 @@ test("Schemas: a new version is registered only if it is compatible", async () =
     [record("id"), "AVRO"],
   ]) {
     await page.getByLabel("Schema", { exact: true }).fill(schema);
-    assert.equal(await type.inputValue(), expected);
+    await expect(type).toHaveValue(expected);
   }
   await type.selectOption("JSON");
   await page.getByLabel("Schema", { exact: true }).fill(record("id", "note"));
-  assert.equal(await type.inputValue(), "JSON");
+  await expect(type).toHaveValue("JSON");
   await page.context().close();
 });
 
@@ -208,7 +211,7 @@ test("Schemas: a subject cannot be deleted while another subject references it",
   await dialog.getByLabel("References").fill("Order=orders-value:1");
   await dialog.getByText(/curl -X POST \S+\/subjects\/returns-value\/versions .*"subject":"orders-value"/).waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "register-schema");
+  await shoot(page, "register-schema");
   await dialog.getByRole("button", { name: "Register", exact: true }).click();
   await page.getByText("references Order (orders-value 1)").waitFor();
 
@@ -243,7 +246,7 @@ test("Messages: a value can be sent with a schema using only the keyboard", asyn
   await page.keyboard.press("Enter");
   await page.getByRole("alert").getByText("id is 7; expected a string.").waitFor();
   assert.equal(await axe(page), "");
-  await stage.shot(page, "produce-with-schema");
+  await shoot(page, "produce-with-schema");
   await value.focus();
   await page.keyboard.press("ControlOrMeta+A");
   await page.keyboard.type('{"id": "7", "note": "a"}');
@@ -288,7 +291,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   await ofTopic.getByText("✕ 1 of 1 failed").waitFor();
   assert.equal(await axe(page), "");
   await ofTopic.scrollIntoViewIfNeeded();
-  await stage.shot(page, "topic-connectors");
+  await shoot(page, "topic-connectors");
   await page.getByRole("link", { name: "Connect", exact: true }).click();
   await page.getByRole("heading", { name: "1 connector" }).waitFor();
   await page.getByText("✕ 1 of 1 failed").waitFor();
@@ -298,7 +301,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   assert.ok(!(await page.content()).includes("canary"));
   assert.equal(await axe(page), "");
   assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
-  await stage.shot(page, "connect");
+  await shoot(page, "connect");
   await page.getByRole("button", { name: "Restart task 0" }).click();
   await page.locator("[data-task='0']", { hasText: "✓ running" }).waitFor();
   await clicks.end("Restarting a task");
@@ -311,7 +314,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   const config = page.getByLabel("Config (one NAME=VALUE per line)");
   await config.fill((await config.inputValue()).replace("/tmp/a", "/tmp/c"));
   await page.getByText(/curl -X PATCH .* -d '\{"file":"\/tmp\/c"\}'/).waitFor();
-  await stage.shot(page, "connect-config");
+  await shoot(page, "connect-config");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("dialog").waitFor({ state: "detached" });
   assert.deepEqual([savedConfig.file, savedConfig.query, savedConfig["db.password"]], ["/tmp/c", QUERY, "canary"]);
@@ -379,7 +382,7 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   await page.getByRole("row", { name: /^alice SCRAM-SHA-512/ }).waitFor();
   await clicks.end("Creating a user");
   await changeQuota(page, clicks);
-  await stage.shot(page, "access");
+  await shoot(page, "access");
 
   await page.goto(`${server.url}topics?topic=${topic}`);
   await page.getByText("User:billing may read.").waitFor();

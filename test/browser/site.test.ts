@@ -15,8 +15,10 @@ import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
 import { ChapterPlayer } from "../support/chapter-player.js";
 import { repositoryRoot } from "../support/repository.js";
-import { axe, launch, shoot } from "./browser.js";
+import { axe, launch } from "./browser.js";
 import { launchFirefox, noFirefox } from "./firefox.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { pageErrors, shoot, watchPage } from "./pages.js";
 
 // Tests the site as visitors open it: as static files, in a subfolder of a simple file server.
 
@@ -36,9 +38,8 @@ let folder: string;
 let server: Server;
 let browser: Browser;
 let site: string;
-/** Errors that pages logged, and requests to other hosts. Any entry fails a test. */
-const pageErrors: string[] = [];
 
+checkPagesAfterEachTest();
 before(async () => {
   folder = mkdtempSync(join(tmpdir(), "holdfast-site-"));
   const made = spawnSync(process.execPath, ["scripts/run.mjs", "site", "--into", folder], { cwd: repository });
@@ -72,10 +73,7 @@ async function openPage(options: { width?: number; height?: number; theme?: "dar
     reducedMotion: "reduce",
   });
   const page = await context.newPage();
-  page.on("pageerror", (error) => pageErrors.push(String(error)));
-  page.on("console", (message) => {
-    if (message.type() === "error" && !/ERR_|status of (404|409)/.test(message.text())) pageErrors.push(message.text());
-  });
+  watchPage(page, /ERR_|status of (404|409)/);
   context.on("request", (request) => {
     if (!request.url().startsWith(new URL(site).origin)) pageErrors.push(`requested ${request.url()}`);
   });
@@ -107,8 +105,8 @@ async function playStory(): Promise<string> {
     await page.keyboard.press("Enter");
   }
   await scene(page, "end");
-  const slip = (await page.locator(".slip").textContent()) ?? "";
-  for (const text of [/Dear future me/, /which was the leader/, /bytes equal 14 of 14/]) assert.match(slip, text);
+  for (const text of [/Dear future me/, /which was the leader/, /bytes equal 14 of 14/])
+    await expect(page.locator(".slip")).toHaveText(text);
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.getByRole("button", { name: "Copy as text" }).click();
   await page.getByRole("button", { name: "Copied" }).waitFor();
@@ -135,7 +133,7 @@ test("a link to a run replays the run exactly, both in a new browser session and
   await other.goto(link);
   await other.locator("[data-compared=equal]").waitFor();
   await scene(other, "end");
-  assert.match((await other.locator(".slip").textContent()) ?? "", /Dear future me/);
+  await expect(other.locator(".slip")).toHaveText(/Dear future me/);
   await other.context().close();
 
   const { seed, script, us, hash } = readLink(new URL(link).hash.slice(1));
@@ -170,7 +168,8 @@ test("every chapter runs identically in Chromium and Node", async () => {
   const page = await openPage();
   await page.goto(`${site}#${text}`);
   const compared = page.locator("[data-compared]", { hasText: hash });
-  assert.equal(await compared.getAttribute("data-compared", { timeout: COURSE_TIMEOUT_MS }), "equal");
+  await compared.waitFor({ timeout: COURSE_TIMEOUT_MS });
+  await expect(compared).toHaveAttribute("data-compared", "equal");
   await page.context().close();
 });
 
@@ -238,8 +237,7 @@ test("simulated time can be paused, advanced by one event, and rewound", async (
   await next(page).click();
   await page.getByText("Your last action is waiting").waitFor();
   await page.getByRole("button", { name: "Next event" }).click();
-  await page.locator(`[data-still=true]:not([data-moment='${before}'])`).waitFor();
-  assert.ok((await moment()) > before);
+  await expect.poll(moment).toBeGreaterThan(before);
   await page.getByRole("button", { name: "Continue" }).click();
   await scene(page, "kept");
 
@@ -271,7 +269,7 @@ test("a run can be repeated with a different broker killed", async () => {
     .first()
     .click();
   await scene(page, "unmoved");
-  assert.match((await page.locator("h1").textContent()) ?? "", /Nothing stopped/);
+  await expect(page.locator("h1")).toHaveText(/Nothing stopped/);
   await page.getByRole("button", { name: "Copy a link to this run" }).click();
   await page.locator(`[data-link^='${site}#${release()}/']`).waitFor();
   await page.context().close();
@@ -324,7 +322,7 @@ test("a lesson shows the outcome of killing the leader at each point on a messag
   // In the first step, the button shows “Next” once the slider is at its end.
   await page.locator(".marks [aria-pressed=true]").focus();
   for (const key of ["ArrowRight", "ArrowRight", "ArrowLeft", "End"]) await page.keyboard.press(key);
-  assert.match((await page.locator(".marks :focus").getAttribute("aria-label")) ?? "", /^Moment 15: /);
+  await expect(page.locator(".marks :focus")).toHaveAttribute("aria-label", /^Moment 15: /);
   await button("Next").focus();
   for (const name of ["Kill it here", "Try them all", "Cut, and try", "Use acks=1"]) {
     await page.keyboard.press("Enter");
@@ -344,10 +342,6 @@ test("a lesson shows the outcome of killing the leader at each point on a messag
   await page.keyboard.press("Enter");
   await page.getByText(/all acknowledged by the leader alone/).waitFor();
   await page.context().close();
-});
-
-test("no page logs an error or sends a request to another host", () => {
-  assert.deepEqual(pageErrors, []);
 });
 
 function release(): string {

@@ -4,11 +4,14 @@ import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { untilInSync } from "../support/cluster.js";
 import { axe, Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the first page as a newcomer uses it, pressing only the suggested button.
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
 });
@@ -42,7 +45,7 @@ async function checkLooks(page: Page, name: string, parts: readonly string[]): P
     assert.equal(await axe(page), "", look);
     for (const part of parts) assert.ok(await isInSight(page, part), `${look}: ${part} is not in sight`);
     assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, look);
-    await stage.shot(page, `stage-${look}`);
+    await shoot(page, `stage-${look}`);
   }
 }
 
@@ -56,7 +59,7 @@ async function checkZoomed(page: Page, name: string, parts: readonly string[]): 
   await page.evaluate("scrollTo(0, 0)");
   for (const part of ["h1", ".lede"]) assert.ok(await isInSight(page, part), `${name}: ${part} is not in sight`);
   assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
-  await stage.shot(page, `stage-${name}-zoomed`);
+  await shoot(page, `stage-${name}-zoomed`);
   for (const part of parts) {
     await page
       .locator(part)
@@ -86,30 +89,28 @@ test("the story can be completed by pressing only the suggested button", async (
     ["kept", "Still there, byte for byte."],
   ]) {
     await scene(page, name);
-    assert.equal(await page.locator("h1").textContent(), heading);
+    await expect(page.locator("h1")).toHaveText(heading);
     const parts = [".you", ".broker >> nth=2", ".reader", ".act .go"];
     await checkLooks(page, name, parts);
-    if (name === "write") assert.equal(await page.locator(".ways a").count(), 9);
+    if (name === "write") await expect(page.locator(".ways a")).toHaveCount(9);
     if (name === "break") {
-      assert.equal(await page.locator(".topic").textContent(), "Topic breakdown partition 0");
-      assert.match((await page.locator(".flag").textContent()) ?? "", /^high watermark \d+$/);
-      assert.equal(await page.locator(".broker", { hasText: "leader · in sync" }).count(), 1);
-      assert.equal(await page.locator(".broker", { hasText: "follower · in sync" }).count(), 2);
+      await expect(page.locator(".topic")).toHaveText("Topic breakdown partition 0");
+      await expect(page.locator(".flag")).toHaveText(/^high watermark \d+$/);
+      await expect(page.locator(".broker", { hasText: "leader · in sync" })).toHaveCount(1);
+      await expect(page.locator(".broker", { hasText: "follower · in sync" })).toHaveCount(2);
     }
     await checkZoomed(page, name, parts);
     await next(page).click();
   }
   await scene(page, "end");
-  assert.equal(await page.locator("h1").textContent(), "It survived. Eight terms explain why.");
+  await expect(page.locator("h1")).toHaveText("It survived. Eight terms explain why.");
   await checkZoomed(page, "end", [".terms > div >> nth=7", ".slip .sum", ".act .go"]);
   await checkLooks(page, "end", []);
-  const terms = await page.locator(".terms dd").allTextContents();
-  assert.equal(terms.length, 8);
-  assert.match(terms[2], /^Broker \d, until it was killed\. Then broker \d\.$/);
-  const receipt = (await page.locator(".slip").textContent()) ?? "";
-  assert.match(receipt, /Dear future me/);
-  assert.match(receipt, /which was the leader/);
-  assert.match(receipt, /bytes equal 14 of 14/);
+  const terms = page.locator(".terms dd");
+  await expect(terms).toHaveCount(8);
+  await expect(terms.nth(2)).toHaveText(/^Broker \d, until it was killed\. Then broker \d\.$/);
+  for (const text of [/Dear future me/, /which was the leader/, /bytes equal 14 of 14/])
+    await expect(page.locator(".slip")).toHaveText(text);
   const saved = page.waitForEvent("download");
   await page.getByRole("button", { name: "Save as picture" }).click();
   const picture = await readFile(await (await saved).path());
@@ -143,26 +144,21 @@ test("if a broker is already down, the page suggests starting it before killing 
   await stage.cluster.broker(2).kill();
   const page = await stage.page();
   await scene(page, "write");
-  assert.equal(await page.locator("[data-broker='2'] .job").textContent(), "killed");
-  assert.deepEqual(await page.locator("[data-cast] tbody td:nth-child(2)").allTextContents(), [
-    "ready",
-    "killed",
-    "ready",
-  ]);
-  assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
+  await expect(page.locator("[data-broker='2'] .job")).toHaveText("killed");
+  await expect(page.locator("[data-cast] tbody td:nth-child(2)")).toHaveText(["ready", "killed", "ready"]);
+  await expect(page.locator(".lede")).toHaveText(REASON);
   await page.getByRole("button", { name: "or start broker 2 first" }).waitFor();
   await checkLooks(page, "down-write", [".broker >> nth=2"]);
   await next(page).click();
   await scene(page, "break");
-  assert.equal(await page.locator("h1").textContent(), "Two replicas have it. Broker 2 is down.");
-  assert.match((await page.locator(".lede").textContent()) ?? "", REASON);
-  assert.match((await next(page).textContent()) ?? "", /^Start broker 2/);
-  assert.equal(await page.getByRole("button", { name: /Kill/ }).count(), 0);
+  await expect(page.locator("h1")).toHaveText("Two replicas have it. Broker 2 is down.");
+  await expect(page.locator(".lede")).toHaveText(REASON);
+  await expect(next(page)).toHaveText(/^Start broker 2/);
+  await expect(page.getByRole("button", { name: /Kill/ })).toHaveCount(0);
   await checkLooks(page, "down-break", [".broker >> nth=2"]);
   await next(page).click();
   await page.getByRole("heading", { name: "All three replicas have it. Kill the leader." }).waitFor();
-  assert.match(
-    (await page.locator(".lede").textContent()) ?? "",
+  await expect(page.locator(".lede")).toHaveText(
     /^Broker (\d), the leader, stored it\. Broker (?!\1)[13] copied it\. Then it was acknowledged\. Broker 2 copied it later\.$/,
   );
   // Another broker can take over now, so the story can be played to its end.
@@ -191,7 +187,7 @@ test("killing a follower does not interrupt the story", async () => {
   await scene(page, "unmoved");
   await next(page).click();
   await scene(page, "break");
-  assert.match((await page.locator("h1").textContent()) ?? "", /Kill the leader|Kill the new leader/);
+  await expect(page.locator("h1")).toHaveText(/Kill the leader|Kill the new leader/);
   await page.context().close();
 });
 
@@ -202,7 +198,7 @@ test("a hint explains the suggested button after a period of inactivity", async 
   await scene(page, "break");
   const hint = page.getByText("This stops one broker, as a crash would. You can start it again.");
   await page.clock.fastForward(15_000);
-  assert.equal(await hint.count(), 0);
+  await expect(hint).toHaveCount(0);
   await page.clock.fastForward(10_000);
   await hint.waitFor();
   await page.locator("[data-thing=message]").first().click();
@@ -226,8 +222,4 @@ test("a slow-motion animation can be skipped", async () => {
   await page.getByRole("button", { name: "Skip to the acknowledgement" }).click();
   await scene(page, "break");
   await page.context().close();
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

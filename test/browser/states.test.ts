@@ -8,6 +8,8 @@ import { serveConsole } from "../../src/console/server/serve.js";
 import { batchBytes, computeCrc } from "../../src/core/protocol/records/batch.js";
 import { until, untilInSync } from "../support/cluster.js";
 import { lanes, row, Stage, station } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { shoot } from "./pages.js";
 
 // Tests the Breakdown page's amber and red states that do not occur in its story. The tests trigger
 // each state on a real cluster.
@@ -15,6 +17,7 @@ import { lanes, row, Stage, station } from "./browser.js";
 let stage: Stage;
 let page: Page;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
   page = await stage.breakdown();
@@ -90,8 +93,8 @@ test("with too few in-sync replicas, a message is shown in amber, then in red wh
     .getByRole("alert")
     .getByText(/NOT_ENOUGH_REPLICAS/)
     .waitFor();
-  assert.equal(await page.getByRole("region", { name: "Producer" }).getByLabel("message").inputValue(), "refused");
-  await stage.shot(page, "refused");
+  await expect(page.getByRole("region", { name: "Producer" }).getByLabel("message")).toHaveValue("refused");
+  await shoot(page, "refused");
   await press(`Start broker ${follower}`);
   await page.getByLabel("min.insync.replicas").selectOption("1");
   await untilInSync(stage.cluster, "breakdown");
@@ -133,16 +136,17 @@ test("the page flags a record that differs from the one it sent, even if the CRC
   await page.locator(".evidence dd", { hasText: "NOT what was sent" }).waitFor();
   await page.getByRole("button", { name: "Read from each" }).click();
   await page.locator("[data-copies] .bad", { hasText: "other bytes" }).waitFor();
-  await stage.shot(page, "forged");
+  await shoot(page, "forged");
 });
 
 test("a read-only console disables the controls that send messages or inject faults", async () => {
   const readOnly = await serveConsole(stage.cluster, "127.0.0.1", 0, { readOnly: true });
   const watching = await stage.breakdown({ server: readOnly });
   await watching.waitForSelector("[data-read-only]");
-  assert.ok(await watching.getByRole("button", { name: "Run", exact: true }).first().isDisabled());
+  await expect(watching.getByRole("button", { name: "Run", exact: true }).first()).toBeDisabled();
   await watching.getByText("Faults cannot be injected here: This console is read-only.").waitFor();
-  assert.equal(await lanes(watching).getByRole("button", { name: /^Kill/ }).count(), 0);
+  await expect(lanes(watching).locator("[data-lane]")).toHaveCount(3);
+  await expect(lanes(watching).getByRole("button", { name: /^Kill/ })).toHaveCount(0);
   await watching.context().close();
   await readOnly.close();
 });
@@ -160,8 +164,4 @@ test("the page uses labelled slow motion unless the user prefers reduced motion"
   await still.waitForSelector(row(2));
   assert.equal(await still.evaluate("window.slowed"), undefined);
   await still.context().close();
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });

@@ -4,12 +4,14 @@ import type { Page } from "playwright-core";
 import { describeTopics } from "../../src/admin/topics.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 
 // Tests that the console protects users' topics on a cluster with temporary data.
 
 let stage: Stage;
 let page: Page;
 
+checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
   await makeTopic(stage.cluster, "orders:3:3");
@@ -27,7 +29,7 @@ async function wipe(broker: number | null): Promise<{ status: number; error: str
 
 test("wiping all disks is allowed only on a scratch cluster", async () => {
   await page.getByRole("button", { name: "It is lost" }).first().click();
-  assert.equal(await page.getByRole("button", { name: "Kill all and wipe" }).isDisabled(), true);
+  await expect(page.getByRole("button", { name: "Kill all and wipe" })).toBeDisabled();
   assert.equal((await wipe(null)).status, 409);
   await page.getByRole("button", { name: "Start a scratch cluster" }).click();
   await page.waitForURL(/cluster=scratch/);
@@ -41,7 +43,6 @@ test("wiping all disks is allowed only on a scratch cluster", async () => {
   assert.equal(topics[0].partitions.length, 3);
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.waitForURL((url) => !url.search.includes("scratch"));
-  assert.deepEqual(stage.pageErrors, []);
 });
 
 test("a disk that holds the only complete copy of a partition cannot be wiped", async () => {

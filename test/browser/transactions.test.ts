@@ -7,12 +7,14 @@ import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
 import { Stage } from "./browser.js";
+import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks } from "./operations.js";
 
 // Tests how the console shows open and hanging transactions, and where consumers wait for them.
 
 let stage: Stage;
 
+checkPagesAfterEachTest();
 before(async () => {
   // The broker must accept a batch from a transaction that no coordinator knows about.
   stage = await Stage.open({
@@ -75,7 +77,7 @@ test("a hanging transaction that blocks consumers can be aborted", async () => {
   await cell(page, hanging, "! blocked at 1, 2 offsets before the end").waitFor();
   await page.getByRole("button", { name: "Abort …" }).click();
   const dialog = page.getByRole("dialog");
-  assert.ok(await dialog.getByRole("button", { name: "Abort", exact: true }).isDisabled());
+  await expect(dialog.getByRole("button", { name: "Abort", exact: true })).toBeDisabled();
   await dialog.getByLabel("Name").fill(topic);
   await page.keyboard.press("Enter");
   await dialog.waitFor({ state: "detached" });
@@ -139,8 +141,4 @@ test("Events: the page shows why a transaction was aborted", async () => {
   });
   await producer.disconnect();
   await page.context().close();
-});
-
-test("no page logs an error", () => {
-  assert.deepEqual(stage.pageErrors, []);
 });
