@@ -1,12 +1,24 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
-import { after, before, beforeEach, test } from "node:test";
-import { Admin } from "../../src/admin/admin.js";
+import { after, afterEach, before, beforeEach, test } from "node:test";
 import { BrokerLink } from "../../src/admin/broker-link.js";
+import { electLeaders } from "../../src/admin/elections.js";
+import { reassign } from "../../src/admin/reassignments.js";
 import { clusterStatus } from "../../src/admin/status.js";
+import { describeTopics } from "../../src/admin/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
-import { engine, leaderOf, makeTopic, startCluster, until, untilInSync, withAdmin } from "../support/cluster.js";
+import {
+  engine,
+  leaderOf,
+  makeTopic,
+  restartStopped,
+  startCluster,
+  until,
+  untilInSync,
+  untilServing,
+  withAdmin,
+} from "../support/cluster.js";
 import type { Acknowledged } from "../support/history.js";
 import { produceOnce } from "../support/produce-once.js";
 import { readAll, Workload } from "../support/workload.js";
@@ -19,6 +31,7 @@ const PARTITIONS = 12;
 let cluster: LocalCluster;
 let count = 0;
 let topic = "";
+const workloads: Workload[] = [];
 
 before(async () => {
   cluster = await startCluster();
@@ -27,9 +40,31 @@ after(() => cluster.stopNow());
 beforeEach(async () => {
   topic = await makeTopic(cluster, `failover-${++count}:${PARTITIONS}:3`);
 });
+afterEach(async () => {
+  for (const broker of cluster.brokers) if (broker.state === "paused") broker.resume();
+  await restartStopped(cluster);
+  await Promise.all(workloads.splice(0).map((workload) => workload.abandon()));
+  await untilServing(cluster);
+});
 
-function startWorkload(): Promise<Workload> {
-  return Workload.start(cluster, topic, PARTITIONS, 200);
+async function startWorkload(): Promise<Workload> {
+  const workload = await Workload.start(cluster, topic, PARTITIONS, 200);
+  workloads.push(workload);
+  return workload;
+}
+
+/** Makes a broker the leader of all partitions of the topic. */
+async function moveLeadersTo(id: number): Promise<void> {
+  const replicas = [id, ...[1, 2, 3].filter((other) => other !== id)];
+  const placements = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic, partition, replicas }));
+  await withAdmin(cluster, async (admin) => {
+    await reassign(admin, topic, placements);
+    await until(`broker ${id} leads all partitions`, 60_000, async () => {
+      await electLeaders(admin, "preferred", placements);
+      const [{ partitions }] = await describeTopics(admin, [topic]);
+      return partitions.every(({ leader }) => leader === id);
+    });
+  });
 }
 
 async function activeController(): Promise<number> {
@@ -105,8 +140,8 @@ test("a broker that returns with an empty directory re-replicates the records", 
   await cluster.format();
   await victim.start();
   await untilInSync(cluster, topic);
-  // This verifies the re-replicated records, because the restarted broker becomes leader when the
-  // other replicas leave the ISR.
+  // Consumers read from the leader, so only a leader's copy of the records is verified.
+  await moveLeadersTo(victim.plan.id);
   await workload.verify();
 });
 
@@ -121,13 +156,8 @@ test("with two of three brokers down, replicated records stay readable but new r
     hasCommitted(survivor.plan.port, workload.acknowledged),
   );
   await Promise.all([cluster.broker(2).kill(), cluster.broker(3).kill()]);
-  const admin = await Admin.connect(`${cluster.plan.host}:${survivor.plan.port}`);
-  try {
-    const response = await produceOnce(survivor.plan.port, topic, 0, { acks: -1, timeoutMs: 1000 });
-    assert.ok(response !== "NONE", `the result of acks=all was ${response}`);
-  } finally {
-    admin.close();
-  }
+  const response = await produceOnce(survivor.plan.port, topic, 0, { acks: -1, timeoutMs: 1000 });
+  assert.ok(response !== "NONE", `the result of acks=all was ${response}`);
   if (engine === "holdfast") {
     // Apache Kafka is not tested, because its remaining broker keeps reporting the dead leaders,
     // and serves only partitions that it led before.

@@ -3,9 +3,6 @@ import { after, before, describe, test } from "node:test";
 import { type BrokerHandle, Holdfast, type HoldfastError, type HoldfastEvent } from "../../src/index.js";
 import { kafkaJs } from "./kafkajs.js";
 
-/** Short timeouts, so that the controller quickly fences a paused or isolated broker. */
-const SHORT_TIMEOUTS = { "broker.heartbeat.interval.ms": "200", "broker.session.timeout.ms": "1500" };
-
 type Kafka = ReturnType<typeof kafkaJs>;
 
 export async function produce(kafka: Kafka, topic: string, values: readonly string[], acks = -1): Promise<void> {
@@ -48,7 +45,7 @@ export function clusterTests(mode: "in-process" | "processes"): void {
     let kafka: Kafka;
 
     before(async () => {
-      cluster = await Holdfast.start({ mode, topics: ["ready:1:3"], properties: SHORT_TIMEOUTS });
+      cluster = await Holdfast.start({ mode, topics: ["ready:1:3"] });
       kafka = kafkaJs(cluster.bootstrapServers);
     });
     after(() => cluster?.stop());

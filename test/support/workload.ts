@@ -7,6 +7,9 @@ import type { RunningCluster } from "./cluster.js";
 import { type Acknowledged, assertExactlyOnceInOrder, type Read } from "./history.js";
 import { allRecords } from "./records.js";
 
+/** Longer than the producer retries one record, so that its more precise error comes first. */
+const PROGRESS_LIMIT_MS = 120_000;
+
 /**
  * Acknowledged records of one partition, each with its acknowledgement time from
  * `performance.now()`, in ms.
@@ -25,16 +28,16 @@ export class Workload {
   readonly partitions: number;
   private readonly cluster: RunningCluster;
   private readonly lanes: Lane[];
-  private readonly admin: Admin;
   private readonly sender: RecordSender;
   private stopAt: number | null = null;
+  /** First error of the producer, which ends the load; null if there is none. */
+  private failure: unknown = null;
   private running: Promise<unknown> = Promise.resolve();
 
-  private constructor(cluster: RunningCluster, topic: string, partitions: number, admin: Admin, sender: RecordSender) {
+  private constructor(cluster: RunningCluster, topic: string, partitions: number, sender: RecordSender) {
     this.cluster = cluster;
     this.topic = topic;
     this.partitions = partitions;
-    this.admin = admin;
     this.sender = sender;
     this.lanes = Array.from({ length: partitions }, () => ({ acknowledged: [] }));
   }
@@ -43,32 +46,49 @@ export class Workload {
     const admin = await Admin.connect(cluster.bootstrapServers);
     const sender = new RecordSender(admin, topic, await recordPorts(), 0);
     await sender.open();
-    const workload = new Workload(cluster, topic, partitions, admin, sender);
+    const workload = new Workload(cluster, topic, partitions, sender);
     const intervalMs = (1000 * partitions) / perSecond;
-    workload.running = Promise.all(workload.lanes.map((lane, partition) => workload.run(lane, partition, intervalMs)));
-    // Callers of `stop` and `progress` receive the failure, so it must not be reported as an
-    // unhandled rejection.
-    workload.running.catch(() => undefined);
+    const lanes = workload.lanes.map((lane, partition) =>
+      workload.run(lane, partition, intervalMs).catch((error: unknown) => {
+        workload.failure ??= error;
+        workload.stopAt = 0;
+      }),
+    );
+    workload.running = Promise.all(lanes).then(() => admin.close());
     return workload;
   }
 
-  /** Waits until `records` more records are acknowledged in every partition. */
+  /**
+   * Waits until `records` more records are acknowledged in every partition. Throws if the producer
+   * fails, or if that takes longer than `PROGRESS_LIMIT_MS`.
+   */
   async progress(records: number): Promise<void> {
     const targets = this.lanes.map((lane) => lane.acknowledged.length + records);
-    const reached = async (): Promise<void> => {
-      while (!this.lanes.every((lane, index) => lane.acknowledged.length >= targets[index])) await pause(5);
-    };
-    await Promise.race([reached(), this.running]);
+    const deadline = performance.now() + PROGRESS_LIMIT_MS;
+    for (;;) {
+      const behind = this.lanes.findIndex((lane, index) => lane.acknowledged.length < targets[index]);
+      if (behind < 0) return;
+      if (this.failure !== null) throw this.failure;
+      if (performance.now() > deadline)
+        throw new Error(`${this.topic}-${behind} did not get ${records} more records within ${PROGRESS_LIMIT_MS} ms`);
+      await pause(5);
+    }
   }
 
   /**
    * Stops when all partitions have the same number of records, so that no sequence number is
-   * missing.
+   * missing. Throws if the producer has failed.
    */
   async stop(): Promise<void> {
-    this.stopAt = Math.max(...this.lanes.map((lane) => lane.acknowledged.length)) + 2;
+    this.stopAt ??= Math.max(...this.lanes.map((lane) => lane.acknowledged.length)) + 2;
     await this.running;
-    this.admin.close();
+    if (this.failure !== null) throw this.failure;
+  }
+
+  /** Stops after the records in flight, and ignores failures. Used to clean up after a test. */
+  async abandon(): Promise<void> {
+    this.stopAt = 0;
+    await this.running;
   }
 
   get acknowledged(): Acknowledged[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, constants, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
@@ -70,12 +70,20 @@ test("when the buffer is full, the log stays in order and reports the number of 
   assert.equal(all.at(-1).lines, 40_000 - numbers.length);
 });
 
-test("logging to a closed pipe does not fail", async () => {
-  const sink = new LogSink(1_000_000);
+test("logging to a closed pipe does not fail", { skip: process.platform === "win32" && "needs a FIFO" }, async () => {
+  const path = join(root, `fifo-${++count}`);
+  assert.equal(spawnSync("mkfifo", [path]).status, 0);
+  const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
+  const fd = openSync(path, constants.O_WRONLY);
+  closeSync(reader);
+  assert.throws(() => writeSync(fd, "x"), { code: "EPIPE" });
+  const sink = new LogSink(fd);
   sink.write("into nothing\n", true);
-  await new Promise((resolve) => setImmediate(resolve));
+  // This time limit is longer than the test's, so a sink that keeps retrying fails the test.
+  await new Promise<void>((resolve) => sink.drain(3_600_000, resolve));
   sink.write("again\n", true);
   sink.flushSync();
+  closeSync(fd);
 });
 
 test("no line is lost when the process exits", () => {
