@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { after, before, describe, test } from "node:test";
+import {
+  abandonClients,
+  type Libraries,
+  librariesSkipReason,
+  openLibraries,
+} from "./combinations/clients/libraries.js";
+import {
+  formatSequence,
+  type Outcome,
+  parseSequence,
+  runSequence,
+  type Sequence,
+  sequenceFromSeed,
+} from "./combinations/sequence.js";
+import { shrink } from "./combinations/shrink.js";
+
+// Runs sequences of the embedded API's calls while real clients are connected, and compares what
+// they see with a model. HOLDFAST_COMBINATIONS=100 runs the seeds 1 to 100, and =20-30 runs that
+// range. HOLDFAST_COMBINATION runs the steps that a failure prints.
+
+const FIXED_SEEDS = [1, 2, 3];
+/** Time limit for one step, in ms. It only has to tell a hang from a busy machine. */
+const STEP_LIMIT_MS = 60_000;
+/** Time limits for each step while a failure is shrunk, and for all its attempts, in ms. */
+const SHRINK_STEP_LIMIT_MS = 15_000;
+const SHRINK_LIMIT_MS = 180_000;
+
+function chosenSequences(): [title: string, Sequence][] {
+  const { HOLDFAST_COMBINATION: steps, HOLDFAST_COMBINATIONS: range } = process.env;
+  if (steps) return [[steps, parseSequence(steps)]];
+  return (range ? parseSeeds(range) : FIXED_SEEDS).map((seed) => [`seed ${seed}`, sequenceFromSeed(seed)]);
+}
+
+function parseSeeds(range: string): number[] {
+  const [, first = "1", last = "0"] = /^(?:(\d+)-)?(\d+)$/.exec(range) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  assert.ok(length > 0, `HOLDFAST_COMBINATIONS is "${range}", but must be a count or a range such as 20-30.`);
+  return Array.from({ length }, (_, index) => Number(first) + index);
+}
+
+function commandFor(isSecure: boolean, steps: readonly string[]): string {
+  return `HOLDFAST_COMBINATION="${formatSequence(isSecure, steps)}" node dist/test/embedded/combinations.slow.test.js`;
+}
+
+describe("clients see what the model predicts in combinations of features", { skip: librariesSkipReason() }, () => {
+  let libraries: Libraries;
+  /** Only the first failure is shrunk, so that the file ends within its time limit. */
+  let mayShrink = !process.env.HOLDFAST_COMBINATION;
+
+  before(async () => {
+    libraries = await openLibraries();
+  });
+  after(() => libraries && abandonClients(libraries));
+
+  function shrinkFailure(isSecure: boolean, { steps }: Outcome): Promise<readonly string[]> {
+    const deadline = performance.now() + SHRINK_LIMIT_MS;
+    const failingSteps = async (candidate: readonly string[]) => {
+      const outcome = await runSequence({ isSecure, steps: () => candidate }, libraries, SHRINK_STEP_LIMIT_MS);
+      return outcome.error !== null && outcome.steps.at(-1) === steps.at(-1) ? outcome.steps : null;
+    };
+    return shrink(steps, failingSteps, () => performance.now() > deadline);
+  }
+
+  for (const [title, sequence] of chosenSequences()) {
+    test(title, async () => {
+      const { isSecure } = sequence;
+      const outcome = await runSequence(sequence, libraries, STEP_LIMIT_MS);
+      const { steps, error } = outcome;
+      if (error === null) return;
+      const lines = [`The step "${steps.at(-1)}" failed: ${error.message}`, "To repeat:", commandFor(isSecure, steps)];
+      if (mayShrink) {
+        mayShrink = false;
+        lines.push("Shrunk:", commandFor(isSecure, await shrinkFailure(isSecure, outcome)));
+      }
+      throw new Error(lines.join("\n"), { cause: error });
+    });
+  }
+});

@@ -1,0 +1,56 @@
+import kafkajs from "kafkajs";
+import { type Client, type ClientSpec, HEARTBEAT_INTERVAL_MS, type Library, SESSION_TIMEOUT_MS } from "./library.js";
+
+const RETRY = { initialRetryTime: 20, maxRetryTime: 200, retries: 200 };
+
+/** The clients of kafkajs, which run in the test's process. */
+export class KafkaJs implements Library {
+  private readonly connected = new Set<{ disconnect(): Promise<void> }>();
+
+  async connect({ name, kind, topic, bootstrapServers, login, onRecord, onProblem }: ClientSpec): Promise<Client> {
+    const kafka = new kafkajs.Kafka({
+      ...{ clientId: name, brokers: bootstrapServers.split(","), ...login?.kafkajs },
+      ...{ logLevel: kafkajs.logLevel.NOTHING, connectionTimeout: 10_000, retry: RETRY },
+    });
+    if (kind.role === "producer") {
+      const producer = kafka.producer({ idempotent: true, retry: RETRY });
+      const close = this.track(producer);
+      await producer.connect();
+      const send = async (values: readonly string[]): Promise<void> => {
+        // kafkajs can reuse a sequence number if it retries a request that spans several brokers.
+        for (const [partition, value] of values.entries())
+          await producer.send({ topic, messages: [{ partition, value }] });
+      };
+      return { send, transact: unsupported, close };
+    }
+    const consumer = kafka.consumer({
+      ...{ groupId: name, maxWaitTimeInMs: 100, heartbeatInterval: HEARTBEAT_INTERVAL_MS },
+      ...{ sessionTimeout: SESSION_TIMEOUT_MS, rebalanceTimeout: SESSION_TIMEOUT_MS },
+      retry: { ...RETRY, restartOnFailure: async () => this.connected.has(consumer) },
+    });
+    const close = this.track(consumer);
+    consumer.on("consumer.crash", ({ payload }) => onProblem(String(payload.error)));
+    await consumer.subscribe({ topic, fromBeginning: true });
+    await consumer.run({ eachMessage: async ({ message }) => onRecord(String(message.value)) });
+    return { send: unsupported, transact: unsupported, close };
+  }
+
+  async abandon(): Promise<void> {
+    // Do not wait, because a client that has lost its cluster first uses up its retries.
+    for (const client of this.connected) client.disconnect().catch(() => undefined);
+    this.connected.clear();
+  }
+
+  /** Remembers a client for `abandon`, and returns a function that closes it. */
+  private track(client: { disconnect(): Promise<void> }): () => Promise<void> {
+    this.connected.add(client);
+    return () => {
+      this.connected.delete(client);
+      return client.disconnect();
+    };
+  }
+}
+
+function unsupported(): Promise<void> {
+  return Promise.reject(new Error("This client of kafkajs does not support the call."));
+}

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import type { Holdfast } from "../../../../src/index.js";
+import { type StoredState, visibleValues } from "../model.js";
+import { TOPIC, type World } from "../world.js";
+import { onlyIf, type StepKinds } from "./step.js";
+
+export async function readValues(cluster: Holdfast): Promise<string[]> {
+  return (await cluster.records(TOPIC)).map((record) => record.text() ?? "");
+}
+
+/** Waits until the topic has exactly the records of `stored`. The markers of a transaction follow its commit. */
+export function checkRecords(world: World, cluster: Holdfast, stored: StoredState): Promise<void> {
+  const expired = new Set(stored.records.filter(({ isExpired }) => isExpired).map(({ value }) => value));
+  return world.eventually(async () => {
+    const unexpired = (await readValues(cluster)).filter((value) => !expired.has(value));
+    assert.deepEqual(unexpired, visibleValues(stored));
+  });
+}
+
+async function checkConsumer(world: World, name: string): Promise<void> {
+  const { model, problems } = world;
+  const received = world.received.get(name) as Set<string>;
+  await world.eventually(() => {
+    const missing = model.owedValues().filter((value) => !received.has(value));
+    assert.ok(missing.length === 0, `${name} has not received ${missing}. Last error: ${problems.get(name) ?? "none"}`);
+  });
+  const uncommitted = [...received].filter((value) => !model.committed.has(value));
+  assert.ok(uncommitted.length === 0, `${name} received ${uncommitted}, which no producer committed.`);
+}
+
+/** Steps that compare the cluster and its consumers with the model. */
+export const CHECK_STEPS: StepKinds = {
+  check: {
+    weight: 6,
+    variants: ({ isServing }) => onlyIf(isServing),
+    async run(world) {
+      await checkRecords(world, world.cluster, world.model.stored);
+      for (const name of world.model.consumers) await checkConsumer(world, name);
+    },
+  },
+};

@@ -1,0 +1,92 @@
+import type { Damage } from "../../../../src/cluster/corruption.js";
+import type { BrokerHandle, Fault, FaultSpec, Holdfast } from "../../../../src/index.js";
+import { BROKERS, type Outage, PARTITIONS, visibleValues } from "../model.js";
+import { TOPIC, type World } from "../world.js";
+import { checkRecords } from "./checks.js";
+import { onlyIf, type StepKind, type StepKinds } from "./step.js";
+
+/** The only broker whose logs are damaged, so that one intact replica remains even during an outage. */
+const DAMAGED_BROKER = 3;
+
+/** Faults that clients must get through by retrying or waiting. */
+const DISTURBANCES: Readonly<Record<string, FaultSpec>> = {
+  errors: { type: "error", api: ["Produce", "Fetch"], error: "NOT_LEADER_OR_FOLLOWER", times: 2 },
+  resets: { type: "reset", api: ["Produce", "Fetch", "EndTxn", "Heartbeat", "ConsumerGroupHeartbeat"], times: 1 },
+  delays: { type: "delay", api: ["Produce", "JoinGroup", "OffsetCommit", "EndTxn"], ms: 30 },
+};
+
+/** Returns a step that takes one broker out of the cluster. */
+function outage(
+  weight: number,
+  kind: Outage["kind"],
+  begin: (broker: BrokerHandle, cluster: Holdfast) => Promise<unknown>,
+): StepKind {
+  return {
+    weight,
+    variants: (model) => onlyIf(model.outage === null, BROKERS),
+    async run({ cluster, model, faults }, id) {
+      const fault = await begin(cluster.broker(Number(id)), cluster);
+      if (kind !== "down") faults.push(fault as Fault);
+      model.outage = { kind, broker: Number(id) };
+    },
+  };
+}
+
+async function waitUntilInSync({ cluster }: World): Promise<void> {
+  for (let partition = 0; partition < PARTITIONS; partition++)
+    await cluster.waitFor("isr", { topic: TOPIC, partition }, Number.POSITIVE_INFINITY);
+}
+
+/** Steps that inject and heal faults. */
+export const FAULT_STEPS: StepKinds = {
+  kill: outage(3, "down", (broker) => broker.kill()),
+  stop: outage(1, "down", (broker) => broker.stop()),
+  wipe: outage(1, "down", (broker) => broker.wipe()),
+  "power-loss": outage(1, "down", (broker) => broker.powerLoss()),
+  pause: outage(1, "paused", (broker) => broker.pause()),
+  isolate: outage(2, "isolated", ({ id }, cluster) =>
+    cluster.partition(
+      [id],
+      BROKERS.filter((other) => other !== id),
+    ),
+  ),
+  restart: {
+    weight: 1,
+    variants: (model) => onlyIf(model.outage === null, BROKERS),
+    async run(world, id) {
+      await world.cluster.broker(Number(id)).restart();
+      await waitUntilInSync(world);
+    },
+  },
+  disturb: {
+    weight: 2,
+    variants: ({ isDisturbed }) => onlyIf(!isDisturbed, [...Object.keys(DISTURBANCES), "slow-disk"]),
+    async run({ cluster, model, faults }, name) {
+      const spec = DISTURBANCES[name];
+      faults.push(await (spec === undefined ? cluster.broker(1).slowDisk({ msPerWrite: 2 }) : cluster.fault(spec)));
+      model.isDisturbed = true;
+    },
+  },
+  corrupt: {
+    weight: 1,
+    variants: ({ outage, stored }) =>
+      onlyIf(outage === null && visibleValues(stored).length > 0, ["flip-bit", "garble-index"]),
+    async run(world, damage) {
+      await waitUntilInSync(world);
+      await checkRecords(world, world.cluster, world.model.stored);
+      await world.cluster.broker(DAMAGED_BROKER).corrupt({ damage: damage as Damage, topic: TOPIC });
+    },
+  },
+  heal: {
+    weight: 8,
+    variants: ({ outage, isDisturbed }) => onlyIf(outage !== null || isDisturbed),
+    async run(world) {
+      const { cluster, model, faults } = world;
+      for (const fault of faults.splice(0)) await fault.heal();
+      if (model.outage?.kind === "down") await cluster.broker(model.outage.broker).restart();
+      await waitUntilInSync(world);
+      model.outage = null;
+      model.isDisturbed = false;
+    },
+  },
+};

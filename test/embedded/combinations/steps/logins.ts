@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import kafkajs from "kafkajs";
+import type { AclSpec, Holdfast, LoginOptions, LoginProblem } from "../../../../src/index.js";
+import type { StoredState } from "../model.js";
+import { GUEST, TOPIC } from "../world.js";
+import { onlyIf, type StepKinds } from "./step.js";
+
+const GUEST_ACL: AclSpec = { user: GUEST, operation: "describe", topic: TOPIC };
+const PROBLEMS: Readonly<Record<LoginProblem, RegExp>> = {
+  "wrong-password": /authentication failed/i,
+  "untrusted-certificate": /certificate/,
+  "expired-certificate": /certificate has expired/,
+};
+
+/** Returns the topics that a new client sees. */
+export async function listTopics(cluster: Holdfast, options: LoginOptions = {}): Promise<string[]> {
+  const login = cluster.clientSettings === undefined ? null : await cluster.login(options);
+  const admin = new kafkajs.Kafka({
+    ...{ brokers: (login ?? cluster).brokerList, ...login?.kafkajs },
+    ...{ logLevel: kafkajs.logLevel.NOTHING, connectionTimeout: 30_000, retry: { retries: 0 } },
+  }).admin();
+  try {
+    await admin.connect();
+    return await admin.listTopics();
+  } finally {
+    await admin.disconnect();
+  }
+}
+
+/** Asserts that the guest can log in, and sees the topic only if an ACL allows it. */
+export async function checkGuest(cluster: Holdfast, { isGuestAllowed }: StoredState): Promise<void> {
+  assert.deepEqual(await listTopics(cluster, { user: GUEST }), isGuestAllowed ? [TOPIC] : []);
+}
+
+/** Steps for the users and ACLs of a secured cluster. */
+export const LOGIN_STEPS: StepKinds = {
+  login: {
+    weight: 3,
+    variants: ({ isSecure, outage }) => onlyIf(isSecure && outage === null, ["", ...Object.keys(PROBLEMS)]),
+    async run({ cluster, model }, word) {
+      const problem = word as LoginProblem | undefined;
+      if (problem !== undefined) await assert.rejects(listTopics(cluster, { user: GUEST, problem }), PROBLEMS[problem]);
+      await checkGuest(cluster, model.stored);
+    },
+  },
+  acl: {
+    weight: 2,
+    variants: ({ isSecure, outage }) => onlyIf(isSecure && outage === null),
+    async run({ cluster, model: { stored } }) {
+      await (stored.isGuestAllowed ? cluster.deleteAcl(GUEST_ACL) : cluster.createAcl(GUEST_ACL));
+      stored.isGuestAllowed = !stored.isGuestAllowed;
+      await checkGuest(cluster, stored);
+    },
+  },
+};

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import type { World } from "../world.js";
+import { listTopics } from "./logins.js";
+import { onlyIf, type StepKinds } from "./step.js";
+
+async function checkTopics(world: World): Promise<void> {
+  const { cluster, namespace, model } = world;
+  const own = (await listTopics(cluster)).filter((name) => name.startsWith(namespace.prefix));
+  assert.deepEqual(own.sort(), model.stored.namespaceTopics.toSorted());
+}
+
+/** Steps that create and delete the topics of a namespace. */
+export const NAMESPACE_STEPS: StepKinds = {
+  namespace: {
+    weight: 3,
+    variants: ({ outage }) => onlyIf(outage === null, ["create", "reset"]),
+    async run(world, action) {
+      const { cluster, namespace, model } = world;
+      const { stored } = model;
+      if (action === "create") {
+        // Names are reused after a reset or restore, and must then be free again.
+        const topic = await namespace.createTopic(`topic-${stored.namespaceTopics.length}`);
+        stored.namespaceTopics.push(topic);
+        await cluster.produce(topic, ["first"]);
+        assert.equal((await cluster.records(topic)).length, 1);
+      } else {
+        await namespace.reset();
+        stored.namespaceTopics = [];
+      }
+      await checkTopics(world);
+    },
+  },
+};

@@ -1,0 +1,131 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pause } from "../../../src/admin/readiness.js";
+import { type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.js";
+import type { Libraries } from "./clients/libraries.js";
+import {
+  CLIENT_KINDS,
+  type Client,
+  HEARTBEAT_INTERVAL_MS,
+  parseClientName,
+  SESSION_TIMEOUT_MS,
+} from "./clients/library.js";
+import { Model, PARTITIONS } from "./model.js";
+
+export const TOPIC = "orders";
+/** The user of all connected clients. */
+const USER = "shop";
+/** A user who has no rights until a step grants them. */
+export const GUEST = "guest";
+const POLL_MS = 25;
+
+const SECURE = {
+  users: { [USER]: "shop secret", [GUEST]: "guest secret" },
+  acls: [{ topic: "*" }, { group: "*" }, { transactionalId: "*" }].map((resource) => ({
+    ...{ user: USER, operation: "all" as const },
+    ...resource,
+  })),
+};
+
+const PROPERTIES = {
+  "group.consumer.min.heartbeat.interval.ms": String(HEARTBEAT_INTERVAL_MS),
+  "group.consumer.heartbeat.interval.ms": String(HEARTBEAT_INTERVAL_MS),
+  "group.consumer.min.session.timeout.ms": String(SESSION_TIMEOUT_MS),
+  "group.consumer.session.timeout.ms": String(SESSION_TIMEOUT_MS),
+  // Fewer logs make restarts cheaper. Each broker still coordinates some groups and transactions.
+  "offsets.topic.num.partitions": "6",
+  "transaction.state.log.num.partitions": "6",
+};
+
+/** The cluster and clients of one sequence, next to their model. */
+export class World {
+  readonly model: Model;
+  readonly cluster: Holdfast;
+  readonly namespace: Namespace;
+  /** The snapshots, in the order of `Model.snapshots`. */
+  readonly snapshots: Snapshot[] = [];
+  /** The faults that have not been healed. */
+  readonly faults: Fault[] = [];
+  /** Values that each consumer group has received, by name. */
+  readonly received = new Map<string, Set<string>>();
+  /** Latest error of each consumer, by name. */
+  readonly problems = new Map<string, string>();
+  /** Latest reason why `eventually` is still waiting; null if it is not. */
+  unmet: unknown = null;
+  private readonly clients = new Map<string, Client>();
+  private readonly libraries: Libraries;
+  private readonly folder: string;
+  private isClosed = false;
+
+  private constructor(cluster: Holdfast, namespace: Namespace, libraries: Libraries, folder: string) {
+    this.model = new Model(cluster.clientSettings !== undefined);
+    this.cluster = cluster;
+    this.namespace = namespace;
+    this.libraries = libraries;
+    this.folder = folder;
+  }
+
+  static async start(isSecure: boolean, libraries: Libraries): Promise<World> {
+    const topics = [{ name: TOPIC, partitions: PARTITIONS }];
+    const cluster = await Holdfast.start({ topics, properties: PROPERTIES, secure: isSecure && SECURE });
+    const folder = await mkdtemp(join(tmpdir(), "holdfast-combinations-"));
+    return new World(cluster, await cluster.namespace(), libraries, folder);
+  }
+
+  /** Connects a client. An earlier client of the same name is closed first. */
+  async connect(name: string): Promise<void> {
+    await this.disconnect(name);
+    const { library, kind } = parseClientName(name);
+    const received = this.received.get(name) ?? new Set();
+    this.received.set(name, received);
+    const client = await this.libraries[library].connect({
+      ...{ name, kind: CLIENT_KINDS[kind], topic: TOPIC, bootstrapServers: this.cluster.bootstrapServers },
+      login: this.model.isSecure ? await this.cluster.login({ user: USER }) : null,
+      onRecord: (value) => received.add(value),
+      onProblem: (text) => this.problems.set(name, text),
+    });
+    this.clients.set(name, client);
+  }
+
+  client(name: string): Client {
+    return this.clients.get(name) as Client;
+  }
+
+  /** Saves a snapshot in a new file, and returns its path. */
+  async save(snapshot: Snapshot): Promise<string> {
+    const file = join(await mkdtemp(join(this.folder, "saved-")), "cluster.snapshot");
+    await snapshot.save(file);
+    return file;
+  }
+
+  /** Repeats a check until it no longer throws. The time limit of the step ends the attempts. */
+  async eventually(check: () => Promise<void> | void): Promise<void> {
+    while (!this.isClosed) {
+      try {
+        await check();
+        this.unmet = null;
+        return;
+      } catch (error) {
+        this.unmet = error;
+      }
+      await pause(POLL_MS);
+    }
+  }
+
+  async disconnectAll(): Promise<void> {
+    await Promise.all([...this.clients.keys()].map((name) => this.disconnect(name)));
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await this.cluster.stop();
+    await rm(this.folder, { recursive: true, force: true });
+  }
+
+  private async disconnect(name: string): Promise<void> {
+    const client = this.clients.get(name);
+    this.clients.delete(name);
+    await client?.close();
+  }
+}
