@@ -30,6 +30,7 @@ export class ClusterFaults {
   private readonly apply: (broker: number, state: FaultState) => Promise<void>;
   private readonly active: Map<number, ClusterFault>;
   private lastId: number;
+  private isSuspended: boolean;
 
   /**
    * `apply` sends a broker its complete fault state. A stopped broker receives the state when it
@@ -40,6 +41,7 @@ export class ClusterFaults {
     this.apply = apply;
     this.active = new Map();
     this.lastId = 0;
+    this.isSuspended = false;
   }
 
   /** Adds a fault. Once the fault is in effect, resolves to a function that heals it. */
@@ -66,8 +68,29 @@ export class ClusterFaults {
     await this.applyAll(null);
   }
 
+  /** Runs `work` without any faults. Afterwards, the faults that were not healed take effect again. */
+  async suspendDuring(work: () => Promise<void>): Promise<void> {
+    this.isSuspended = true;
+    try {
+      await this.applyAll(null);
+      await work();
+    } finally {
+      this.isSuspended = false;
+      await this.applyAll(null);
+    }
+  }
+
+  /** Returns whether a network partition lies between two brokers, in at least one direction. */
+  separates(first: number, second: number): boolean {
+    return [...this.active.values()].some((fault) => {
+      if (fault.kind !== "partition") return false;
+      const { a, b } = fault;
+      return (a.includes(first) && b.includes(second)) || (a.includes(second) && b.includes(first));
+    });
+  }
+
   stateOf(broker: number): FaultState {
-    if (this.active.size === 0) return NO_FAULTS;
+    if (this.active.size === 0 || this.isSuspended) return NO_FAULTS;
     const cuts: { ports: readonly number[]; out: boolean; in: boolean }[] = [];
     const requests: RequestFault[] = [];
     let msPerWrite = 0;

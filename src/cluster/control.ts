@@ -111,8 +111,7 @@ async function restoreFrom(cluster: RunningCluster, file: string): Promise<numbe
 async function skipTimeOn(cluster: RunningCluster, ms: number, areSilent: boolean): Promise<number> {
   if (cluster.advance === undefined || cluster.now === undefined)
     throw inProcessFailure("Only a cluster started with `holdfast exec --in-process` can skip time.");
-  if (areSilent) await cluster.expireSessions?.();
-  await cluster.advance(ms);
+  await cluster.advance(ms, areSilent);
   return cluster.now();
 }
 

@@ -102,10 +102,11 @@ export interface RunningCluster {
   snapshot?(): ClusterSnapshot | Promise<ClusterSnapshot>;
   /** Resets all data and the brokers' clocks. Absent if the brokers run in separate processes. */
   restore?(snapshot: ClusterSnapshot): Promise<void>;
-  /** Skips time on the brokers' clocks. Absent if the brokers run in separate processes. */
-  advance?(ms: number): Promise<void>;
-  /** Expires the sessions of all group members. Defined only if `advance` is defined. */
-  expireSessions?(): Promise<void>;
+  /**
+   * Skips time on the brokers' clocks. If `areSilent`, the sessions of all group members expire
+   * first. Absent if the brokers run in separate processes.
+   */
+  advance?(ms: number, areSilent: boolean): Promise<void>;
   /** Returns the time on the brokers' clocks, in ms since 1970. */
   now?(): number;
   /** Kills a broker if it is running, and deletes its data. */

@@ -10,6 +10,7 @@ import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.
 import { DEFAULT_OPTIONS, LocalCluster } from "../cluster/local-cluster.js";
 import type { PowerLoss } from "../cluster/power-losses.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
+import { TaskQueue } from "../cluster/task-queue.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
 import { performance } from "../runtime/time/real-time.js";
 import type { AccessControl } from "./access-control.js";
@@ -45,7 +46,7 @@ import {
   waitForRecord,
 } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
-import { readSnapshot, type Snapshot, unwrapSnapshot, wrapSnapshot } from "./snapshot.js";
+import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
 import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
 
@@ -85,13 +86,15 @@ export class Holdfast implements AsyncDisposable {
   readonly #cluster: LocalOrInProcessCluster;
   readonly #handles: ReadonlyMap<number, BrokerHandle>;
   readonly #options: ResolvedOptions;
-  /** Passwords of the users in the `secure` option, by username. */
+  /** Passwords of the users in the `secure` and `from` options, by username. */
   readonly #users: ReadonlyMap<string, string>;
   /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
   readonly #log: EventLog;
   readonly #views: BrokerViews;
   readonly #console: ConsoleHandle | null;
+  /** Keeps restores in the order of their calls, even if one has to read a file first. */
+  readonly #restores = new TaskQueue();
   #admin: Promise<Admin> | null = null;
   #stopping: Promise<void> | null = null;
 
@@ -167,7 +170,7 @@ export class Holdfast implements AsyncDisposable {
     if (console !== null) this.consoleUrl = console.url;
     this.clusterId = clusterId;
     if (security) this.clientSettings = clientSettings(security);
-    this.#users = secure?.users ?? new Map();
+    this.#users = new Map([...usersOf(options.from), ...(secure?.users ?? [])]);
     this.#logins = security ? new Logins(security, this.#users, host, this.brokerList) : null;
     this.#cluster = cluster;
     this.#options = options;
@@ -381,11 +384,7 @@ export class Holdfast implements AsyncDisposable {
    */
   async advance(spec: AdvanceSpec): Promise<void> {
     const { ms, areSilent } = resolveAdvance(spec);
-    await this.#run(async () => {
-      const cluster = requireInProcess(this.#cluster, "advance");
-      if (areSilent) await cluster.expireSessions();
-      await cluster.advance(ms);
-    });
+    await this.#run(async () => requireInProcess(this.#cluster, "advance").advance(ms, areSilent));
   }
 
   /**
@@ -393,15 +392,15 @@ export class Holdfast implements AsyncDisposable {
    * everything that was acknowledged before the call.
    */
   snapshot(): Promise<Snapshot> {
-    return this.#run(async () => wrapSnapshot(await this.#cluster.snapshot()), "UNSUPPORTED");
+    return this.#run(async () => wrapSnapshot(await this.#cluster.snapshot(), this.#users), "UNSUPPORTED");
   }
 
   /**
    * Resets the cluster to a snapshot, given as an object or a file path. All brokers restart on the
-   * same ports. Resolves when they are ready, with all replicas in sync.
+   * same ports. Resolves when they are ready, with all replicas in sync. Overlapping calls run in order.
    */
   async restore(snapshot: Snapshot | string): Promise<void> {
-    await this.#run(async () => {
+    const restore = async (): Promise<void> => {
       const state = unwrapSnapshot(typeof snapshot === "string" ? await readSnapshot(snapshot) : snapshot);
       if (state === null) {
         throw invalidValue("The snapshot", snapshot, "one that `snapshot()` returned, or its file", "INVALID_ARGUMENT");
@@ -409,7 +408,8 @@ export class Holdfast implements AsyncDisposable {
       const cluster = requireInProcess(this.#cluster, "restore");
       await this.#closeAdmin();
       await cluster.restore(state);
-    }, "INVALID_ARGUMENT");
+    };
+    await this.#run(() => this.#restores.run(restore), "INVALID_ARGUMENT");
   }
 
   /**

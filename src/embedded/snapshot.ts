@@ -17,8 +17,10 @@ export interface Snapshot {
 }
 
 const SNAPSHOT_STATES = new WeakMap<object, ClusterSnapshot>();
+const SNAPSHOT_USERS = new WeakMap<object, ReadonlyMap<string, string>>();
 
-export function wrapSnapshot(state: ClusterSnapshot): Snapshot {
+/** `users` has the passwords of the cluster's users, by username. */
+export function wrapSnapshot(state: ClusterSnapshot, users: ReadonlyMap<string, string> = new Map()): Snapshot {
   const save = async (file: string): Promise<void> => {
     if (typeof file !== "string" || file === "") {
       throw new HoldfastError("INVALID_ARGUMENT", `Invalid snapshot file: ${formatValue(file)}. It must be a path.`);
@@ -30,12 +32,18 @@ export function wrapSnapshot(state: ClusterSnapshot): Snapshot {
   };
   const snapshot = Object.freeze({ takenAt: state.takenAt, save });
   SNAPSHOT_STATES.set(snapshot, state);
+  SNAPSHOT_USERS.set(state, users);
   return snapshot;
 }
 
 /** Returns the cluster state in a snapshot, or null if `given` is not a snapshot. */
 export function unwrapSnapshot(given: unknown): ClusterSnapshot | null {
   return typeof given === "object" && given !== null ? (SNAPSHOT_STATES.get(given) ?? null) : null;
+}
+
+/** Returns the passwords of the users in a snapshot, by username. */
+export function usersOf(state: ClusterSnapshot | null): ReadonlyMap<string, string> {
+  return (state && SNAPSHOT_USERS.get(state)) ?? new Map();
 }
 
 /** Reads a snapshot from a file. Throws a `HoldfastError` if the file cannot be used. */

@@ -6,7 +6,9 @@ import { nodeConfigFrom } from "../../core/config/node-config-from.js";
 import type { LeaveRequest } from "../../core/groups/group-request.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Disk } from "../../core/ports/index.js";
+import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import { HoldfastNode } from "../../core/server/node.js";
+import type { AdoptedProducer } from "../../core/transactions/rules.js";
 import { NodeCompression } from "../../runtime/codecs/compression.js";
 import { loadDigest } from "../../runtime/codecs/digest.js";
 import { NodeWorker } from "../../runtime/codecs/node-worker.js";
@@ -27,6 +29,7 @@ import { NodeTimers } from "../../runtime/time/timers.js";
 import type { BrokerPlan } from "../plan.js";
 import { removeTree } from "../remove-tree.js";
 import { type BrokerState, type RunningBroker, STOP_LIMIT_MS } from "../running-cluster.js";
+import type { ConnectedClients } from "./connected-clients.js";
 import { GatedNetwork, OpenSockets } from "./gated-network.js";
 import { GatedDisk, GatedLoop, GatedSecrets, GatedTimers, GatedWorker } from "./gated-ports.js";
 import { ProcessGate } from "./process-gate.js";
@@ -40,6 +43,7 @@ export interface InProcessBrokerOptions {
   readonly clusterId: string;
   readonly properties: Readonly<Record<string, string>>;
   readonly disk: Disk;
+  readonly clients: ConnectedClients;
   /** Returns the number of power losses that were injected into the broker. */
   readonly powerLosses: () => number;
   /** Called when the broker has stopped and its locks and files are released. */
@@ -151,11 +155,9 @@ export class InProcessBroker implements RunningBroker {
 
   /**
    * Starts the broker without waiting for it to become ready. Throws a `Failure` with a remedy if
-   * the broker cannot start. `isRestored` means that the disk was reset to a snapshot. Producers
-   * that stayed connected are then ahead of the logs, so their next sequence numbers must not be
-   * rejected.
+   * the broker cannot start.
    */
-  start(isRestored = false): void {
+  start(): void {
     if (this.gate !== null) return;
     if (this.isLosingPower)
       throw new Failure(`Broker ${this.plan.id} is still losing power.`, "Wait for the power loss before starting it.");
@@ -184,16 +186,13 @@ export class InProcessBroker implements RunningBroker {
       worker: new GatedWorker(shared.worker, gate),
     };
     const faults = new NodeFaults(gated, this.faultState);
-    const node = new HoldfastNode(faults.wrap(gated), {
+    const node: HoldfastNode = new HoldfastNode(faults.wrap(gated), {
       config: result.config,
       clusterId: options.clusterId,
       release: RELEASE,
       events: this.events,
       tlsStores: network.tlsStores,
-      interceptor: faults.requests,
-      onLogsLoaded: (logs) => {
-        if (isRestored) for (const log of logs.logs()) log.producers.removeIdle();
-      },
+      interceptor: options.clients.interceptor(faults.requests, gated.timers, () => node.replicas as ReplicaManager),
       onReady: () => this.resolveWaiters(gate),
       onStopped: (reason, clean) => this.handleSelfStop(gate, reason, clean),
     });
@@ -325,15 +324,21 @@ export class InProcessBroker implements RunningBroker {
   }
 
   /**
-   * Removes members from a group. Resolves to false if this broker is not the group's coordinator.
+   * Removes members from a group. Resolves to false if this broker is not the group's coordinator,
+   * or is paused.
    */
   removeMembers(groupId: string, members: LeaveRequest["members"]): Promise<boolean> {
     const { gate, node } = this;
-    if (gate === null || !node?.groups) return Promise.resolve(false);
+    if (gate === null || gate.isPaused || !node?.groups) return Promise.resolve(false);
     const { groups } = node;
     return new Promise((resolve) => {
       gate.run(() => groups.leave({ groupId, memberId: "", members }, ({ errorCode = 0 }) => resolve(errorCode === 0)));
     });
+  }
+
+  /** See `HoldfastNode.adoptProducer`. Does nothing if the broker is down or paused. */
+  adoptProducer(transactionalId: string, producer: AdoptedProducer, onAdopted: () => void): void {
+    if (this.state === "running") this.gate?.run(() => this.node?.adoptProducer(transactionalId, producer, onAdopted));
   }
 
   /** Sets the broker's complete fault state, which persists across restarts. */

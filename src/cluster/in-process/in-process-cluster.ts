@@ -5,6 +5,7 @@ import { ExitCode, Failure } from "../../admin/failure.js";
 import { pause, waitForBrokers } from "../../admin/readiness.js";
 import type { Loss } from "../../admin/reports.js";
 import type { BrokerEvent } from "../../core/base/events.js";
+import type { MetadataImage } from "../../core/metadata/image.js";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
 import { adoptCopy } from "../../core/storage/log-directory.js";
 import { NodeDisk } from "../../runtime/disk/disk.js";
@@ -24,17 +25,19 @@ import { type RunningCluster, requireBroker, subscribeToAll } from "../running-c
 import {
   type ClusterSnapshot,
   MEMORY_DIRECTORY,
-  type Members,
   memoryDirectoryOf,
   restoredDisks,
 } from "../snapshots/cluster-snapshot.js";
 import { stopCleanly } from "../stop-in-order.js";
+import { TaskQueue } from "../task-queue.js";
+import { ConnectedClients } from "./connected-clients.js";
+import { pendingFailover, replaceableBrokers } from "./failover.js";
 import { InProcessBroker, SharedPorts } from "./in-process-broker.js";
 import {
   groupMembers,
   hasOutOfSyncReplicas,
+  isLoadingGroups,
   latestImage,
-  missingMembers,
   removeFromGroups,
 } from "./restored-brokers.js";
 
@@ -66,10 +69,10 @@ const DEFAULT_BROKERS = 3;
 const DUE_WORK_TIMEOUT_MS = 15_000;
 const DUE_WORK_POLL_MS = 2;
 /**
- * Maximum number of polls for transaction markers. The limit counts polls rather than time, so that
- * a stalled process does not give up early.
+ * Maximum number of polls for work that may never end, such as the markers of a transaction. The
+ * limit counts polls rather than time, so that a stalled process does not give up early.
  */
-const MAX_MARKER_POLLS = 1000;
+const MAX_POLLS = 1000;
 
 /**
  * A cluster whose brokers run inside this process, for tests that need a cluster within
@@ -83,6 +86,11 @@ export class InProcessCluster implements RunningCluster {
   readonly losses: Loss[] = [];
   runtime: ClientRuntime | undefined;
   private readonly shared: SharedPorts;
+  private readonly clients: ConnectedClients;
+  /** Restores, snapshots and time skips, which must not overlap. */
+  private readonly changes = new TaskQueue();
+  /** SCRAM credentials before the last restore; null if the cluster had no metadata yet. */
+  private credentials: MetadataImage["scram"] | null = null;
   private readonly disks: readonly MemoryDisk[] | null;
   /** Data directory; null if all data is in memory. */
   private readonly directory: string | null;
@@ -97,6 +105,7 @@ export class InProcessCluster implements RunningCluster {
     plan: ClusterPlan,
     brokers: readonly InProcessBroker[],
     shared: SharedPorts,
+    clients: ConnectedClients,
     disks: readonly MemoryDisk[] | null,
     directory: string | null,
     readyTimeoutMs: number,
@@ -105,6 +114,7 @@ export class InProcessCluster implements RunningCluster {
     this.brokers = brokers;
     this.faults = new ClusterFaults(plan.brokers, async (id, state) => this.broker(id).setFaults(state));
     this.shared = shared;
+    this.clients = clients;
     this.disks = disks;
     this.directory = directory;
     this.readyTimeoutMs = readyTimeoutMs;
@@ -122,7 +132,7 @@ export class InProcessCluster implements RunningCluster {
     try {
       if (options.from === null) {
         for (const broker of cluster.brokers) broker.start();
-        await withTimeout(options.readyTimeoutMs, "The cluster was not ready", cluster.waitUntilReady());
+        await withTimeout(options.readyTimeoutMs, "The cluster was not ready", () => cluster.waitUntilReady());
       } else await cluster.restore(options.from);
       return cluster;
     } catch (error) {
@@ -155,7 +165,10 @@ export class InProcessCluster implements RunningCluster {
       const plan = { ...buildPlan(clusterId, directory, opened === null, ports, properties), security };
       const shared = new SharedPorts();
       const disks = opened === null ? plan.brokers.map(() => new MemoryDisk(clusterId)) : null;
-      const brokers = plan.brokers.map((each, index) => {
+      const clients = new ConnectedClients((...adoption) => {
+        for (const broker of brokers) broker.adoptProducer(...adoption);
+      });
+      const brokers: InProcessBroker[] = plan.brokers.map((each, index) => {
         return new InProcessBroker(
           {
             plan: each,
@@ -166,6 +179,7 @@ export class InProcessCluster implements RunningCluster {
               ...plan.properties,
             },
             disk: disks === null ? new NodeDisk() : disks[index],
+            clients,
             powerLosses: () => cluster.powerLosses.countOf(each.id),
             onEnded: () => disks?.[index].releaseLocks(),
           },
@@ -176,6 +190,7 @@ export class InProcessCluster implements RunningCluster {
         plan,
         brokers,
         shared,
+        clients,
         disks,
         opened?.directory ?? null,
         options.readyTimeoutMs,
@@ -216,29 +231,55 @@ export class InProcessCluster implements RunningCluster {
     return this.shared.clock.wallMs();
   }
 
-  /** Removes all members from their groups, as if their sessions had timed out. They may rejoin. */
-  async expireSessions(): Promise<void> {
-    this.requireNotStopped();
-    const expired = this.removeMembers(groupMembers(this.brokers), "the session expired in skipped time");
-    await withTimeout(this.readyTimeoutMs, "The group members' sessions did not expire", expired);
-  }
-
   /**
    * Advances the brokers' wall clocks. Resolves when all running brokers have done the work that
-   * became due.
+   * became due. If `areSilent`, all members are first removed from their groups, and rejoin
+   * afterwards.
    */
-  async advance(ms: number): Promise<void> {
-    await this.waitForMarkers();
+  advance(ms: number, areSilent: boolean): Promise<void> {
+    return this.changes.run(async () => {
+      // Only leaders and coordinators do the work, so wait for those that are about to take over.
+      await this.waitForWork("The clock was not advanced, because", () =>
+        pendingFailover(this.brokers, replaceableBrokers(this.brokers, this.faults)),
+      );
+      await this.waitForMarkers();
+      this.clients.mayHaveLostGroups = true;
+      if (!areSilent) return this.skipTime(ms);
+      await this.clients.holdDuring(async () => {
+        await withTimeout(this.readyTimeoutMs, "The group members' sessions did not expire", (check) =>
+          this.removeAllMembers(this.activeBrokers(), "the session expired in skipped time", check),
+        );
+        await this.skipTime(ms);
+      });
+    });
+  }
+
+  private async skipTime(ms: number): Promise<void> {
     this.shared.clock.skip(ms);
+    await this.waitForWork("The clock was advanced, but", () => {
+      const active = this.activeBrokers();
+      const reasons = this.brokers.map((broker) => broker.runDueChecks());
+      // An isolated broker cannot finish its work. It follows the new leaders when it returns.
+      return reasons.find((reason, index) => reason !== null && active.includes(this.brokers[index])) ?? null;
+    });
+  }
+
+  /** Returns the brokers that the other brokers do not replace. */
+  private activeBrokers(): InProcessBroker[] {
+    const replaceable = replaceableBrokers(this.brokers, this.faults);
+    return this.brokers.filter((broker) => !replaceable.includes(broker));
+  }
+
+  /** Waits until `unfinished` returns null. On timeout, throws a `Failure` that begins with `problem`. */
+  private async waitForWork(problem: string, unfinished: () => string | null): Promise<void> {
     const deadline = performance.now() + DUE_WORK_TIMEOUT_MS;
     for (;;) {
       this.requireNotStopped();
-      const unfinished = this.brokers.map((broker) => broker.runDueChecks()).find((reason) => reason !== null);
-      if (unfinished === undefined) return;
+      const reason = unfinished();
+      if (reason === null) return;
       if (performance.now() > deadline) {
-        const text = `The clock was advanced, but ${unfinished} after ${DUE_WORK_TIMEOUT_MS / 1000} s.`;
         throw new Failure(
-          text,
+          `${problem} ${reason} after ${DUE_WORK_TIMEOUT_MS / 1000} s.`,
           "Check that each partition has a leader and enough in-sync replicas.",
           ExitCode.notReady,
         );
@@ -255,13 +296,15 @@ export class InProcessCluster implements RunningCluster {
     const ending = () =>
       this.brokers.flatMap(({ state, node }) => (state === "running" ? (node?.endingTransactions() ?? []) : []));
     const awaited = new Set(ending());
-    for (let polls = 0; polls < MAX_MARKER_POLLS && ending().some((each) => awaited.has(each)); polls++) {
-      await pause(DUE_WORK_POLL_MS);
-    }
+    await pollWhile(() => ending().some((each) => awaited.has(each)));
   }
 
   /** Returns a point-in-time snapshot of all brokers, without stopping them. */
-  async snapshot(): Promise<ClusterSnapshot> {
+  snapshot(): Promise<ClusterSnapshot> {
+    return this.changes.run(() => this.takeSnapshot());
+  }
+
+  private async takeSnapshot(): Promise<ClusterSnapshot> {
     const { plan, disks, shared, brokers } = this;
     const { clusterId, properties, security = null } = plan;
     this.powerLosses.requireAllStarted();
@@ -274,7 +317,7 @@ export class InProcessCluster implements RunningCluster {
       const { clock } = shared;
       const time = { takenAt: clock.wallMs(), skips: clock.skips };
       const stored = snapshotFromFiles({ ...time, clusterId, properties, directories });
-      return { ...stored, security, members: groupMembers(brokers) };
+      return { ...stored, security };
     }
     // Checkpoint first, because each restore must verify all records after the last checkpoint. The
     // first round saves the logs' indexes and epochs, and the second round records that they have
@@ -294,17 +337,17 @@ export class InProcessCluster implements RunningCluster {
       takenAt: shared.clock.wallMs(),
       skips: shared.clock.skips,
       disks: disks.map((disk) => disk.snapshot()),
-      members: groupMembers(brokers),
       image,
     };
   }
 
   /**
    * Resets all data and the brokers' clocks to a snapshot, without changing the snapshot. Restarts
-   * all brokers. Resolves when they are ready, with all replicas in sync.
+   * all brokers. Resolves when they are ready, with all replicas in sync. Faults are suspended until
+   * then, because the brokers could otherwise not become ready.
    */
   async restore(snapshot: ClusterSnapshot): Promise<void> {
-    const { brokers, disks, shared, plan } = this;
+    const { brokers, disks, plan } = this;
     this.requireNotStopped();
     if (disks === null) {
       throw new Failure(
@@ -320,8 +363,19 @@ export class InProcessCluster implements RunningCluster {
         ExitCode.usage,
       );
     }
+    const restore = async (): Promise<void> => {
+      await this.restartFrom(snapshot, disks);
+      await withTimeout(this.readyTimeoutMs, "The restored cluster was not ready", (check) =>
+        this.prepareForClients(check),
+      );
+    };
+    await this.changes.run(() => this.clients.holdDuring(() => this.faults.suspendDuring(restore)));
+  }
+
+  private async restartFrom(snapshot: ClusterSnapshot, disks: readonly MemoryDisk[]): Promise<void> {
+    const { brokers, shared } = this;
     await this.powerCuts;
-    const connected = groupMembers(brokers);
+    this.credentials = latestImage(brokers)?.scram ?? this.credentials;
     for (const broker of brokers) {
       if (broker.image !== null) this.floors.raiseTo(broker.image);
       broker.kill();
@@ -332,21 +386,31 @@ export class InProcessCluster implements RunningCluster {
     this.requireNotStopped();
     shared.clock.skips = snapshot.skips;
     this.powerLosses.clear();
-    restoredDisks(snapshot, this.floors, shared).forEach((tree, index) => {
+    // A snapshot file contains no users, so the cluster keeps its own.
+    const scram = snapshot.security === null && this.plan.security ? this.credentials : null;
+    const image = { ...snapshot.image, scram: scram ?? snapshot.image.scram };
+    restoredDisks({ ...snapshot, image }, this.floors, shared).forEach((tree, index) => {
       disks[index].restore(tree);
       adoptCopy(disks[index], memoryDirectoryOf(index + 1));
     });
-    for (const broker of brokers) broker.start(true);
-    const restored = async () => {
-      await this.waitUntilReady();
-      while (hasOutOfSyncReplicas(brokers)) {
-        this.requireNotStopped();
-        await pause(DUE_WORK_POLL_MS);
-      }
-      // These members are in the snapshot's groups, but are no longer connected.
-      await this.removeMembers(missingMembers(snapshot.members, connected), "the cluster was restored");
-    };
-    await withTimeout(this.readyTimeoutMs, "The restored cluster was not ready", restored());
+    for (const broker of brokers) broker.start();
+  }
+
+  /** Waits for the restored brokers, and prepares them for the clients that stayed connected. */
+  private async prepareForClients(check: () => void): Promise<void> {
+    const { brokers, clients } = this;
+    await this.waitUntilReady();
+    while (hasOutOfSyncReplicas(brokers)) {
+      check();
+      this.requireNotStopped();
+      await pause(DUE_WORK_POLL_MS);
+    }
+    check();
+    clients.mayHaveLostGroups = true;
+    clients.producers.onRestored(brokers.flatMap(({ node }) => node?.replicas?.partitions() ?? []));
+    // Even connected members must rejoin. They would otherwise keep their positions, and skip the
+    // new records at the offsets that they had read before.
+    await this.removeAllMembers(brokers, "the cluster was restored", check);
   }
 
   /** Throws only if the cluster was stopped, because in-process brokers support all faults. */
@@ -354,8 +418,17 @@ export class InProcessCluster implements RunningCluster {
     this.requireNotStopped();
   }
 
-  private removeMembers(members: Members, reason: string): Promise<void> {
-    return removeFromGroups(this.brokers, members, reason, () => this.requireNotStopped());
+  private async removeAllMembers(
+    brokers: readonly InProcessBroker[],
+    reason: string,
+    check: () => void,
+  ): Promise<void> {
+    await pollWhile(() => isLoadingGroups(brokers));
+    check();
+    await removeFromGroups(brokers, groupMembers(brokers), reason, () => {
+      check();
+      this.requireNotStopped();
+    });
   }
 
   private requireNotStopped(): void {
@@ -492,16 +565,26 @@ function buildPlan(
   return { clusterId, directory, ephemeral, ...hosts, brokers, consolePort: null, ports, properties, advertise: [] };
 }
 
-async function withTimeout(timeoutMs: number, what: string, work: Promise<void>): Promise<void> {
+/** Waits while `condition` is true, but gives up after `MAX_POLLS` polls. */
+async function pollWhile(condition: () => boolean): Promise<void> {
+  for (let polls = 0; polls < MAX_POLLS && condition(); polls++) await pause(DUE_WORK_POLL_MS);
+}
+
+/** Runs `work`, and rejects if it takes too long. From then on, `check` throws, so that `work` ends. */
+async function withTimeout(timeoutMs: number, what: string, work: (check: () => void) => Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
+  let failure: Failure | null = null;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(
-      () => reject(new Failure(`${what} within ${timeoutMs / 1000} s.`, "", ExitCode.notReady)),
-      timeoutMs,
-    );
+    timer = setTimeout(() => {
+      failure = new Failure(`${what} within ${timeoutMs / 1000} s.`, "", ExitCode.notReady);
+      reject(failure);
+    }, timeoutMs);
   });
+  const check = (): void => {
+    if (failure !== null) throw failure;
+  };
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work(check), late]);
   } finally {
     clearTimeout(timer);
   }

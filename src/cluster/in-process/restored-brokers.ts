@@ -1,9 +1,12 @@
 import { pause } from "../../admin/readiness.js";
+import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
-import type { Members } from "../snapshots/cluster-snapshot.js";
 import type { InProcessBroker } from "./in-process-broker.js";
 
 const RETRY_MS = 2;
+
+/** Member ids of each group, by group id. */
+type Members = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Returns the latest metadata that any of the brokers has applied, which includes all acknowledged
@@ -30,11 +33,13 @@ export function hasOutOfSyncReplicas(brokers: readonly InProcessBroker[]): boole
   });
 }
 
-/** Returns the members of `old` that are not in `connected`. */
-export function missingMembers(old: Members, connected: Members): Members {
-  return new Map(
-    Array.from(old, ([id, members]) => [id, members.filter((each) => !connected.get(id)?.includes(each))]),
-  );
+/** Returns whether a running broker has not loaded all the groups that it coordinates. */
+export function isLoadingGroups(brokers: readonly InProcessBroker[]): boolean {
+  return brokers.some(({ state, plan, image, node }) => {
+    const partitions = image?.topics.byName.get(GROUP_COORDINATOR.topic)?.partitions ?? [];
+    const led = partitions.filter(({ leader }) => leader === plan.id);
+    return state === "running" && (node?.groups?.coordinatedPartitions().length ?? 0) < led.length;
+  });
 }
 
 /**
@@ -48,7 +53,6 @@ export async function removeFromGroups(
   check: () => void,
 ): Promise<void> {
   for (const [groupId, ids] of membersByGroup) {
-    if (ids.length === 0) continue;
     const members = ids.map((memberId) => ({ memberId, groupInstanceId: null, reason }));
     // Only the group's coordinator accepts the request, and only after it has loaded the group.
     for (let next = 0; !(await brokers[next % brokers.length].removeMembers(groupId, members)); next++) {

@@ -7,9 +7,6 @@ import type { MemoryTree } from "../../core/storage/memory-tree.js";
 import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
 import type { ClusterSecurity } from "../cluster-security.js";
 
-/** Member ids of each group, by group id. */
-export type Members = ReadonlyMap<string, readonly string[]>;
-
 /** The state of a cluster at one point in time. */
 export interface ClusterSnapshot {
   readonly clusterId: string;
@@ -22,7 +19,6 @@ export interface ClusterSnapshot {
   readonly skips: readonly TimeSkip[];
   /** Files of each broker, in the directory that `memoryDirectoryOf` returns. */
   readonly disks: readonly MemoryTree[];
-  readonly members: Members;
   readonly image: MetadataImage;
 }
 

@@ -13,8 +13,6 @@ export interface Manifest {
   readonly takenAt: number;
   readonly skips: readonly TimeSkip[];
   readonly properties: Readonly<Record<string, string>>;
-  /** Member ids of each group, by group id. */
-  readonly members: Readonly<Record<string, readonly string[]>>;
   /**
    * Lengths of the distinct file contents, in bytes. The first content is the metadata, in the
    * format of bootstrap.checkpoint.
@@ -40,7 +38,8 @@ const MAX_BROKERS = 9;
 export const MAX_CONTENT_BYTES = 4 * 1024 ** 3;
 
 export function encodeManifest(manifest: Omit<Manifest, "format" | "version">): string {
-  return `${JSON.stringify({ format: "holdfast-snapshot", version: 1, ...manifest })}\n`;
+  // The field `members` is unused, but some readers of version 1 require it.
+  return `${JSON.stringify({ format: "holdfast-snapshot", version: 1, ...manifest, members: {} })}\n`;
 }
 
 /** Returns whether `bytes` are the start of a snapshot file. */
@@ -64,7 +63,6 @@ export function parseManifest(line: string): Manifest {
     takenAt: isCount(manifest.takenAt),
     skips: isListOf(manifest.skips, ({ atMs, ms }) => Number.isFinite(atMs) && Number.isFinite(ms)),
     properties: isRecordOf(manifest.properties, isString),
-    members: isRecordOf(manifest.members, (ids) => isListOf(ids, isString)),
     contents: isListOf(lengths, isCount) && lengths.length > 0 && sumOf(lengths) <= MAX_CONTENT_BYTES,
     files: isListOf(files, (file) => {
       const isOfBroker = isCount(file.broker) && file.broker > 0 && file.broker <= brokers;

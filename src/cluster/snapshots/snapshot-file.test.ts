@@ -54,7 +54,6 @@ function snapshot(): ClusterSnapshot {
     takenAt: TAKEN_AT,
     skips: [],
     disks,
-    members: new Map([["billing", ["member-1"]]]),
     image: imageFromSnapshot(RECORDS, 4, 1),
   };
 }
@@ -71,14 +70,13 @@ describe("snapshot files", () => {
   after(() => rm(directory, { recursive: true }));
 
   test("a snapshot file restores the data and the time on the brokers' clocks", async () => {
-    const { clusterId, disks, members, image, skips, takenAt } = await readSnapshotFile(file);
+    const { clusterId, disks, image, skips, takenAt } = await readSnapshotFile(file);
     assert.deepEqual({ clusterId, takenAt }, { clusterId: "RNXDQbBMTIqvCWmXf2L4nA", takenAt: TAKEN_AT });
     for (const [index, disk] of disks.entries()) {
       const path = `${memoryDirectoryOf(index + 1)}/orders-0`;
       assert.deepEqual(disk.requireFile(`${path}/00000000000000000000.log`).copy(), LOG);
       assert.equal(disk.requireFile(`${path}/empty`).length, 0);
     }
-    assert.deepEqual([...members], [["billing", ["member-1"]]]);
     assert.deepEqual([...image.topics.byName.keys()], ["orders"]);
     assert.equal(skips.length, 1);
     assert.equal(skips[0].atMs + skips[0].ms, TAKEN_AT);

@@ -56,7 +56,6 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
     takenAt: snapshot.takenAt,
     skips: snapshot.skips,
     properties: portableProperties(snapshot.properties),
-    members: Object.fromEntries(snapshot.members),
     contents: lengths,
     files,
   });
@@ -225,7 +224,6 @@ class SnapshotReader {
       takenAt,
       skips: [...skips, { atMs, ms: takenAt - skippedMs - atMs }],
       disks: buildDisks(manifest, contents),
-      members: new Map(Object.entries(manifest.members)),
       image: imageFromSnapshot(records.filter(isPortableRecord), 0, 0),
     };
   }

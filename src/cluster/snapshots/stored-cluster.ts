@@ -58,7 +58,7 @@ export function snapshotFromFiles(cluster: StoredCluster): ClusterSnapshot {
   }
   const takenAt = cluster.takenAt ?? writtenMs;
   const { image } = latest;
-  return { clusterId, properties, security: null, takenAt, skips, disks, members: new Map(), image };
+  return { clusterId, properties, security: null, takenAt, skips, disks, image };
 }
 
 /** Reads the state of a stopped cluster from its data directory. */

@@ -7,6 +7,7 @@ import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
 import type { GroupCoordinator } from "../groups/group-coordinator.js";
 import { bootstrapRecords } from "../metadata/bootstrap.js";
 import type { Controller } from "../metadata/controller.js";
+import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
 import type { MetadataImage } from "../metadata/image.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import { MetadataEvents } from "../metadata/metadata-events.js";
@@ -27,6 +28,7 @@ import {
   type LogManagerListener,
 } from "../storage/log-manager.js";
 import { StorageError } from "../storage/storage-error.js";
+import type { AdoptedProducer } from "../transactions/rules.js";
 import { AckAfterPublisher, ackAfterRecord } from "./ack-after.js";
 import { BOOTSTRAP_FILE, encodeBootstrap, readBootstrap } from "./bootstrap-file.js";
 import { BrokerService, type BrokerServiceHost } from "./broker/broker-service.js";
@@ -67,8 +69,6 @@ export interface NodeOptions {
    * logger.
    */
   readonly logLevel?: LogLevelName;
-  /** Called when a broker's logs are loaded, before clients are served. */
-  readonly onLogsLoaded?: (logs: LogManager) => void;
   /**
    * Called when the broker is unfenced and caught up, or when a controller-only node has joined its
    * quorum.
@@ -123,6 +123,7 @@ interface NodeParts {
   readonly controllerService: ControllerService | null;
   readonly broker: BrokerService | null;
   readonly front: ServerFront;
+  readonly services: FrontServices;
   readonly electionCounter: ElectionCounter;
 }
 
@@ -228,6 +229,19 @@ export class HoldfastNode
     const shards = this.parts?.broker?.transactions.coordinator.shards() ?? [];
     const all = shards.flatMap((shard) => [...(shard?.transactions.values() ?? [])]);
     return all.filter(({ isEnding }) => isEnding).map(({ fields }) => fields);
+  }
+
+  /**
+   * Calls `onAdopted` if this broker coordinates the transactional id and has adopted its producer
+   * (see `adoptProducer`). Creates the coordinators' topic if it is missing.
+   */
+  adoptProducer(transactionalId: string, producer: AdoptedProducer, onAdopted: () => void): void {
+    if (!this.isReady || !this.parts?.broker) return;
+    const { topic } = TRANSACTION_COORDINATOR;
+    if (!this.loader.image.topics.byName.has(topic)) this.parts.services.topicCreation.createInternal(topic);
+    this.parts.broker.transactions.coordinator.adopt(transactionalId, producer, (errorCode) => {
+      if (errorCode === 0) onAdopted();
+    });
   }
 
   get status(): NodeStatus {
@@ -409,7 +423,19 @@ export class HoldfastNode
     loader.addPublisher(scope.services.topicCreation);
     const front = new ServerFront(ports, config, scope, HANDLERS);
     front.dispatcher.interceptor = this.options.interceptor ?? null;
-    return { clusterId, logs, metadataLogs, raft, channel, controllerService, broker, front, electionCounter };
+    const { services } = scope;
+    return {
+      clusterId,
+      logs,
+      metadataLogs,
+      raft,
+      channel,
+      controllerService,
+      broker,
+      front,
+      services,
+      electionCounter,
+    };
   }
 
   /**
@@ -513,10 +539,6 @@ export class HoldfastNode
 
   advertisedListeners(): readonly ListenerConfig[] {
     return this.listeners.brokerListeners();
-  }
-
-  onLogsLoaded(): void {
-    if (this.parts !== null) this.options.onLogsLoaded?.(this.parts.logs);
   }
 
   onServing(): void {

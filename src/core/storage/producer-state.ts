@@ -395,14 +395,9 @@ export class ProducerState {
     }
   }
 
-  /**
-   * Removes all producers without an open transaction. The next batch of a removed producer may
-   * have any sequence number.
-   */
-  removeIdle(): void {
-    for (const { producerId: id, transactionFirstOffset } of this.entries.values()) {
-      if (transactionFirstOffset < 0) this.entries.delete(id);
-    }
+  /** Removes a producer unless it has an open transaction. Its next batch may have any sequence number. */
+  removeIfIdle(id: number): void {
+    if (this.entries.get(id)?.transactionFirstOffset === -1) this.entries.delete(id);
   }
 
   /** Replaces the state with the entries of a snapshot. */

@@ -48,6 +48,13 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
+/** A producer that got its id and epoch before the cluster was restored from a snapshot. */
+export interface AdoptedProducer extends ProducerIdentity {
+  readonly timeoutMs: number;
+  /** Whether the producer was in a transaction, whose records the restore has discarded. */
+  readonly isOpen: boolean;
+}
+
 const UNCHANGED = -2;
 
 function rejection(errorCode: number): Outcome {
@@ -71,19 +78,7 @@ export function initProducerId(
   request: ProducerIdentity & { readonly timeoutMs: number },
   { nowMs, level, freshProducerId }: DecisionContext,
 ): Outcome {
-  const { timeoutMs } = request;
-  const fresh = {
-    state: "Empty",
-    producerId: freshProducerId,
-    producerEpoch: 0,
-    previousProducerId: -1,
-    nextProducerId: -1,
-    timeoutMs,
-    partitions: NO_PARTITIONS,
-    startMs: -1,
-    updatedMs: nowMs,
-    clientVersion: 0,
-  } as const;
+  const fresh = emptyFields(freshProducerId, request.timeoutMs, nowMs);
   if (transaction === undefined) return freshProducerId < 0 ? NEEDS_PRODUCER_ID : grantProducerId(fresh, -1);
   const { fields } = transaction;
   if (transaction.isInitializing || transaction.isEnding) return rejection(ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -108,6 +103,41 @@ export function initProducerId(
   }
   if (request.producerEpoch !== transaction.lastEpoch) return rejection(ErrorCode.PRODUCER_FENCED);
   return grantProducerId({ ...next, producerEpoch }, UNCHANGED);
+}
+
+/**
+ * Gives a transactional id to a producer that the restored state does not know, or knows with an
+ * older epoch. The producer's open transaction counts as aborted, as after a timeout. A transaction
+ * that is open in the restored state stays open.
+ */
+export function adoptProducer(
+  transaction: Transaction | undefined,
+  { producerId, producerEpoch: knownEpoch, timeoutMs, isOpen }: AdoptedProducer,
+  { nowMs }: DecisionContext,
+): Outcome {
+  if (transaction?.isInitializing || transaction?.isEnding) return rejection(ErrorCode.CONCURRENT_TRANSACTIONS);
+  const producerEpoch = isOpen ? knownEpoch + 1 : knownEpoch;
+  const fields = transaction?.fields;
+  if (fields?.state === "Ongoing" || (fields?.producerId === producerId && fields.producerEpoch >= producerEpoch))
+    return DONE;
+  const next = { ...emptyFields(producerId, timeoutMs, nowMs), producerEpoch };
+  return isOpen ? grantProducerId({ ...next, state: "CompleteAbort" }, knownEpoch) : grantProducerId(next, -1);
+}
+
+/** Returns the state of a transactional id whose producer has not begun a transaction. */
+function emptyFields(producerId: number, timeoutMs: number, nowMs: number): TransactionFields {
+  return {
+    state: "Empty",
+    producerId,
+    producerEpoch: 0,
+    previousProducerId: -1,
+    nextProducerId: -1,
+    timeoutMs,
+    partitions: NO_PARTITIONS,
+    startMs: -1,
+    updatedMs: nowMs,
+    clientVersion: 0,
+  };
 }
 
 /**

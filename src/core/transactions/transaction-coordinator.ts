@@ -15,7 +15,9 @@ import type { BrokerLinks } from "./broker-links.js";
 import type { Ending } from "./ending.js";
 import { MarkerSender, type MarkerWriter } from "./marker-sender.js";
 import {
+  type AdoptedProducer,
   addPartitions,
+  adoptProducer,
   type DecisionContext,
   endTransaction,
   initProducerId,
@@ -202,6 +204,12 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     if (id === "") reply(errorResponse(ErrorCode.INVALID_REQUEST));
     else
       this.handle(id, (transaction, decisionContext) => endTransaction(transaction, request, decisionContext), reply);
+  }
+
+  /** Applies `adoptProducer`. Replies with an ErrorCode. */
+  adopt(id: string, producer: AdoptedProducer, reply: (errorCode: number) => void): void {
+    const rule: Rule = (transaction, decisionContext) => adoptProducer(transaction, producer, decisionContext);
+    this.handle(id, rule, ({ errorCode }) => reply(errorCode), 0);
   }
 
   /** Returns the shards of this broker, with null for those that are still loading. */

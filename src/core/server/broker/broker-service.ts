@@ -28,8 +28,6 @@ const SHUTDOWN_MS = 8000;
 const SHUTDOWN_WITHOUT_CONTROLLER_MS = 1000;
 
 export interface BrokerServiceHost {
-  /** Called when the logs are loaded, before clients are served. */
-  onLogsLoaded(): void;
   /** Called when clients can be served, once the logs are loaded and metadata is applied. */
   onServing(): void;
   /** Called once, when the broker's own metadata shows that it is unfenced. */
@@ -214,7 +212,6 @@ export class BrokerService implements MetadataPublisher, LifecycleHost, LoadComp
   }
 
   onLogsLoaded(): void {
-    this.host.onLogsLoaded();
     this.isLoaded = true;
     this.serveIfPossible();
   }

@@ -1,0 +1,83 @@
+import type { Timers } from "../../core/ports/index.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { ReplicaManager } from "../../core/replication/replica-manager.js";
+import type { Request } from "../../core/server/front/request.js";
+import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
+import { isRequestFor, withResponseHook } from "./requests.js";
+import { type Adopt, ReturningProducers } from "./returning-producers.js";
+
+const RETRY_MS = 5;
+
+/** The requests whose outcome depends on what a producer or group member did earlier. */
+const STATEFUL_APIS: ReadonlySet<number> = new Set(
+  [
+    ...[Apis.Produce, Apis.InitProducerId, Apis.AddPartitionsToTxn, Apis.AddOffsetsToTxn, Apis.TxnOffsetCommit],
+    ...[Apis.EndTxn, Apis.JoinGroup, Apis.SyncGroup, Apis.Heartbeat, Apis.ConsumerGroupHeartbeat, Apis.OffsetCommit],
+  ].map(({ key }) => key),
+);
+
+/**
+ * Carries the clients of an in-process cluster across restores and skipped time. Both change the
+ * brokers' state in ways that no client expects from a real cluster.
+ */
+export class ConnectedClients {
+  readonly producers: ReturningProducers;
+  /** Whether a restore or skipped time may have deleted groups whose consumers are still running. */
+  mayHaveLostGroups = false;
+  private isHolding = false;
+
+  constructor(adopt: Adopt) {
+    this.producers = new ReturningProducers(adopt);
+  }
+
+  /** Runs `work` while the requests of producers and group members wait. */
+  async holdDuring(work: () => Promise<void>): Promise<void> {
+    this.isHolding = true;
+    try {
+      await work();
+    } finally {
+      this.isHolding = false;
+    }
+  }
+
+  /** Returns the interceptor for one run of a broker. Requests pass through `faults` first. */
+  interceptor(faults: RequestInterceptor, timers: Timers, replicas: () => ReplicaManager): RequestInterceptor {
+    const admit = (request: Request, proceed: (request: Request) => void): void => {
+      if (!this.isHolding && !this.producers.mustWait(request)) {
+        proceed(this.withRejoin(this.producers.admit(request, replicas())));
+      } else if (request.connection.isOpen) {
+        request.connection.holdRequests();
+        timers.schedule(RETRY_MS, { onTimer: () => admit(request, proceed) });
+      } else request.abort("the client has disconnected");
+    };
+    return {
+      intercept: (handler, request, proceed) => {
+        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(handler, request, proceed);
+        if (!faults.intercept(handler, request, (later) => admit(later, proceed))) admit(request, proceed);
+        return true;
+      },
+    };
+  }
+
+  /**
+   * Replaces GROUP_ID_NOT_FOUND in the response to a group member. Consumers treat that error as
+   * fatal, whereas UNKNOWN_MEMBER_ID makes them rejoin.
+   */
+  private withRejoin(request: Request): Request {
+    if (!this.mayHaveLostGroups) return request;
+    if (isRequestFor(Apis.ConsumerGroupHeartbeat, request) && request.body.memberEpoch !== 0)
+      return withResponseHook(request, asUnknownMember);
+    if (!isRequestFor(Apis.OffsetCommit, request)) return request;
+    return withResponseHook(request, ({ topics = [], ...rest }) => ({
+      ...rest,
+      topics: topics.map((topic) => ({ ...topic, partitions: topic.partitions?.map(asUnknownMember) ?? [] })),
+    }));
+  }
+}
+
+function asUnknownMember<R extends { readonly errorCode?: number }>(result: R): R {
+  return result.errorCode === ErrorCode.GROUP_ID_NOT_FOUND
+    ? { ...result, errorCode: ErrorCode.UNKNOWN_MEMBER_ID }
+    : result;
+}

@@ -1,0 +1,23 @@
+import type { Api } from "../../core/protocol/apis.js";
+import type { Input } from "../../core/protocol/schema.js";
+import type { Request } from "../../core/server/front/request.js";
+
+export function isRequestFor<A extends Api>(api: A, request: Request): request is Request & Request<A> {
+  return request.api.key === api.key;
+}
+
+/** Returns a copy of the request whose response passes through `hook` before it is sent. */
+export function withResponseHook<A extends Api>(
+  request: Request<A>,
+  hook: (response: Input<A["response"]>) => Input<A["response"]>,
+): Request {
+  return request.withResponder({
+    respond: (copy, response) => {
+      request.throttle(copy.throttleMs);
+      request.respond(hook(response as Input<A["response"]>));
+    },
+    finish: () => request.finish(),
+    abort: (_copy, reason) => request.abort(reason),
+    onThrown: (_copy, error) => request.fail(error),
+  }) as unknown as Request;
+}

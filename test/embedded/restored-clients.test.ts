@@ -1,0 +1,157 @@
+import assert from "node:assert/strict";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, beforeEach, describe, test } from "node:test";
+import { Admin } from "../../src/admin/admin.js";
+import { callCoordinator } from "../../src/admin/groups.js";
+import { ProducerTransaction } from "../../src/admin/producer-transaction.js";
+import { recordPorts } from "../../src/admin/record-ports.js";
+import { RecordSender, type SenderOptions } from "../../src/admin/record-sender.js";
+import { Apis } from "../../src/core/protocol/apis.js";
+import { errorName } from "../../src/core/protocol/errors.js";
+import { Holdfast, type Snapshot } from "../../src/index.js";
+import { sendHeartbeat } from "../support/group-heartbeat.js";
+import { listTopics } from "./combinations/steps/logins.js";
+
+// One small test for each fault that combinations.slow.test.ts has found.
+
+const properties = { "offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1" };
+
+async function valuesOf(cluster: Holdfast): Promise<(string | null)[]> {
+  return (await cluster.records("orders")).map((record) => record.text());
+}
+
+describe("clients that stay connected", () => {
+  let cluster: Holdfast;
+  let admin: Admin;
+  let empty: Snapshot;
+
+  before(async () => {
+    cluster = await Holdfast.start({ brokers: 1, topics: ["orders"], properties });
+    admin = await Admin.connect(cluster.bootstrapServers);
+    empty = await cluster.snapshot();
+  });
+  beforeEach(() => cluster.restore(empty));
+  after(() => {
+    admin?.close();
+    return cluster?.stop();
+  });
+
+  async function openProducer(options: SenderOptions = {}): Promise<(value: string) => Promise<unknown>> {
+    const sender = new RecordSender(admin, "orders", await recordPorts(), 0, options);
+    await sender.open();
+    return (value) => sender.sendTo(0, [{ key: null, value: Buffer.from(value) }]);
+  }
+
+  /** Returns the error with which the coordinator responds to a member's heartbeat. */
+  function heartbeatError(memberEpoch: number): Promise<string> {
+    return callCoordinator(admin, "billing", async (link) => {
+      const request = { groupId: "billing", memberId: "member", memberEpoch };
+      const { errorCode } = await link.call(Apis.ConsumerGroupHeartbeat, request);
+      return { errorCode: 0, result: errorName(errorCode) };
+    });
+  }
+
+  test("a member of the consumer protocol is told to rejoin when a restore or skipped time deletes its group", async () => {
+    for (const deleteGroup of [() => cluster.restore(empty), () => cluster.advance({ days: 8, clients: "silent" })]) {
+      const epoch = await sendHeartbeat(admin, "billing", "member", 0, ["orders"]);
+      await deleteGroup();
+      assert.equal(await heartbeatError(epoch), "UNKNOWN_MEMBER_ID");
+    }
+  });
+
+  test("a member that is in the snapshot rejoins, so that it does not skip new records", async () => {
+    const epoch = await sendHeartbeat(admin, "billing", "member", 0, ["orders"]);
+    await cluster.restore(await cluster.snapshot());
+    assert.equal(await heartbeatError(epoch), "UNKNOWN_MEMBER_ID");
+  });
+
+  test("a transactional producer that started after the snapshot commits after the restore", async () => {
+    const transaction = new ProducerTransaction(admin, "payer");
+    await transaction.begin();
+    await cluster.restore(empty);
+    await (await openProducer({ transaction }))("after");
+    await transaction.end(true);
+    await cluster.waitFor("record", { topic: "orders" });
+  });
+
+  test("a transaction whose records a restore has discarded cannot be committed", async () => {
+    const transaction = new ProducerTransaction(admin, "payer");
+    await transaction.begin();
+    await (await openProducer({ transaction }))("discarded");
+    await cluster.restore(empty);
+    await assert.rejects(transaction.end(true), /PRODUCER_FENCED/);
+  });
+
+  test("a transaction that is open in the snapshot is open again after the restore", async () => {
+    const transaction = new ProducerTransaction(admin, "payer");
+    await transaction.begin();
+    await (await openProducer({ transaction }))("open");
+    await cluster.restore(await cluster.snapshot());
+    assert.deepEqual(await valuesOf(cluster), []);
+    await transaction.end(true);
+    await cluster.waitFor("record", { topic: "orders" });
+  });
+
+  test("an idempotent producer continues if its broker restarts between the restore and its next record", async () => {
+    const send = await openProducer();
+    await send("kept");
+    const snapshot = await cluster.snapshot();
+    await send("discarded");
+    await cluster.restore(snapshot);
+    await cluster.broker(1).restart();
+    await send("after");
+    assert.deepEqual(await valuesOf(cluster), ["kept", "after"]);
+  });
+
+  test("overlapping restores all succeed, and the last one decides the state", async () => {
+    await cluster.produce("orders", ["tea"]);
+    const seeded = await cluster.snapshot();
+    await Promise.all([cluster.restore(empty), cluster.restore(seeded)]);
+    assert.deepEqual(await valuesOf(cluster), ["tea"]);
+  });
+});
+
+describe("faults that are left over", () => {
+  let cluster: Holdfast;
+  let seeded: Snapshot;
+
+  before(async () => {
+    cluster = await Holdfast.start({ topics: ["orders:3"], properties });
+    await cluster.produce(
+      "orders",
+      [0, 1, 2].map((partition) => ({ partition, value: "old" })),
+    );
+    seeded = await cluster.snapshot();
+  });
+  after(() => cluster?.stop());
+
+  test("time that is skipped right after a kill expires the records that the killed broker led", async () => {
+    await cluster.broker(1).kill();
+    await cluster.advance({ days: 8 });
+    assert.deepEqual(await valuesOf(cluster), []);
+  });
+
+  test("a restore and skipped time succeed during a network partition, which stays in effect", async () => {
+    await using _partition = await cluster.partition([1], [2, 3]);
+    await cluster.restore(seeded);
+    await cluster.advance({ days: 8 });
+    await cluster.waitFor("isr", { topic: "orders", isr: [2, 3] });
+  });
+});
+
+test("the users of a secured cluster can log in to a copy, and after a restore from a file", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "holdfast-users-"));
+  try {
+    await using cluster = await Holdfast.start({ brokers: 1, secure: { users: { shop: "secret" } } });
+    const snapshot = await cluster.snapshot();
+    await using copy = await Holdfast.start({ from: snapshot });
+    assert.deepEqual(await listTopics(copy, { user: "shop" }), []);
+    await snapshot.save(join(folder, "users.snapshot"));
+    await cluster.restore(join(folder, "users.snapshot"));
+    assert.deepEqual(await listTopics(cluster, { user: "shop" }), []);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+});
