@@ -125,6 +125,14 @@ test("the error lists each broker's failure if no broker responds", async () => 
   );
 });
 
+test("a client that knows that the cluster is running retries when no broker responds", async () => {
+  const { fakes, addresses } = await startBrokers({ serving: [1], leader: 1, epoch: 0 });
+  servers[0].once("connection", (socket) => socket.destroy());
+  const admin = await Admin.connect(addresses, undefined, undefined, undefined, () => true);
+  admin.close();
+  assert.equal(fakes[0].opened, 2);
+});
+
 test("the timeout is extended while a response is still arriving", async () => {
   const { fakes } = await startBrokers(OLD_VIEW);
   fakes[0].pauseMs = 20;

@@ -66,16 +66,25 @@ export class Admin {
   /** Clock, network and random number generator, shared with this client's callers. */
   readonly runtime: ClientRuntime;
 
+  /**
+   * Returns whether the caller knows that a majority of the brokers is running. Silence then means
+   * that the machine is busy, so requests for metadata and for the controller are retried for
+   * `retryLimitMs`.
+   */
+  private readonly isKnownToRun: () => boolean;
+
   private constructor(
     bootstrap: readonly Address[],
     clientId: string | undefined,
     retryLimitMs: number,
     runtime: ClientRuntime,
+    isKnownToRun: () => boolean,
   ) {
     this.bootstrap = bootstrap;
     this.clientId = clientId;
     this.retryLimitMs = retryLimitMs;
     this.runtime = runtime;
+    this.isKnownToRun = isKnownToRun;
   }
 
   /** Connects to the cluster. Throws a `Failure` if none of the servers responds. */
@@ -84,8 +93,9 @@ export class Admin {
     clientId?: string,
     retryLimitMs = RETRY_LIMIT_MS,
     runtime = THIS_PROCESS,
+    isKnownToRun = (): boolean => false,
   ): Promise<Admin> {
-    const admin = new Admin(parseBootstrapServers(bootstrapServers), clientId, retryLimitMs, runtime);
+    const admin = new Admin(parseBootstrapServers(bootstrapServers), clientId, retryLimitMs, runtime, isKnownToRun);
     try {
       await admin.any();
     } catch (error) {
@@ -108,10 +118,10 @@ export class Admin {
   async anyWithController(): Promise<BrokerLink> {
     const link = await this.any();
     if (link.versionOf(Apis.DescribeQuorum) === null) return link;
-    for (const deadline = this.runtime.wallMs() + CONTROLLER_ELECTION_MS; ; await this.runtime.pause(RETRY_PAUSE_MS)) {
+    for (const startMs = this.runtime.wallMs(); ; await this.runtime.pause(RETRY_PAUSE_MS)) {
       const [view] = await fetchQuorumViews(this);
       if (view !== undefined) return view.link;
-      if (this.runtime.wallMs() >= deadline)
+      if (this.runtime.wallMs() >= startMs + CONTROLLER_ELECTION_MS && !this.mayRetry(startMs))
         throw new Failure(
           "There is no controller: a majority of the voters is not reachable.",
           "Start the missing brokers. If `holdfast up` runs the cluster, use `holdfast fault heal all`.",
@@ -193,10 +203,24 @@ export class Admin {
 
   private async refreshMetadata(topics: readonly string[]): Promise<BrokerResponse<MetadataResponse>> {
     const request = { topics: topics.map((name) => ({ name })), allowAutoTopicCreation: false };
-    const found = newestMetadata(await this.queryBrokers(Apis.Metadata, request));
+    const found = newestMetadata(await this.retryWhileRunning(() => this.queryBrokers(Apis.Metadata, request)));
     this.preferred = keyOf(found.link.address);
     this.brokers = new Map(found.response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]));
     return found;
+  }
+
+  private async retryWhileRunning<R>(query: () => Promise<R>): Promise<R> {
+    for (const startMs = this.runtime.wallMs(); ; await this.runtime.pause(RETRY_PAUSE_MS)) {
+      try {
+        return await query();
+      } catch (error) {
+        if (!(error instanceof NoResponseFailure) || !this.mayRetry(startMs)) throw error;
+      }
+    }
+  }
+
+  private mayRetry(startMs: number): boolean {
+    return !this.isClosed && this.isKnownToRun() && this.runtime.wallMs() < startMs + this.retryLimitMs;
   }
 
   /**

@@ -551,7 +551,11 @@ export class Holdfast implements AsyncDisposable {
   async #waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
     const deadline = performance.now() + timeoutMs;
     for (;;) {
-      const reason = await withHoldfastErrors(() => this.#views.whyNotInSync(topic));
+      const reason = await this.#views.whyNotInSync(topic).catch((error: unknown) => {
+        // Running brokers may be silent because the machine is busy.
+        if (error instanceof Failure && this.#isMajorityRunning()) return error.message.replace(/\.$/, "");
+        throw asHoldfastError(error);
+      });
       if (reason === null) return;
       if (performance.now() > deadline) {
         throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync within ${timeoutMs} ms: ${reason}.`);
@@ -575,13 +579,18 @@ export class Holdfast implements AsyncDisposable {
   }
 
   #connectedAdmin(): Promise<Admin> {
-    this.#admin ??= Admin.connect(this.bootstrapServers, undefined, undefined, this.#cluster.runtime).catch(
+    const isRunning = (): boolean => this.#isMajorityRunning();
+    this.#admin ??= Admin.connect(this.bootstrapServers, undefined, undefined, this.#cluster.runtime, isRunning).catch(
       (error: unknown) => {
         this.#admin = null;
         throw error;
       },
     );
     return this.#admin;
+  }
+
+  #isMajorityRunning(): boolean {
+    return this.#stopping === null && 2 * this.#views.runningBrokers().length > this.#handles.size;
   }
 
   async #closeAdmin(): Promise<void> {
