@@ -84,6 +84,15 @@ describe("clients that stay connected", () => {
     await assert.rejects(transaction.end(true), /PRODUCER_FENCED/);
   });
 
+  test("a request of a fenced producer does not keep its successor from continuing", async () => {
+    const [fenced, transaction] = [new ProducerTransaction(admin, "payer"), new ProducerTransaction(admin, "payer")];
+    await fenced.begin();
+    await transaction.begin();
+    await assert.rejects(fenced.add("orders", [0]), /PRODUCER_FENCED/);
+    await cluster.restore(empty);
+    await transaction.add("orders", [0]);
+  });
+
   test("a transaction that is open in the snapshot is open again after the restore", async () => {
     const transaction = new ProducerTransaction(admin, "payer");
     await transaction.begin();

@@ -67,7 +67,9 @@ export class ReturningProducers {
     const producer = this.known.get(id);
     if (producer === undefined) return request;
     if (!isRequestFor(Apis.EndTxn, request)) {
-      if (!producer.isOpen) this.known.set(id, { ...producer, isOpen: true });
+      // The request may come from a fenced predecessor of the producer.
+      if (!producer.isOpen && epochOf(request) === producer.producerEpoch)
+        this.known.set(id, { ...producer, isOpen: true });
       return request;
     }
     return withResponseHook(request, (response) => {
@@ -107,4 +109,12 @@ function keyOf({ topicId, index }: Partition): string {
 function transactionalIdOf(request: Request): string | null {
   if (isRequestFor(Apis.AddPartitionsToTxn, request)) return request.body.v3AndBelowTransactionalId || null;
   return (request.body as { transactionalId?: string | null }).transactionalId ?? null;
+}
+
+/** Returns the producer epoch of a request within a transaction; −1 if it has none. */
+function epochOf(request: Request): number {
+  if (isRequestFor(Apis.AddPartitionsToTxn, request)) return request.body.v3AndBelowProducerEpoch;
+  if (!isRequestFor(Apis.Produce, request)) return (request.body as { producerEpoch: number }).producerEpoch;
+  const records = request.body.topicData[0]?.partitionData[0]?.records;
+  return records && records.length >= BATCH_HEADER_BYTES ? producerEpoch(records, 0) : -1;
 }
