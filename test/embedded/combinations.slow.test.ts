@@ -20,11 +20,12 @@ import { shrink } from "./combinations/shrink.js";
 // they see with a model. HOLDFAST_COMBINATIONS=100 runs the seeds 1 to 100, and =20-30 runs that
 // range. HOLDFAST_COMBINATION runs the steps that a failure prints.
 
-const FIXED_SEEDS = [1, 2, 3];
+/** Chosen because they are short and together combine restores and skipped time with most faults. */
+const FIXED_SEEDS = [78, 95, 217];
 /** Time limit for one step, in ms. It only has to tell a hang from a busy machine. */
 const STEP_LIMIT_MS = 60_000;
-/** Time limits for each step while a failure is shrunk, and for all its attempts, in ms. */
-const SHRINK_STEP_LIMIT_MS = 15_000;
+/** Time limits while a failure is shrunk, in ms: for the step that failed, and for all attempts. */
+const SHRINK_STEP_LIMIT_MS = 10_000;
 const SHRINK_LIMIT_MS = 180_000;
 
 function chosenSequences(): [title: string, Sequence][] {
@@ -56,8 +57,9 @@ describe("clients see what the model predicts in combinations of features", { sk
 
   function shrinkFailure(isSecure: boolean, { steps }: Outcome): Promise<readonly string[]> {
     const deadline = performance.now() + SHRINK_LIMIT_MS;
+    const limitMsOf = (step: string) => (step === steps.at(-1) ? SHRINK_STEP_LIMIT_MS : STEP_LIMIT_MS);
     const failingSteps = async (candidate: readonly string[]) => {
-      const outcome = await runSequence({ isSecure, steps: () => candidate }, libraries, SHRINK_STEP_LIMIT_MS);
+      const outcome = await runSequence({ isSecure, steps: () => candidate }, libraries, limitMsOf);
       return outcome.error !== null && outcome.steps.at(-1) === steps.at(-1) ? outcome.steps : null;
     };
     return shrink(steps, failingSteps, () => performance.now() > deadline);
@@ -66,13 +68,14 @@ describe("clients see what the model predicts in combinations of features", { sk
   for (const [title, sequence] of chosenSequences()) {
     test(title, async () => {
       const { isSecure } = sequence;
-      const outcome = await runSequence(sequence, libraries, STEP_LIMIT_MS);
+      const outcome = await runSequence(sequence, libraries, () => STEP_LIMIT_MS);
       const { steps, error } = outcome;
       if (error === null) return;
       const lines = [`The step "${steps.at(-1)}" failed: ${error.message}`, "To repeat:", commandFor(isSecure, steps)];
       if (mayShrink) {
         mayShrink = false;
-        lines.push("Shrunk:", commandFor(isSecure, await shrinkFailure(isSecure, outcome)));
+        const shrunk = await shrinkFailure(isSecure, outcome);
+        if (shrunk.length < steps.length) lines.push("Shrunk:", commandFor(isSecure, shrunk));
       }
       throw new Error(lines.join("\n"), { cause: error });
     });

@@ -29,7 +29,7 @@ export type ProducerState = "idle" | "open" | "interrupted" | "spent";
 
 /** The fault that keeps one broker out of the cluster. There is at most one, so no data may be lost. */
 export interface Outage {
-  readonly kind: "down" | "paused" | "isolated";
+  readonly kind: "down" | "powerless" | "paused" | "isolated";
   readonly broker: number;
 }
 
@@ -63,7 +63,7 @@ export class Model {
    * until their own timeouts.
    */
   get isServing(): boolean {
-    return this.outage === null || this.outage.kind === "down";
+    return this.outage?.kind !== "paused" && this.outage?.kind !== "isolated";
   }
 
   /** Adds one record to each partition, and returns their values. */

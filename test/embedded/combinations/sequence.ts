@@ -63,10 +63,14 @@ export function parseSequence(text: string): Sequence {
 }
 
 /**
- * Runs a sequence on a new cluster until a step fails or takes longer than `limitMs`. Skips steps
+ * Runs a sequence on a new cluster until a step fails or exceeds its time limit. Skips steps
  * that are not possible, because shrinking removes the steps that they depend on.
  */
-export async function runSequence(sequence: Sequence, libraries: Libraries, limitMs: number): Promise<Outcome> {
+export async function runSequence(
+  sequence: Sequence,
+  libraries: Libraries,
+  limitMsOf: (step: string) => number,
+): Promise<Outcome> {
   const world = await World.start(sequence.isSecure, libraries);
   const steps: string[] = [];
   try {
@@ -74,9 +78,9 @@ export async function runSequence(sequence: Sequence, libraries: Libraries, limi
       const [name, ...words] = step.split(" ");
       if (!STEP_KINDS[name].variants(world.model).includes(words.join(" "))) continue;
       steps.push(step);
-      await withinLimit(STEP_KINDS[name].run(world, ...words), world, limitMs);
+      await withinLimit(STEP_KINDS[name].run(world, ...words), world, limitMsOf(step));
     }
-    await withinLimit(world.disconnectAll(), world, limitMs);
+    await withinLimit(world.disconnectAll(), world, limitMsOf("disconnect"));
     return { steps, error: null };
   } catch (error) {
     await abandonClients(libraries);

@@ -26,7 +26,7 @@ function outage(
     variants: (model) => onlyIf(model.outage === null, BROKERS),
     async run({ cluster, model, faults }, id) {
       const fault = await begin(cluster.broker(Number(id)), cluster);
-      if (kind !== "down") faults.push(fault as Fault);
+      if (kind === "paused" || kind === "isolated") faults.push(fault as Fault);
       model.outage = { kind, broker: Number(id) };
     },
   };
@@ -42,7 +42,7 @@ export const FAULT_STEPS: StepKinds = {
   kill: outage(3, "down", (broker) => broker.kill()),
   stop: outage(1, "down", (broker) => broker.stop()),
   wipe: outage(1, "down", (broker) => broker.wipe()),
-  "power-loss": outage(1, "down", (broker) => broker.powerLoss()),
+  "power-loss": outage(1, "powerless", (broker) => broker.powerLoss()),
   pause: outage(1, "paused", (broker) => broker.pause()),
   isolate: outage(2, "isolated", ({ id }, cluster) =>
     cluster.partition(
@@ -83,7 +83,7 @@ export const FAULT_STEPS: StepKinds = {
     async run(world) {
       const { cluster, model, faults } = world;
       for (const fault of faults.splice(0)) await fault.heal();
-      if (model.outage?.kind === "down") await cluster.broker(model.outage.broker).restart();
+      for (const id of BROKERS) if (!cluster.broker(id).isUp) await cluster.broker(id).restart();
       await waitUntilInSync(world);
       model.outage = null;
       model.isDisturbed = false;

@@ -15,7 +15,8 @@ function snapshotVariants({ snapshots }: Model, ways: readonly string[]): string
 export const SNAPSHOT_STEPS: StepKinds = {
   snapshot: {
     weight: 4,
-    variants: ({ snapshots }) => onlyIf(snapshots.length < MAX_SNAPSHOTS),
+    // A snapshot is refused until a broker that lost power has restarted.
+    variants: ({ snapshots, outage }) => onlyIf(snapshots.length < MAX_SNAPSHOTS && outage?.kind !== "powerless"),
     async run({ cluster, model, snapshots }) {
       snapshots.push(await cluster.snapshot());
       model.snapshots.push(structuredClone(model.stored));
