@@ -1,0 +1,8 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { portableProperties } from "./portable.js";
+
+test("a snapshot file omits any property whose name mentions a password or a secret", () => {
+  const properties = { "plugin.password": "a", "plugin.client.secret": "b", "num.partitions": "3" };
+  assert.deepEqual(portableProperties(properties), { "num.partitions": "3" });
+});
