@@ -117,14 +117,15 @@ test("the page flags a record that differs from the one it sent, even if the CRC
   await page.waitForURL(/breakdown-single/);
   await lanes(page).getByRole("heading", { name: "breakdown-single-0" }).waitFor();
   await page.waitForSelector("[data-feed=live]");
-  // A broker would notice that a segment's first batch has another CRC.
-  await run("genuine");
-  await page.waitForSelector(row(2, "amber"));
-  const leader = await run("forged");
-  await until("the record is on disk", 30_000, async () =>
-    (await readFile(logOf(leader, "breakdown-single"))).includes("forged"),
-  );
-  await page.waitForSelector(row(2, "amber"));
+  let leader = 0;
+  // A broker would notice that one of a segment's first two batches has another CRC.
+  for (const message of ["first", "second", "forged"]) {
+    leader = await run(message);
+    await until("the record is on disk", 30_000, async () =>
+      (await readFile(logOf(leader, "breakdown-single"))).includes(message),
+    );
+    await page.waitForSelector(row(2, "amber"));
+  }
   await damage(logOf(leader, "breakdown-single"), "forged", true);
   await press(`Restart broker ${leader}`);
   await page.waitForSelector(row(5));
