@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, beforeEach, describe, test } from "node:test";
+import { after, afterEach, before, beforeEach, describe, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
 import { callCoordinator } from "../../src/admin/groups.js";
 import { ProducerTransaction } from "../../src/admin/producer-transaction.js";
@@ -69,16 +69,15 @@ describe("clients that stay connected", () => {
 
   test("a transactional producer that started after the snapshot commits after the restore", async () => {
     const transaction = new ProducerTransaction(admin, "payer");
-    await transaction.begin();
+    const send = await openProducer({ transaction });
     await cluster.restore(empty);
-    await (await openProducer({ transaction }))("after");
+    await send("after");
     await transaction.end(true);
     await cluster.waitFor("record", { topic: "orders" });
   });
 
   test("a transaction whose records a restore has discarded cannot be committed", async () => {
     const transaction = new ProducerTransaction(admin, "payer");
-    await transaction.begin();
     await (await openProducer({ transaction }))("discarded");
     await cluster.restore(empty);
     await assert.rejects(transaction.end(true), /PRODUCER_FENCED/);
@@ -95,7 +94,6 @@ describe("clients that stay connected", () => {
 
   test("a transaction that is open in the snapshot is open again after the restore", async () => {
     const transaction = new ProducerTransaction(admin, "payer");
-    await transaction.begin();
     await (await openProducer({ transaction }))("open");
     await cluster.restore(await cluster.snapshot());
     assert.deepEqual(await valuesOf(cluster), []);
@@ -134,12 +132,27 @@ describe("faults that are left over", () => {
     );
     seeded = await cluster.snapshot();
   });
+  afterEach(() => cluster.restore(seeded));
   after(() => cluster?.stop());
 
   test("time that is skipped right after a kill expires the records that the killed broker led", async () => {
-    await cluster.broker(1).kill();
+    const leader = await cluster.leader("orders");
+    // Followers learn the high watermark after the producer, and cannot delete records above it.
+    await cluster.produce("orders", ["latest"]);
+    await leader.kill();
     await cluster.advance({ days: 8 });
     assert.deepEqual(await valuesOf(cluster), []);
+  });
+
+  test("time that is skipped right after a kill ends the transactions that the killed broker coordinated", async (t) => {
+    const admin = await Admin.connect(cluster.bootstrapServers);
+    t.after(() => admin.close());
+    const transaction = new ProducerTransaction(admin, "payer");
+    await transaction.begin();
+    await transaction.add("orders", [0]);
+    await (await cluster.leader("__transaction_state")).kill();
+    await cluster.advance({ hours: 1 });
+    await assert.rejects(transaction.end(true), /PRODUCER_FENCED/);
   });
 
   test("a restore and skipped time succeed during a network partition, which stays in effect", async () => {
