@@ -57,6 +57,9 @@ export class Admin {
 
   private isClosed = false;
 
+  /** Time limit for connecting and logging in, in ms. It grows if running brokers do not meet it. */
+  private connectTimeoutMs = RESPONSE_TIMEOUT_MS;
+
   /** Client id that appears in the brokers' logs and events; undefined for the default. */
   private readonly clientId: string | undefined;
 
@@ -215,6 +218,8 @@ export class Admin {
         return await query();
       } catch (error) {
         if (!(error instanceof NoResponseFailure) || !this.mayRetry(startMs)) throw error;
+        // On a starved machine, TLS and the login could otherwise time out in every attempt.
+        this.connectTimeoutMs = Math.max(this.connectTimeoutMs, 2 * (this.runtime.wallMs() - startMs));
       }
     }
   }
@@ -239,7 +244,7 @@ export class Admin {
     const key = keyOf(address);
     const known = this.links.get(key);
     if (known?.isOpen) return known;
-    const link = new BrokerLink(address, RESPONSE_TIMEOUT_MS, this.clientId, this.runtime);
+    const link = new BrokerLink(address, this.connectTimeoutMs, this.clientId, this.runtime);
     this.links.set(key, link);
     return link;
   }

@@ -23,10 +23,10 @@ import { shrink } from "./combinations/shrink.js";
 /** Chosen because they are short and together combine restores and skipped time with most faults. */
 const FIXED_SEEDS = [78, 95, 217];
 /** Time limit for one step, in ms. It only has to tell a hang from a busy machine. */
-const STEP_LIMIT_MS = 60_000;
+const STEP_LIMIT_MS = 90_000;
 /** Time limits while a failure is shrunk, in ms: for the step that failed, and for all attempts. */
 const SHRINK_STEP_LIMIT_MS = 10_000;
-const SHRINK_LIMIT_MS = 180_000;
+const SHRINK_LIMIT_MS = 120_000;
 
 function chosenSequences(): [title: string, Sequence][] {
   const { HOLDFAST_COMBINATION: steps, HOLDFAST_COMBINATIONS: range } = process.env;

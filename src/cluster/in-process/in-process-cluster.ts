@@ -239,7 +239,7 @@ export class InProcessCluster implements RunningCluster {
   advance(ms: number, areSilent: boolean): Promise<void> {
     return this.changes.run(async () => {
       // Only leaders and coordinators do the work, so wait for those that are about to take over.
-      await this.waitForWork("The clock was not advanced, because", () =>
+      await this.waitForWork("The clock was not advanced, because", this.readyTimeoutMs, () =>
         pendingFailover(this.brokers, replaceableBrokers(this.brokers, this.faults)),
       );
       await this.waitForMarkers();
@@ -256,7 +256,7 @@ export class InProcessCluster implements RunningCluster {
 
   private async skipTime(ms: number): Promise<void> {
     this.shared.clock.skip(ms);
-    await this.waitForWork("The clock was advanced, but", () => {
+    await this.waitForWork("The clock was advanced, but", DUE_WORK_TIMEOUT_MS, () => {
       const active = this.activeBrokers();
       const reasons = this.brokers.map((broker) => broker.runDueChecks());
       // An isolated broker cannot finish its work. It follows the new leaders when it returns.
@@ -271,15 +271,15 @@ export class InProcessCluster implements RunningCluster {
   }
 
   /** Waits until `unfinished` returns null. On timeout, throws a `Failure` that begins with `problem`. */
-  private async waitForWork(problem: string, unfinished: () => string | null): Promise<void> {
-    const deadline = performance.now() + DUE_WORK_TIMEOUT_MS;
+  private async waitForWork(problem: string, timeoutMs: number, unfinished: () => string | null): Promise<void> {
+    const deadline = performance.now() + timeoutMs;
     for (;;) {
       this.requireNotStopped();
       const reason = unfinished();
       if (reason === null) return;
       if (performance.now() > deadline) {
         throw new Failure(
-          `${problem} ${reason} after ${DUE_WORK_TIMEOUT_MS / 1000} s.`,
+          `${problem} ${reason} after ${timeoutMs / 1000} s.`,
           "Check that each partition has a leader and enough in-sync replicas.",
           ExitCode.notReady,
         );

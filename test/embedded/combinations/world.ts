@@ -19,6 +19,8 @@ const USER = "shop";
 /** A user who has no rights until a step grants them. */
 export const GUEST = "guest";
 const POLL_MS = 25;
+/** Time limit for restores and failovers, in ms. The default is too short on a starved machine. */
+const READY_TIMEOUT_MS = 80_000;
 
 const SECURE = {
   users: { [USER]: "shop secret", [GUEST]: "guest secret" },
@@ -68,7 +70,12 @@ export class World {
 
   static async start(isSecure: boolean, libraries: Libraries): Promise<World> {
     const topics = [{ name: TOPIC, partitions: PARTITIONS }];
-    const cluster = await Holdfast.start({ topics, properties: PROPERTIES, secure: isSecure && SECURE });
+    const cluster = await Holdfast.start({
+      topics,
+      properties: PROPERTIES,
+      secure: isSecure && SECURE,
+      readyTimeoutMs: READY_TIMEOUT_MS,
+    });
     const folder = await mkdtemp(join(tmpdir(), "holdfast-combinations-"));
     return new World(cluster, await cluster.namespace(), libraries, folder);
   }
