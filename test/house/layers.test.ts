@@ -105,11 +105,13 @@ test("each server folder imports only from earlier folders", () => {
 // Two implementations of the same query could return different results.
 test("the console, the commands and the embedded API access a cluster through src/admin", () => {
   const outerLayers = new Set(["cluster", "console", "learn", "embedded", "cli"]);
+  // These files name APIs to inject faults, or to intercept requests within a broker.
+  const sendsNoRequests =
+    /^src\/(embedded\/faults|cluster\/in-process\/(connected-clients|requests|returning-producers))\.ts$/;
   const wrong = production.filter(
     (path) =>
       outerLayers.has(layerOf(path)) &&
-      // This file contains API names for fault injection, but sends no requests.
-      path !== "src/embedded/faults.ts" &&
+      !sendsNoRequests.test(path) &&
       importsOf(read(path)).some((target) => /protocol\/(apis|messages\/.*)\.js$/.test(target)),
   );
   assert.deepEqual(wrong, []);
