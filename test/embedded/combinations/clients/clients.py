@@ -2,6 +2,7 @@
 import os
 import sys
 import threading
+from contextlib import suppress
 from urllib.parse import unquote
 
 from confluent_kafka import Consumer, KafkaException, Producer
@@ -31,7 +32,8 @@ class Reader(threading.Thread):
     def __init__(self, name, topic, config):
         super().__init__(name=name)
         self.is_finished = False
-        self.consumer = Consumer(config)
+        # Only the offsets of reported records may be committed, even while the consumer closes.
+        self.consumer = Consumer({**config, "enable.auto.offset.store": False})
         self.consumer.subscribe([topic])
 
     def run(self):
@@ -41,6 +43,9 @@ class Reader(threading.Thread):
                 say("problem", self.name, message.error())
             elif message is not None:
                 say("record", self.name, message.value().decode())
+                # This fails if the partition was revoked. Its next owner then reads the record again.
+                with suppress(KafkaException):
+                    self.consumer.store_offsets(message)
         self.consumer.close()
 
     def finish(self):
