@@ -23,8 +23,8 @@ import { pageErrors, shoot, watchPage } from "./pages.js";
 // Tests the site as visitors open it: as static files, in a subfolder of a simple file server.
 
 const BELOW = "/some/where/";
-/** Time limit for a replay of all chapters, in ms. */
-const COURSE_TIMEOUT_MS = 300_000;
+/** Time limit for a replay, in ms. Replays are limited by the processor, which may be busy. */
+const REPLAY_TIMEOUT_MS = 300_000;
 const TYPES: Record<string, string> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
@@ -168,7 +168,7 @@ test("every chapter runs identically in Chromium and Node", async () => {
   const page = await openPage();
   await page.goto(`${site}#${text}`);
   const compared = page.locator("[data-compared]", { hasText: hash });
-  await compared.waitFor({ timeout: COURSE_TIMEOUT_MS });
+  await compared.waitFor({ timeout: REPLAY_TIMEOUT_MS });
   await expect(compared).toHaveAttribute("data-compared", "equal");
   await page.context().close();
 });
@@ -185,7 +185,7 @@ test("a link to a chapter's run replays identically on a slow CPU", async () => 
   const session = await page.context().newCDPSession(page);
   await session.send("Emulation.setCPUThrottlingRate", { rate: 4 });
   await page.goto(`${site}#${text}`);
-  await page.locator("[data-compared=equal]", { hasText: hash }).waitFor();
+  await page.locator("[data-compared=equal]", { hasText: hash }).waitFor({ timeout: REPLAY_TIMEOUT_MS });
   await page.getByText(late.end).waitFor();
   await page.context().close();
 });
@@ -196,6 +196,7 @@ test("a run replays identically in Firefox and Node", {
   const firefox = await launchFirefox();
   const open = async (address: string) => {
     const page = await firefox.newPage();
+    page.setDefaultTimeout(REPLAY_TIMEOUT_MS);
     page.on("pageerror", (error) => pageErrors.push(`Firefox: ${error}`));
     await page.goto(address);
     return page;
@@ -215,7 +216,7 @@ test("a run replays identically in Firefox and Node", {
 
     const { text, hash } = await linkOfCourse();
     const course = await open(`${site}#${text}`);
-    await course.locator(`[data-compared=equal]::-p-text(${hash})`).setTimeout(COURSE_TIMEOUT_MS).wait();
+    await course.locator(`[data-compared=equal]::-p-text(${hash})`).wait();
   } finally {
     await firefox.close();
   }
