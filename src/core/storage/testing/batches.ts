@@ -33,7 +33,9 @@ export function markerOf(options: Partial<Parameters<typeof buildEndTransactionM
 }
 
 export function ascii(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /** Returns `[first offset, last offset]` for each batch of a read. */
