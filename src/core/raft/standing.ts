@@ -50,7 +50,7 @@ export class Standing implements VoterFileOwner {
   private readonly file: VoterFile;
   private readonly memory: VoterMemory;
   /** The record that was found at startup. */
-  private readonly stored: VoterRecord;
+  readonly stored: VoterRecord;
   private election: ElectionState;
   private isBlank: boolean;
   private isAmnesiac: boolean;

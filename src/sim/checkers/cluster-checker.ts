@@ -227,7 +227,9 @@ export class ClusterChecker {
     const checker = this.checkerForLog(state, log);
     const shadow = checker.shadow(state.node.id);
     if (why === "truncate" && offset < shadow.end) this.world.count("truncation");
-    checker.onTruncate(state.node.id, offset, why);
+    // The checker presumes that a damaged batch is the right one, but the broker may have seen through it.
+    const isRepair = why === "truncate" && state.damage.lacksBatchAt(checker, log, offset);
+    checker.onTruncate(state.node.id, offset, isRepair ? "refetch" : why);
     if (why === "restart") shadow.restartAt(offset);
   }
 
@@ -250,7 +252,15 @@ export class ClusterChecker {
   /** Called when the current node grants its vote in a response. */
   onVoteGranted(epoch: number, candidate: number): void {
     const state = this.currentState();
-    if (state !== null) this.metadata.onVoteGranted(state.node, epoch, candidate);
+    if (state === null) return;
+    // A kill can come between the writes of the voter file and of quorum-state.
+    const stored = state.probe?.raft?.standing.stored.election;
+    this.metadata.onVoteGranted(
+      state.node,
+      epoch,
+      candidate,
+      stored?.epoch === epoch && stored.voted?.id === candidate,
+    );
   }
 
   /**

@@ -91,6 +91,11 @@ export class DamageChecker {
     return offset < log.logEndOffset ? offset : -1;
   }
 
+  /** Returns whether a fault has damaged the log, and its files have no intact batch at `offset`. */
+  lacksBatchAt(checker: PartitionChecker, log: LogProbe, offset: number): boolean {
+    return this.isHit(checker) && this.intactBatches(checker, [folderOf(log)]).every(({ base }) => base !== offset);
+  }
+
   /** Called before a replica removes its batches from `offset` on. */
   beforeTruncation(checker: PartitionChecker, log: LogProbe, offset: number): void {
     // Beyond the fault model there is no single truth, so the replica's own knowledge counts.

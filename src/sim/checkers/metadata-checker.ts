@@ -183,7 +183,7 @@ export class MetadataChecker {
   }
 
   /** Called when a node grants its vote in a response. Checks that the vote is on disk. */
-  onVoteGranted(node: SimNode, epoch: number, candidate: number): void {
+  onVoteGranted(node: SimNode, epoch: number, candidate: number, wasStoredAtStart: boolean): void {
     this.world.count("vote granted");
     const earlier = this.grantedVotes.get(`${node.id}/${epoch}`);
     this.grantedVotes.set(`${node.id}/${epoch}`, candidate);
@@ -193,7 +193,7 @@ export class MetadataChecker {
     // A running voter may repeat a vote that it stored before its file was damaged.
     const stored = this.storedVotes[node.index];
     this.checkQuorumStateFile(node);
-    if (node.damaged && stored.epoch === 0) return;
+    if (wasStoredAtStart || (node.damaged && stored.epoch === 0)) return;
     if (stored.epoch < epoch || (stored.epoch === epoch && stored.votedId !== candidate)) {
       throw new Violation(
         25,

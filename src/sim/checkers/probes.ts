@@ -59,7 +59,11 @@ export interface RaftProbe {
   /** Metadata log; null until it is open. */
   readonly log: LogProbe | null;
   /** The state is "whole" unless the voter has lost records or votes. */
-  readonly standing: { readonly state: string };
+  readonly standing: {
+    readonly state: string;
+    /** What the voter file held when the node started. */
+    readonly stored: { readonly election: { readonly epoch: number; readonly voted: { readonly id: number } | null } };
+  };
 }
 
 /**

@@ -1,4 +1,6 @@
+import { DIRECTORY_LOST } from "../../core/base/uuid.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
+import { directoryOf } from "../../core/metadata/partition.js";
 import type { NodeState } from "./node-state.js";
 import type { PartitionChecker } from "./partition-checker.js";
 import type { LogProbe } from "./probes.js";
@@ -15,11 +17,14 @@ export function hasRecovered(state: NodeState, image: MetadataImage, metadata: P
   if (registration === undefined || registration.fenced || registration.epoch === state.epochAtStop) return false;
   if (tracked.length === 0 || tracked.some(({ log }) => log === null)) return false;
   for (const { id, partitions } of image.topics.byId.values()) {
-    for (const { index, replicas, isr } of partitions) {
+    for (const each of partitions) {
+      const { index, replicas, isr } = each;
       if (!replicas.includes(node.id)) continue;
       const replica = tracked.find(({ partition }) => partition.topicId === id && partition.index === index);
       if (replica?.checker.tainted) continue;
       if (replica?.log?.damage !== null || !isr.includes(node.id)) return false;
+      // The controller learns of the new copy only after the replica has entered the ISR.
+      if (directoryOf(each, node.id) === DIRECTORY_LOST) return false;
     }
   }
   return logsOf(state, metadata).every(({ checker, log }) => damage.firstUnrepaired(checker, log) < 0);
