@@ -495,6 +495,7 @@ export class LogLoader {
       return header === null ? -1 : partitionLeaderEpoch(header, 0);
     });
     const previous = log.epochs.latestEpoch;
+    if (next > (this.options.knownEnd?.epoch ?? next)) return;
     if (own > previous && own <= next) log.epochs.assign(own, nextOffset);
     else if (previous < 0 && next >= 0) log.epochs.assign(next, nextOffset);
   }

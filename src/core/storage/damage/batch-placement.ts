@@ -79,7 +79,8 @@ export class BatchPlacement {
     if (epoch < -1) return false;
     if (!isChecked || first < log.logStartOffset) return epoch <= log.latestEpoch || log.latestEpoch < 0;
     if (first < this.epochFrom || first >= this.epochTo) this.findEpoch(first);
-    if (epoch === this.epoch || this.epoch < 0 || epoch < 0) return true;
+    if (epoch === this.epoch || epoch < 0) return true;
+    if (this.epoch < 0) return log.latestEpoch < 0 || epoch <= this.nextEpoch;
     // A repair may bring back an epoch whose records this replica had lost to compaction.
     return isCompacted && epoch > this.epoch && epoch < this.nextEpoch;
   }
