@@ -32,7 +32,10 @@ class FakeTarget {
   }
 }
 
-test("a record that arrives after a partition was read is reported as a change", async () => {
+test("a record that arrives after a partition was read is reported as a change", async (context) => {
+  // The watch's own timer does not keep a process running.
+  const keepAlive = setInterval(() => undefined, 1000);
+  context.after(() => clearInterval(keepAlive));
   const target = new FakeTarget();
   const events: ReportedEvent[] = [];
   let onNews = (): void => undefined;
