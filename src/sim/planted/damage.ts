@@ -85,7 +85,7 @@ export const GAP_SKIPPED_BY_READER: PlantedBug = {
 export const BATCH_HEADER_TRUSTED: PlantedBug = {
   name: "batch-header-trusted",
   what: "a read does not check the offset and the epoch of a batch, which no CRC covers",
-  invariants: [34, 30, 10, 16, 5],
+  invariants: [34, 30, 31, 10, 16, 5],
   within: 10,
   focus: damageLeader({ kind: "flipInHeader", path: FIRST_SEGMENT }),
   plant: () =>

@@ -114,7 +114,7 @@ export const ISR_KEPT_AFTER_POWER_LOSS: PlantedBug = {
 export const TRUNCATED_AT_BAD_CRC: PlantedBug = {
   name: "log-cut-at-first-bad-crc",
   what: "a log is truncated at the first batch with a wrong CRC, wherever it is",
-  invariants: [14, 9],
+  invariants: [14, 9, 33],
   within: 10,
   focus: again(3000, (atMs) => [fault(atMs, "rot", { durationMs: 20 })], { segmentBytes: 1 << 20 }),
   plant: () =>
