@@ -19,7 +19,7 @@ interface Example {
 
 /**
  * Examples that do not run here, keyed by first line. Each value is the reason, or the test that
- * runs the example instead. `test/embedded/recipes.test.ts` runs the TypeScript recipes.
+ * runs the example instead. `test/embedded/recipes.slow.test.ts` runs the TypeScript recipes.
  */
 const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "git clone <this repository> holdfast && cd holdfast": "test/package/first-hour.test.ts",
