@@ -375,7 +375,7 @@ export class FollowerFetch {
       divergingEpoch: epoch,
       divergingEndOffset: endOffset,
     });
-    node.standing.beforeTruncation(to);
+    if (!node.standing.beforeTruncation(to)) return false;
     raftLog.truncateTo(to);
     return true;
   }

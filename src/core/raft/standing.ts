@@ -207,14 +207,19 @@ export class Standing implements VoterFileOwner {
     this.file.save(() => this.node.pollSoon());
   }
 
-  /** Called before the log is cut at `offset`, because a shorter log would look like a loss. */
-  beforeTruncation(offset: number): void {
+  /**
+   * Called before the log is cut at `offset`, because a shorter log would look like a loss. Returns
+   * false if the disk failed, in which case the log must keep its length.
+   */
+  beforeTruncation(offset: number): boolean {
     const highWatermark = Math.min(offset, this.committedOffset);
-    this.file.saveNow({
+    const record = {
       ...this.currentRecord(),
       ...this.describeLog(Math.min(offset, this.durableOffset)),
       highWatermark,
-    });
+    };
+    this.file.saveNow(record);
+    return this.file.durable === record;
   }
 
   /** Sets the damaged log aside, so that it can be fetched again from the latest snapshot on. */

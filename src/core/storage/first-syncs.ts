@@ -1,4 +1,5 @@
 import type { DiskCompletion, DiskError } from "../ports/index.js";
+import { claimFolder } from "./damage/folder-owner.js";
 import { PARTITION_METADATA, TRUNCATION_FILE } from "./file-names.js";
 import type { Log } from "./log.js";
 import { encodePartitionMetadata } from "./meta-properties.js";
@@ -59,6 +60,7 @@ export class PartitionMetadataTask implements DiskCompletion {
 
   start(): void {
     const { log } = this;
+    claimFolder(log);
     log.context.logsBeingCreated++;
     log.writer.hold();
     const path = `${log.directory}/${PARTITION_METADATA}`;

@@ -54,7 +54,8 @@ export class MetadataChecker {
       throw new Violation(25, `the raft epoch of node ${node.id} went back from ${last.epoch} to ${raft.epoch}`);
     }
     const log = raft.log;
-    if (log !== null) {
+    // A truncation during which the log failed is not reported, so the shadow log is longer.
+    if (log !== null && !log.failure) {
       const shadow = this.log.shadow(node.id);
       if (shadow.end !== log.appendEndOffset) {
         this.log.fail(12, `node ${node.id}'s log ends at ${log.appendEndOffset}, but its appends end at ${shadow.end}`);

@@ -16,6 +16,8 @@ export interface LogProbe {
   /** The log directory that contains the log's folder. */
   readonly parentDirectory: string;
   readonly isUnverified?: boolean;
+  /** The disk error that took the log out of service, if any. */
+  readonly failure?: object | null;
   readonly logStartOffset: number;
   readonly highWatermark: number;
   readonly appendEndOffset: number;

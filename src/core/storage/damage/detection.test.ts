@@ -44,6 +44,47 @@ test("the later segments of another log's folder do not count as this log's newe
   assert.deepEqual([log.damage?.offset, log.logEndOffset], [0, 0]);
 });
 
+/** Opens the partitions 0 and 1. Partition 1 has the segments [a] [b] [c], and partition 0 has none of their batches. */
+function twoYoungLogs(): OpenedLog & { swap(): void } {
+  const opened = openLog();
+  const { ports, manager, log } = opened;
+  const other = manager.create("t", log.topicId, 1, { config: log.config });
+  for (const text of ["x", "y", "z", "!"]) appendTexts(log, text);
+  for (const text of ["a", "b", "c"]) {
+    if (text !== "a") other.roll();
+    appendTexts(other, text);
+    ports.settle();
+  }
+  const swap = () => {
+    ports.disk.rename("/data/t-0", "/data/swapped");
+    ports.disk.rename("/data/t-1", "/data/t-0");
+    ports.disk.rename("/data/swapped", "/data/t-1");
+  };
+  return { ...opened, swap };
+}
+
+test("folders that were swapped before the inventory listed them keep none of each other's records", () => {
+  const opened = twoYoungLogs();
+  opened.swap();
+  const { manager } = reopenAfterCrash(opened);
+  for (const partition of [0, 1]) {
+    const log = manager.log("t", partition);
+    assert.deepEqual([log?.damage?.offset, log?.logEndOffset], [0, 0]);
+  }
+});
+
+test("a running log takes over a folder that has replaced its own, and sets the other log's segments aside", () => {
+  const { ports, log, swap } = twoYoungLogs();
+  swap();
+  log.roll();
+  const names = ports.disk.list("/data/t-0").map(({ name }) => name);
+  assert.deepEqual(
+    names.filter((name) => name.startsWith("holdfast.owner")),
+    [`holdfast.owner.${log.topicId}.0`],
+  );
+  assert.ok(names.includes("00000000000000000002.log.damaged"), names.join());
+});
+
 test("a log that was empty at a clean stop does not adopt another log's records", () => {
   const empty = openLog();
   empty.log.activeSegment.file.open(true);

@@ -25,7 +25,7 @@ export class ListedSegments {
    * for each missing segment. Renames files that overlap a listed segment, such as those of an
    * older version of the directory, and the unlisted files of another log's folder. Throws DiskError.
    */
-  reconcile(found: readonly number[]): number[] {
+  reconcile(found: readonly number[], hasOtherOwner: boolean): number[] {
     const { log, listed, validEnd } = this;
     const bases = new Set(found);
     let next = 0;
@@ -37,7 +37,7 @@ export class ListedSegments {
       bases.delete(base);
     }
     const unlisted = found.filter((base) => base >= validEnd);
-    if (unlisted.length > 0 && this.isForeignFolder(bases, bases.size < found.length)) {
+    if (unlisted.length > 0 && (hasOtherOwner || this.isForeignFolder(bases, bases.size < found.length))) {
       for (const base of unlisted) {
         log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
         bases.delete(base);

@@ -2,22 +2,30 @@ import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, PARTITION_METADATA, pa
 import type { Log } from "../log.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../meta-properties.js";
 import type { Segment } from "../segment.js";
+import { claimFolder, otherOwners, ownsFolder } from "./folder-owner.js";
 import { identityOf } from "./identified-write.js";
 
 /**
- * Creates a log's directory again if it was removed while the broker ran, and has its segments
- * repaired. If the whole data directory is gone, its disk has failed and nothing is created. Throws
- * DiskError.
+ * Creates a log's directory again if it was removed while the broker ran, or takes it over if it was
+ * replaced with another log's, and has the segments repaired. If the whole data directory is gone,
+ * its disk has failed and nothing is created. Throws DiskError.
  */
 export function restoreLostDirectory(log: Log): void {
   const { disk } = log.context.ports;
   if (!log.hasDirectory || log.isClosing || log.failure !== null || log.topic === METADATA_TOPIC) return;
-  if (disk.exists(log.directory)) return;
-  if (!disk.exists(`${log.parentDirectory}/${META_PROPERTIES}`)) return;
-  disk.makeDirectory(log.directory);
-  disk.writeFileAtomicallySync(`${log.directory}/${PARTITION_METADATA}`, encodePartitionMetadata(log.topicId));
-  disk.syncDirectorySync(log.parentDirectory);
-  findMissingSegments(log);
+  if (ownsFolder(log) || !disk.exists(`${log.parentDirectory}/${META_PROPERTIES}`)) return;
+  const isMissing = !disk.exists(log.directory);
+  const names = isMissing ? [] : disk.list(log.directory).map(({ name }) => name);
+  const owners = otherOwners(log, names);
+  if (owners.length > 0 && log.pendingTruncations.length > 0) return;
+  if (isMissing) disk.makeDirectory(log.directory);
+  if (isMissing || owners.length > 0) {
+    disk.writeFileAtomicallySync(`${log.directory}/${PARTITION_METADATA}`, encodePartitionMetadata(log.topicId));
+    disk.syncDirectorySync(log.parentDirectory);
+    renameUnknownSegments(log);
+    findMissingSegments(log);
+  }
+  claimFolder(log, owners);
 }
 
 /** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
