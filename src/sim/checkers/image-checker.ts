@@ -151,6 +151,8 @@ export class ImageChecker {
     const state = this.owner.states[member - 1];
     const lost = state.node.damaged && (!state.node.running || registration.epoch === state.epochAtStop);
     if (lost || (state.node.running && !this.isLoaded(state, checker))) return;
+    // A replica may find damage and fetch its log again after the leader has proposed it.
+    if (state.node.running && this.isDamaged(state, checker)) return;
     checker.onMember(member, 11, `entered the ISR of epoch ${now.leaderEpoch}`);
     const start = this.epochStarts.get(`${topic.id}/${now.index}/${now.leaderEpoch}`);
     const end = checker.shadow(member).end;
