@@ -4,21 +4,17 @@ import { Partition } from "../../src/core/replication/partition.js";
 import { PLANTED_BUGS, productionParts, runScenario, scenarioFor, scenarioFromSeed } from "../../src/sim/index.js";
 import { replaceMethod } from "../../src/sim/planted/plant.js";
 
-/**
- * Number of seeds that should be enough to find each bug. A bug that needs more seeds is tested
- * only if a seed is known to find it. `npm run sim -- --planted NAME` tests the remaining bugs.
- */
+/** Number of seeds that should be enough to find each bug. planted-stories.test.ts has the rare bugs. */
 const SEEDS = 20;
 
-for (const bug of PLANTED_BUGS.filter(({ within, seed }) => within <= SEEDS || seed !== undefined)) {
+for (const bug of PLANTED_BUGS.filter(({ isRare }) => !isRare)) {
   test(`a planted bug is found: ${bug.name}`, () => {
     const parts = productionParts();
     const remove = bug.plant();
     try {
       // Try more seeds than are usually needed, so that the test does not fail when the random
       // draws change.
-      const seeds = Array.from({ length: 3 * SEEDS }, (_, i) => i + 1);
-      for (const seed of bug.seed === undefined ? seeds : [bug.seed, ...seeds]) {
+      for (let seed = 1; seed <= 3 * SEEDS; seed++) {
         const { violation } = runScenario(scenarioFor(bug, seed), parts, { verbose: false });
         if (violation === null) continue;
         assert.ok(bug.invariants.includes(violation.invariant), `seed ${seed}: ${violation.message}`);

@@ -11,8 +11,8 @@ export interface PlantedBug {
   readonly invariants: readonly number[];
   /** Number of seeds that usually suffice to find the bug; at most 2,000. */
   readonly within: number;
-  /** A seed that is known to find the bug; set only for rare bugs. */
-  readonly seed?: number;
+  /** Whether the tests use a fixed scenario for the bug, because random faults need too many seeds. */
+  readonly isRare?: boolean;
   /** Changes a scenario so that the conditions of a rare bug occur often. */
   readonly focus?: (scenario: Scenario) => Scenario;
   /** Plants the bug and returns a function that removes it. */

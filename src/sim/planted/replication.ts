@@ -156,6 +156,7 @@ export const LARGEST_EPOCH_NOT_REPORTED: PlantedBug = {
   what: "a leader that lacks the follower's epoch responds as if it had that epoch",
   invariants: [5, 3, 10],
   within: 1000,
+  isRare: true,
   plant: () => {
     // Plant the bug only for partitions, because the metadata quorum uses the same method.
     let isOfPartition = false;

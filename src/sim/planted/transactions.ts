@@ -131,6 +131,7 @@ export const MARKER_DROPS_NEXT_GUARD: PlantedBug = {
   what: "the marker of a transaction undoes the verification of the next one",
   invariants: [31],
   within: 2000,
+  isRare: true,
   plant: () =>
     replaceMethod(ProducerState, "dropGuard", () => {
       return function dropGuard(this: { guards: Map<number, unknown> }, producerId: number): void {
