@@ -19,9 +19,11 @@ const EMULATED_SAMPLE = /^(test\/platform\/|src\/runtime\/disk\/disk\.test)/;
 const EMULATED_REST = /^test\/embedded\/(cluster|options|secure)\.test/;
 /** Tests that also run on Apache Kafka's brokers, which shows whether the tests are right. */
 const ON_KAFKA = /^test\/(interop\/|embedded\/why\.)/;
-const ON_KAFKA_SAMPLE = /^test\/interop\/(kafka-tools|group-kinds)\./;
+const ON_KAFKA_SAMPLE = /^test\/interop\/kafka-tools\./;
+/** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
+const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
-  /^(test\/sim\/(damage-[a-z]+|planted|production|raft|raft-voters|silence|skipped-time|tab-[a-z]+)|src\/learn\/tab\/moments)\.test/;
+  /^(test\/sim\/(compaction|damage-[a-z]+|lessons|planted[-a-z]*|raft|raft-voters|silence[-a-z]*|skipped-time|tab-[a-z]+)|src\/(learn\/tab\/moments|sim\/world))\.test/;
 
 /** Lanes limit how many of their jobs run at the same time. */
 const DEFAULT_PORTS = { atOnce: 1 };
@@ -36,13 +38,13 @@ const onKafka = { needs: ["java", "kafka"], lane: KAFKA_CLUSTERS, environment: {
 /**
  * The test suites.
  *
- * - `stage`: `npm test` runs "quick", and `.ci/run` adds "gate". `.ci/full` runs "full", which repeats
- *   tests of the other stages under other conditions.
+ * - `stage`: `npm test` runs "quick", and `.ci/run` adds "gate". `.ci/full` runs both with all their
+ *   variants (test/support/variants.ts), and adds "full".
  * - `files` selects test files by their path. `commands` returns programs that count as one test each.
  * - `needs` names the tools that a suite requires. If one is missing, the suite fails in CI (CI=true).
  *   Elsewhere it is reported as skipped, or runs without the tool if `optionalNeeds` is set.
- * - `isBackground` lowers the priority of tests that have their own clock, so that they do not delay
- *   tests that wait for real processes.
+ * - `isBackground` lowers the priority of tests that have their own clock. They use the processor
+ *   time that is left over by tests that wait for real processes.
  * - `environment` is added to the environment of this process. `timeoutMs` limits each file or command.
  */
 export const SUITES = [
@@ -68,7 +70,7 @@ export const SUITES = [
     stage: "gate",
     isBackground: true,
     commands: () => [
-      ...seedBatches("fixed seeds", 1, 1, 50),
+      ...seedBatches("fixed seeds", 1, 1, 25),
       ...seedBatches("the commit's seeds", commitSeed(), 1, 10),
     ],
   },
@@ -83,7 +85,7 @@ export const SUITES = [
   },
   ...SYSTEMS.map(([name, system]) => ({
     name: `platform-${name}`,
-    stage: "gate",
+    stage: name === "windows" ? "gate" : "full",
     lane: DEFAULT_PORTS,
     environment: emulationEnvironment(system),
     files: (path) => isLinux && EMULATED_SAMPLE.test(path),
@@ -93,7 +95,7 @@ export const SUITES = [
     stage: "gate",
     needs: ["java", "kafka"],
     lane: JAVA_CLIENTS,
-    files: matching(/^test\/interop\/(?!(kcat|python-clients|go-client)\.)/),
+    files: (path) => /^test\/interop\/(?!(kcat|python-clients|go-client)\.)/.test(path) && !WITH_KAFKA.test(path),
   },
   { name: "interop-kcat", stage: "gate", needs: ["kcat"], files: matching(/^test\/interop\/kcat\./) },
   { name: "interop-python", stage: "gate", needs: ["python"], files: matching(/^test\/interop\/python-clients\./) },
@@ -106,8 +108,21 @@ export const SUITES = [
     files: (path) => process.env.HOLDFAST_TEST_ENGINE !== "kafka" && ON_KAFKA_SAMPLE.test(path),
   },
   { name: "package", stage: "gate", lane: DEFAULT_PORTS, timeoutMs: 1_500_000, files: matching(/^test\/package\//) },
-  { name: "browser", stage: "gate", needs: ["chromium"], lane: BROWSERS, files: matching(/^test\/browser\//) },
+  {
+    name: "browser",
+    stage: "gate",
+    needs: ["chromium"],
+    lane: BROWSERS,
+    files: (path) => path.startsWith("test/browser/") && !WITH_KAFKA.test(path),
+  },
 
+  {
+    name: "full-with-kafka",
+    stage: "full",
+    needs: ["java", "kafka", "chromium"],
+    lane: KAFKA_CLUSTERS,
+    files: matching(WITH_KAFKA),
+  },
   ...SYSTEMS.map(([name, system]) => ({
     name: `full-${name}`,
     stage: "full",
@@ -133,7 +148,7 @@ export const SUITES = [
     stage: "full",
     isBackground: true,
     timeoutMs: 2 * HOUR_MS,
-    commands: () => seedBatches("more seeds", commitSeed(), 6, 500),
+    commands: () => [...seedBatches("more fixed seeds", 26, 1, 25), ...seedBatches("more seeds", commitSeed(), 6, 500)],
   },
   {
     name: "full-damage",

@@ -10,8 +10,9 @@ const SHORTEST_SAVED_S = 3;
 const SLOTS = Math.min(availableParallelism() + 1, 6);
 
 /**
- * Runs the jobs. A job waits while `lane.atOnce` jobs of its `lane` are running. Calls `onDone` with
- * each outcome, and returns all outcomes.
+ * Runs the jobs. A job waits while `lane.atOnce` jobs of its `lane` are running. Background jobs have
+ * one extra slot, and use the others only when no other job can start. Calls `onDone` with each
+ * outcome, and returns all outcomes.
  */
 export async function runQueue(jobs, onDone) {
   const times = JSON.parse(readFileSync(TIMES, "utf8"));
@@ -19,11 +20,19 @@ export async function runQueue(jobs, onDone) {
   const running = new Map();
   const hasRoom = ({ lane }) =>
     lane === undefined || [...running.keys()].filter((job) => job.lane === lane).length < lane.atOnce;
+  const indexOfNext = () => {
+    const hasBackground = [...running.keys()].some((job) => job.isBackground);
+    const background = waiting.findIndex((job) => job.isBackground);
+    if (!hasBackground && background >= 0) return background;
+    if (running.size >= SLOTS + (hasBackground ? 1 : 0)) return -1;
+    const foreground = waiting.findIndex((job) => !job.isBackground && hasRoom(job));
+    return foreground < 0 && running.size < SLOTS ? background : foreground;
+  };
   const outcomes = [];
   // The build must not count as part of the first job.
   takeProcessorTime();
   while (outcomes.length < jobs.length) {
-    const next = running.size < SLOTS ? waiting.findIndex(hasRoom) : -1;
+    const next = indexOfNext();
     if (next >= 0) {
       const [job] = waiting.splice(next, 1);
       running.set(job, runJob(job));

@@ -137,6 +137,7 @@ function runMany(args: Arguments, count: number): number {
   }
   if (summary.notCounted.length > 0)
     print(`not counted, because too short, idle or without faults: ${summary.notCounted.slice(0, 40).join(" ")}`);
+  if (summary.isTooQuiet) print("more than a quarter of the seeds were not counted");
   for (const name of summary.neverMet()) print(`never happened, but must happen in a batch: ${name}`);
   if (summary.failures.length > 0) {
     print(`run one with: npm run sim -- --seed ${summary.failures[0].scenario.seed} --transcript`);

@@ -55,8 +55,14 @@ export class BatchSummary {
     return REQUIRED_EVENTS.filter((name) => !this.counters.has(name));
   }
 
+  /** Whether too many runs were too short, idle or without faults. Smaller batches may be unlucky. */
+  get isTooQuiet(): boolean {
+    return this.seeds >= 20 && this.notCounted.length > this.seeds / 4;
+  }
+
   get clean(): boolean {
-    return this.failures.length === 0 && this.notDeterministic.length === 0 && this.neverMet().length === 0;
+    const isCovered = this.neverMet().length === 0 && !this.isTooQuiet;
+    return this.failures.length === 0 && this.notDeterministic.length === 0 && isCovered;
   }
 }
 

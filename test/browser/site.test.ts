@@ -15,6 +15,7 @@ import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
 import { ChapterPlayer } from "../support/chapter-player.js";
 import { repositoryRoot } from "../support/repository.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { axe, launch } from "./browser.js";
 import { launchFirefox, noFirefox } from "./firefox.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
@@ -173,7 +174,7 @@ test("every chapter runs identically in Chromium and Node", async () => {
   await page.context().close();
 });
 
-test("a link to a chapter's run replays identically on a slow CPU", async () => {
+test("a link to a chapter's run replays identically on a slow CPU", { skip: unlessAllVariants }, async () => {
   const player = new ChapterPlayer(2);
   const run = await player.begin(late);
   for (const move of movesUpTo(late)) {

@@ -4,6 +4,7 @@ import { describe, test } from "node:test";
 import { METADATA_TOPIC } from "../../src/core/storage/file-names.js";
 import { engine } from "../support/cluster.js";
 import { DamagedNodes, NODES, SEGMENT_RECORDS } from "../support/damaged-nodes.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 // A sample of file × damage × role × restart order on real processes. The simulator runs the whole
 // matrix. Each case ends with every record readable, and with identical segments on all nodes.
@@ -21,7 +22,7 @@ describe("one bad disk costs no record", { skip }, () => {
     await nodes.assertRepaired();
   });
 
-  test("the preferred leader loses its oldest segment, and leads again", async () => {
+  test("the preferred leader loses its oldest segment, and leads again", { skip: unlessAllVariants }, async () => {
     await using nodes = await DamagedNodes.start();
     const [leader] = await nodes.fill();
     await nodes.stop(leader);
@@ -32,7 +33,9 @@ describe("one bad disk costs no record", { skip }, () => {
     await nodes.assertRepaired();
   });
 
-  test("a follower loses a middle segment, and a base offset changes on the preferred leader", async () => {
+  test("a follower loses a middle segment, and a base offset changes on the preferred leader", {
+    skip: unlessAllVariants,
+  }, async () => {
     await using nodes = await DamagedNodes.start();
     const [leader, follower] = await nodes.fill();
     await nodes.stop(follower);
@@ -52,7 +55,9 @@ describe("one bad disk costs no record", { skip }, () => {
     await nodes.assertRepaired();
   });
 
-  test("the preferred leader starts with garbage in its oldest and newest index", async () => {
+  test("the preferred leader starts with garbage in its oldest and newest index", {
+    skip: unlessAllVariants,
+  }, async () => {
     await using nodes = await DamagedNodes.start();
     const [leader] = await nodes.fill();
     await nodes.stop(leader);
@@ -103,7 +108,9 @@ describe("one bad disk costs no record", { skip }, () => {
     await nodes.assertRepaired();
   });
 
-  test("the last leader starts first, although the log directory with the partition is unusable", async () => {
+  test("the last leader starts first, although the log directory with the partition is unusable", {
+    skip: unlessAllVariants,
+  }, async () => {
     await using nodes = await DamagedNodes.start({ directoryNames: ["node", "second"] });
     await nodes.untilServing(NODES);
     // This topic takes the first directory, which also has the metadata log.
@@ -119,7 +126,9 @@ describe("one bad disk costs no record", { skip }, () => {
     await nodes.assertRepaired([second, third]);
   });
 
-  test("the last leader's directory is restored from an older backup, and it starts first", async () => {
+  test("the last leader's directory is restored from an older backup, and it starts first", {
+    skip: unlessAllVariants,
+  }, async () => {
     await using nodes = await DamagedNodes.start();
     const [leader, second, third] = await nodes.fill();
     // The backup is from the node's last run, so its broker epoch does not give it away.

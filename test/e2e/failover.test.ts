@@ -21,6 +21,7 @@ import {
 } from "../support/cluster.js";
 import type { Acknowledged } from "../support/history.js";
 import { produceOnce } from "../support/produce-once.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { readAll, Workload } from "../support/workload.js";
 
 // Kills and pauses real processes while 200 records per second are sent to 12 partitions with
@@ -86,7 +87,7 @@ async function finishAndVerify(workload: Workload): Promise<void> {
   await workload.verify();
 }
 
-test("acknowledged records survive when a leader is killed", async () => {
+test("acknowledged records survive when a leader is killed", { skip: unlessAllVariants }, async () => {
   const workload = await startWorkload();
   await workload.progress(5);
   const controller = await activeController();
@@ -112,7 +113,9 @@ test("acknowledged records survive when a leader is paused and resumed later", a
   await finishAndVerify(workload);
 });
 
-test("acknowledged records survive when a leader is killed and immediately restarted on the same port", async () => {
+test("acknowledged records survive when a leader is killed and immediately restarted on the same port", {
+  skip: unlessAllVariants,
+}, async () => {
   const workload = await startWorkload();
   await workload.progress(5);
   const victim = cluster.broker(await leaderOf(cluster, topic, 0));

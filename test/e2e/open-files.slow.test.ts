@@ -3,6 +3,7 @@ import { connect, type Socket } from "node:net";
 import { after, before, test } from "node:test";
 import { engine, makeTopic, untilInSync, untilServing } from "../support/cluster.js";
 import { freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
 
 // Tests three brokers that have more partitions than their open-file limit.
@@ -44,7 +45,7 @@ before(async () => {
 after(() => group?.end());
 
 test("when connections exhaust the open-file limit, existing clients keep working and new clients are served once connections close", {
-  skip,
+  skip: skip || unlessAllVariants,
 }, async () => {
   const topic = await makeTopic(group, `crowded:${PARTITIONS}:3`);
   const workload = await Workload.start(group, topic, PARTITIONS, 400);

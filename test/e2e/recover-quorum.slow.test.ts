@@ -7,6 +7,7 @@ import { makeTopic, until, untilInSync, untilServing } from "../support/cluster.
 import { CommandLine } from "../support/command-line.js";
 import { holdfast } from "../support/node-group.js";
 import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 // Tests `holdfast recover quorum` on the directories of stopped nodes.
 
@@ -77,7 +78,9 @@ test("a static quorum is rebuilt from one node after the others have formed a ne
   assert.equal(succeeded(await holdfast(["recover", "export", stray?.path ?? "none"])), "stranger\n");
 });
 
-test("a dynamic quorum is rebuilt from one node, and the replaced controllers join it", { skip }, async (context) => {
+test("a dynamic quorum is rebuilt from one node, and the replaced controllers join it", {
+  skip: skip || unlessAllVariants,
+}, async (context) => {
   const nodes = await Nodes.make(context, 3, "dynamic");
   const voters = nodes.controllerPorts.map((port, index) => `${index + 1}@127.0.0.1:${port}:${newUuid()}`);
   await loseTwoDisks(nodes, "--initial-controllers", voters.join(","));

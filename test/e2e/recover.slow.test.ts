@@ -6,6 +6,7 @@ import { fetchHealth } from "../../src/admin/broker-health.js";
 import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
 import { holdfast } from "../support/node-group.js";
 import { FIRST_SEGMENT, flipBitIn, Nodes, skip, succeeded } from "../support/recovery.js";
+import { unlessAllVariants } from "../support/variants.js";
 
 // Tests `holdfast recover` on running clusters whose damage no replica can repair.
 
@@ -74,7 +75,9 @@ test("with one replica, one flipped bit costs nothing, after the operator agrees
   assert.deepEqual(await nodes.values("t"), ["first", "second", "third", "last"]);
 });
 
-test("a sole replica whose last batch is bad leads again, after the operator agrees", { skip }, async (context) => {
+test("a sole replica whose last batch is bad leads again, after the operator agrees", {
+  skip: skip || unlessAllVariants,
+}, async (context) => {
   const nodes = await Nodes.make(context, 1);
   const { group } = nodes;
   await nodes.formatAndStart([1]);

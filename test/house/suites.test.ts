@@ -85,9 +85,11 @@ test("a lane runs one job at a time, the longest first, and a command counts as 
   assert.match(output, /\n1 passed, 1 failed\n$/);
 });
 
-test("every test file belongs to a suite that `.ci/run` runs", async () => {
+test("every test file belongs to a suite that `.ci/run` runs, unless it needs Apache Kafka's brokers", async () => {
   const { SUITES } = await import(pathToFileURL(join(root, "scripts", "suites.mjs")).href);
-  const gate = (SUITES as { stage: string; files?(path: string): boolean }[]).filter(({ stage }) => stage !== "full");
+  const gate = (SUITES as { name: string; stage: string; files?(path: string): boolean }[]).filter(
+    ({ name, stage }) => stage !== "full" || name === "full-with-kafka",
+  );
   const files = ["src", "test"].flatMap((folder) => filesBelow(folder, /\.test\.ts$/));
   assert.deepEqual(
     files.filter((file) => !gate.some((suite) => suite.files?.(file))),

@@ -10,6 +10,7 @@ import type { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder } from "../support/history.js";
 import { javaClient, KafkaTools } from "../support/java.js";
 import { type FreePorts, freePorts, NodeGroup, type NodeSpec } from "../support/node-group.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
 
 // Tests a cluster of Holdfast and Apache Kafka nodes. Both engines start from the same
@@ -111,7 +112,9 @@ test("each node of a cluster with a separate controller can switch engines and k
   await later.verify();
 });
 
-test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", async () => {
+test("a cluster in which one of three nodes switches to Apache Kafka under load survives the loss of a node of either engine", {
+  skip: unlessAllVariants,
+}, async () => {
   const ports = await freePorts(3);
   const nodes = await NodeGroup.make([1, 2, 3].map((id) => combinedNode(id, ports)));
   group = nodes;

@@ -5,6 +5,7 @@ import { after, before, test } from "node:test";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { engine, makeTopic, startCluster } from "../support/cluster.js";
 import { javaClient, KafkaTools } from "../support/java.js";
+import { sample } from "../support/variants.js";
 
 // Tests that Apache Kafka's own log reader finds no errors in our files.
 
@@ -60,7 +61,7 @@ function dump(paths: readonly string[], ...options: string[]): Promise<string> {
   return tools.run("org.apache.kafka.tools.DumpLogSegments", ["--files", paths.join(","), ...options]);
 }
 
-for (const broker of CLEANLY_STOPPED) {
+for (const broker of sample(CLEANLY_STOPPED)) {
   test(`broker ${broker}: the data log contains every record in valid batches`, async () => {
     const logs = files(broker, `${topic}-0`, ".log");
     assert.ok(logs.length >= 3, `several segments (${logs.length})`);

@@ -1,6 +1,7 @@
 import { testClients } from "../support/client-tests.js";
 import type { ExchangeClient } from "../support/exchange-client.js";
 import { javaClients } from "../support/java.js";
+import { sample } from "../support/variants.js";
 
 // Tests Apache Kafka's consumer with both group protocols.
 
@@ -10,7 +11,7 @@ testClients(
   async () => {
     start = await javaClients();
   },
-  ["consumer", "classic"].map((protocol) => ({
+  sample(["consumer", "classic"]).map((protocol) => ({
     name: `java-${protocol}`,
     codecs: [],
     start: (args) => start(args[0] === "group" ? [...args, protocol] : args),

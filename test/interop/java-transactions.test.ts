@@ -7,6 +7,7 @@ import { assertExactlyOnceInOrder, assertOnceInOrder } from "../support/history.
 import { javaClient } from "../support/java.js";
 import { untilCommitted, WAIT_MS } from "../support/records.js";
 import { killEachInTurn } from "../support/rolling-kills.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { readAll, Workload } from "../support/workload.js";
 
 // Tests transactions with Apache Kafka's Java client. Each transaction has its own epoch, and the
@@ -25,7 +26,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-test("a Java consumer reads only committed records, each once and in order", async () => {
+test("a Java consumer reads only committed records, each once and in order", { skip: unlessAllVariants }, async () => {
   const topic = await makeTopic(cluster, `calm:${PARTITIONS}:3`);
   const producer = await transact(topic, 200);
   await check(producer, topic, 200);

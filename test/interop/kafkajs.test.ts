@@ -4,6 +4,7 @@ import { barrier } from "../support/barrier.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, untilInSync } from "../support/cluster.js";
 import { type Acknowledged, assertExactlyOnceInOrder } from "../support/history.js";
 import { codecs, kafkaJs, readWithKafkaJs } from "../support/kafkajs.js";
+import { sample } from "../support/variants.js";
 
 // Tests kafkajs 2.2 as an idempotent producer, because without idempotence a retry may duplicate
 // records, even with Apache Kafka. Each call to `send` has records for only one partition, because
@@ -25,7 +26,7 @@ before(async () => {
 afterEach(() => restartStopped(cluster));
 after(() => cluster.stop());
 
-for (const [name, compression] of Object.entries(codecs)) {
+for (const [name, compression] of sample(Object.entries(codecs))) {
   test(`${name}: sent records are read exactly once and in order`, async () => {
     const topic = await makeTopic(cluster, `calm-${name}:${PARTITIONS}:3`);
     const acknowledged = await produce(topic, compression, () => undefined);

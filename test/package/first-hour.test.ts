@@ -5,6 +5,7 @@ import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { until } from "../support/cluster.js";
 import { Program, skipWithoutProc } from "../support/project.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 import { guideExamplesFor } from "./guide-examples.js";
 import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, runWithNode, skipReason, Workplace } from "./newcomer.js";
 
@@ -126,9 +127,9 @@ for (const version of NODES) {
     assert.equal(place.asNewcomer(place.node(version), project, ["npx", ...ROUND_TRIP_COMMAND]), "hello\n");
   });
 
-  // The following tests run only on the oldest and newest Node versions, which is enough to find
+  // The following tests run at most on the oldest and newest Node versions, which is enough to find
   // differences.
-  if (version !== OLDEST && version !== NEWEST) continue;
+  if (!sample([OLDEST, NEWEST]).includes(version)) continue;
 
   test(`${name}: a cluster runs in the background, as the CI guide describes`, () => {
     const [start, wait, stop] = examples("docs/guide/ci.md", "In the background", "sh");
@@ -181,7 +182,9 @@ test("an interrupted test run leaves the working tree clean", { skip: skipWithou
   assert.equal(await gitStatusAfterInterrupting("npm test -- e2e", runsCluster), "");
 });
 
-test(`Node ${NEWEST || process.version}: npm builds the package when it installs from a git URL`, () => {
+test(`Node ${NEWEST || process.version}: npm builds the package when it installs from a git URL`, {
+  skip: unlessAllVariants,
+}, () => {
   const at = place.project("from git");
   const node = place.node(NEWEST);
   runWithNode(node, at, "npm", "install", `git+${pathToFileURL(place.clone("repository"))}`);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { until } from "../support/cluster.js";
 import { type Program, Project, skipWithoutProc } from "../support/project.js";
+import { sample } from "../support/variants.js";
 
 // Tests that a cluster stops when the program that started it exits. The package archive is
 // installed in an empty project.
@@ -45,41 +46,50 @@ const TARGETS: Record<string, (program: Program) => number> = {
   "the whole group": ({ child }) => -Number(child.pid),
 };
 
-for (const [receiver, target] of Object.entries(TARGETS)) {
-  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    test(`${signal} to ${receiver} stops all processes, even while the cluster is starting`, {
-      skip: skipWithoutProc,
-    }, async () => {
-      for (const count of PROCESS_COUNTS) {
-        const program = project.start(UP);
-        await program.untilProcesses(count);
-        process.kill(target(program), signal);
-        await program.untilGone();
-      }
-    });
+const SIGNALS = [
+  ["SIGTERM", "npx"],
+  ["SIGKILL", "the whole group"],
+  ["SIGKILL", "npx"],
+  ["SIGTERM", "its shell"],
+  ["SIGKILL", "its shell"],
+  ["SIGTERM", "the whole group"],
+] as const;
 
-    test(`${signal} to ${receiver} stops a running cluster and removes its ports file`, {
-      skip: skipWithoutProc,
-    }, async () => {
+for (const [signal, receiver] of sample(SIGNALS, 2)) {
+  const target = TARGETS[receiver];
+
+  test(`${signal} to ${receiver} stops all processes, even while the cluster is starting`, {
+    skip: skipWithoutProc,
+  }, async () => {
+    for (const count of PROCESS_COUNTS) {
       const program = project.start(UP);
-      await program.line();
+      await program.untilProcesses(count);
       process.kill(target(program), signal);
       await program.untilGone();
-      assert.equal(existsSync(join(project.folder, "ports.json")), false);
-    });
+    }
+  });
 
-    test(`${signal} to ${receiver} stops exec and all processes that its command started`, {
-      skip: skipWithoutProc,
-    }, async () => {
-      for (const count of [5, 9]) {
-        const program = project.start(EXEC);
-        await program.untilProcesses(count);
-        process.kill(target(program), signal);
-        await program.untilGone();
-        assert.doesNotMatch(program.stdout, /passed/);
-      }
-    });
-  }
+  test(`${signal} to ${receiver} stops a running cluster and removes its ports file`, {
+    skip: skipWithoutProc,
+  }, async () => {
+    const program = project.start(UP);
+    await program.line();
+    process.kill(target(program), signal);
+    await program.untilGone();
+    assert.equal(existsSync(join(project.folder, "ports.json")), false);
+  });
+
+  test(`${signal} to ${receiver} stops exec and all processes that its command started`, {
+    skip: skipWithoutProc,
+  }, async () => {
+    for (const count of [5, 9]) {
+      const program = project.start(EXEC);
+      await program.untilProcesses(count);
+      process.kill(target(program), signal);
+      await program.untilGone();
+      assert.doesNotMatch(program.stdout, /passed/);
+    }
+  });
 }
 
 test("`exec` reports a failure if it is stopped before it has run its command", { skip: skipWithoutProc }, async () => {
@@ -89,11 +99,11 @@ test("`exec` reports a failure if it is stopped before it has run its command", 
   assert.equal(await program.ended, 143);
 });
 
-for (const how of [
-  "holdfast up",
+for (const how of sample([
   "npx holdfast up",
+  "holdfast up",
   "sh -c 'npx holdfast up --any-port --json --exit-with-parent; true'",
-]) {
+])) {
   test(`with --exit-with-parent or its former name, \`${how}\` exits when the program that started it is killed`, {
     skip: skipWithoutProc,
   }, async () => {

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { sample } from "../support/variants.js";
 import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
 
 // Tests the package as users get it: an archive of this build, installed into an empty project.
@@ -86,10 +87,10 @@ test("CommonJS and ES modules get the same classes", () => {
   assert.equal(run(project, process.execPath, "--input-type=commonjs", "-e", use), "true\n");
 });
 
-for (const [manager, program] of [
+for (const [manager, program] of sample([
   ["pnpm", "bin/pnpm.cjs"],
   ["yarn", "bin/yarn.js"],
-] as const) {
+] as const)) {
   test(`the archive can be installed with ${manager} and runs a cluster`, () => {
     const script = join(tools, "node_modules", manager, program);
     const at = place.project(`by ${manager}`);

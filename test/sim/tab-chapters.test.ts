@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { readLink, writeLink } from "../../src/learn/tab/link.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
+import { sample } from "../support/variants.js";
 
 // Plays every move of each chapter on simulated brokers, as the page does.
 
@@ -10,7 +11,7 @@ import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
 const SEEDS = [2, 3, 4, 18];
 
 // All chapters use the same cluster, as on a page that stays open.
-for (const seed of SEEDS) {
+for (const seed of sample(SEEDS)) {
   test(`each chapter can be played to the end, whichever moves are chosen (seed ${seed})`, async () => {
     const player = new ChapterPlayer(seed);
     for (const chapter of EVERY_CHAPTER) {

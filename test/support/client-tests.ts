@@ -9,6 +9,7 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";
 import type { ExchangeClient } from "./exchange-client.js";
 import { assertExactlyOnceInOrder } from "./history.js";
+import { sample } from "./variants.js";
 
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
@@ -82,8 +83,8 @@ export function testClients(
   for (const client of clients) {
     const codecs = client.codecs.join(", ");
     if (codecs !== "") {
-      test(`${client.name}, ${codecs}: sent records are read exactly once and in order`, async () => {
-        for (const codec of client.codecs) {
+      test(`${client.name}: sent records are read exactly once and in order`, async () => {
+        for (const codec of sample(client.codecs)) {
           const topic = await makeTopic(cluster, `${client.name}-calm-${codec}:${PARTITIONS}:3`);
           await check(client, start(client, "produce", topic, PARTITIONS, 3000, 200, codec, 0), topic, 3000);
         }
