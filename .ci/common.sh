@@ -1,6 +1,6 @@
 # What `run` and `full` share: they source this file, call `set_up` and `step`, and end with `finish`.
 set -uo pipefail
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
 export CI=true
 exec < /dev/null
 

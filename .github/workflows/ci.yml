@@ -34,3 +34,4 @@ jobs:
       - run: npm ci
       - run: npm run check
       - run: npm test -- embedded platform
+      - run: npm test -- test/embedded/snapshot

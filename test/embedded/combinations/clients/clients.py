@@ -87,6 +87,6 @@ for line in sys.stdin:
     try:
         run(*map(unquote, line.split()))
         say("done")
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 - the test decides which failures are allowed
         say("failed", repr(error))
 os._exit(0)

@@ -36,7 +36,7 @@ async function openJava(): Promise<Library> {
   const source = join(FOLDER, "Clients.java");
   const hash = createHash("sha256").update(readFileSync(source)).digest("hex").slice(0, 12);
   const classes = await createOnce(join(repositoryRoot(), "dist", `java-${hash}`), async (target) => {
-    const { code, output } = await runProgram("javac", ["-cp", jars, "-d", target, source]);
+    const { code, output } = await runProgram("javac", ["-Xlint:all", "-Werror", "-cp", jars, "-d", target, source]);
     assert.equal(code, 0, output);
   });
   return new ClientProgram({
