@@ -1,4 +1,5 @@
 import type { Disk, DiskError } from "../ports/index.js";
+import { QUORUM_STATE } from "../storage/file-names.js";
 import {
   decodeQuorumState,
   type ElectionState,
@@ -48,7 +49,7 @@ export class ElectionStore {
 
   constructor(disk: Disk, directory: string, owner: ElectionStoreOwner) {
     this.disk = disk;
-    this.path = `${directory}/quorum-state`;
+    this.path = `${directory}/${QUORUM_STATE}`;
     this.owner = owner;
     this.current = INITIAL_ELECTION_STATE;
     this.version = 0;

@@ -32,6 +32,7 @@ export const DAMAGE_FILE = "holdfast.damage";
 export const TRUNCATION_FILE = "holdfast.truncation";
 /** Holdfast-specific file next to the metadata log's directory. See `VoterFile`. */
 export const VOTER_FILE = "holdfast.voter";
+export const QUORUM_STATE = "quorum-state";
 export const METADATA_TOPIC = "__cluster_metadata";
 
 /** Formats an offset with 20 digits: `00000000000000000042`. */

@@ -13,7 +13,7 @@ import { readEpochCheckpoint } from "./checkpoint-file.js";
 import { FOREIGN_FILE } from "./damage/batch-placement.js";
 import { checksum } from "./damage/checksum.js";
 import { readDamageFile, removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
-import { claimFolder, otherOwners } from "./damage/folder-owner.js";
+import { isOthersFolder, takeOverFolder } from "./damage/folder-owner.js";
 import type { ListedLog } from "./damage/inventory.js";
 import { ListedSegments } from "./damage/listed-segments.js";
 import { findNextBatch } from "./damage/next-batch.js";
@@ -191,9 +191,9 @@ export class LogLoader {
     this.restoreEpochs();
     log.snapshots.attach(names);
     const listed = options.listed === undefined ? null : new ListedSegments(log, options.listed, this.savedEnd);
-    const owners = otherOwners(log, names);
-    bases = listed?.reconcile(bases, owners.length > 0) ?? bases;
-    if (owners.length > 0) claimFolder(log, owners);
+    const isForeign = isOthersFolder(log, names);
+    bases = listed?.reconcile(bases, isForeign) ?? bases;
+    if (isForeign) takeOverFolder(log, names);
     const lacksStart = options.isStartKnown === true && bases[0] > options.logStartOffset;
     if (lacksStart) {
       bases.unshift(options.logStartOffset);

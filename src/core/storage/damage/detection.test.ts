@@ -1,10 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DAMAGE_FILE } from "../file-names.js";
+import { DAMAGE_FILE, QUORUM_STATE } from "../file-names.js";
 import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
 import { batchOf, readNow } from "../testing/batches.js";
-import { appendTexts, closeCleanly, type OpenedLog, openLog, reopenAfterCrash } from "../testing/opened.js";
+import {
+  appendTexts,
+  closeCleanly,
+  type OpenedLog,
+  openLog,
+  reopenAfterCrash,
+  TEST_TOPIC_ID,
+} from "../testing/opened.js";
 import { TestPorts } from "../testing/ports.js";
 
 const DAMAGE_PATH = `/data/t-0/${DAMAGE_FILE}`;
@@ -72,6 +79,20 @@ test("folders that were swapped before the inventory listed them keep none of ea
     assert.deepEqual([log?.damage?.offset, log?.logEndOffset], [0, 0]);
   }
 });
+
+for (const sign of [`holdfast.owner.${TEST_TOPIC_ID}.1`, QUORUM_STATE]) {
+  test(`a log whose records were all deleted adopts nothing from a folder with ${sign}`, () => {
+    const own = openLog();
+    own.log.truncateFullyAndStartAt(2);
+    own.ports.settle();
+    closeCleanly(own);
+    const { ports, log } = closedLog("w", "x", "y", "z");
+    for (const { name } of own.ports.disk.list("/data/t-0")) own.ports.disk.remove(`/data/t-0/${name}`);
+    own.ports.disk.writeFileAtomicallySync(log.activeSegment.path, ports.disk.readFile(log.activeSegment.path));
+    own.ports.disk.open(`/data/t-0/${sign}`, true).close();
+    assert.equal(openLog({}, {}, own.ports).log.logEndOffset, 2);
+  });
+}
 
 test("a running log takes over a folder that has replaced its own, and sets the other log's segments aside", () => {
   const { ports, log, swap } = twoYoungLogs();

@@ -1,4 +1,5 @@
 import { ZERO_UUID } from "../../base/uuid.js";
+import { METADATA_TOPIC, QUORUM_STATE } from "../file-names.js";
 import type { Log } from "../log.js";
 
 // A partition's folder contains an empty file whose name says which log it belongs to. Kafka's
@@ -16,19 +17,26 @@ export function ownsFolder(log: Log): boolean {
   return log.context.ports.disk.exists(`${log.directory}/${ownerName(log)}`);
 }
 
-/** Returns the files among `names` that name another log as the owner; none if the log has no topic id. */
-export function otherOwners(log: Log, names: readonly string[]): string[] {
-  if (log.topicId === ZERO_UUID) return [];
+/** Returns whether a folder with these files belongs to another log, as far as that is known. */
+export function isOthersFolder(log: Log, names: readonly string[]): boolean {
+  if (log.topicId === ZERO_UUID) return false;
   const own = ownerName(log);
-  return names.filter((name) => name.startsWith(OWNER_PREFIX) && name !== own);
+  // The metadata log's folder has no owner file, but only it has the quorum's state.
+  const isMetadataFolder = log.topic !== METADATA_TOPIC && names.includes(QUORUM_STATE) && !names.includes(own);
+  return isMetadataFolder || names.some((name) => name.startsWith(OWNER_PREFIX) && name !== own);
 }
 
-/** Names the log as the owner of its folder, once the files of `previousOwners` have been renamed. */
-export function claimFolder(log: Log, previousOwners: readonly string[] = []): void {
+/** Names the log as the owner of its folder. */
+export function claimFolder(log: Log): void {
+  if (log.topicId !== ZERO_UUID) log.context.ports.disk.open(`${log.directory}/${ownerName(log)}`, true).close();
+}
+
+/** Claims another log's folder with these files, once that log's segments have been renamed. */
+export function takeOverFolder(log: Log, names: readonly string[]): void {
   const { disk } = log.context.ports;
-  if (log.topicId === ZERO_UUID) return;
-  if (previousOwners.length > 0) disk.syncDirectorySync(log.directory);
-  disk.open(`${log.directory}/${ownerName(log)}`, true).close();
-  for (const name of previousOwners) disk.remove(`${log.directory}/${name}`);
-  if (previousOwners.length > 0) disk.syncDirectorySync(log.directory);
+  disk.syncDirectorySync(log.directory);
+  claimFolder(log);
+  for (const name of names)
+    if (name.startsWith(OWNER_PREFIX) && name !== ownerName(log)) disk.remove(`${log.directory}/${name}`);
+  disk.syncDirectorySync(log.directory);
 }

@@ -32,7 +32,7 @@ export class ListedSegments {
     for (const base of found) {
       while (next < listed.length && listed[next].baseOffset <= base) next++;
       const owner = listed[next - 1];
-      if (owner === undefined || owner.baseOffset === base || base >= validEnd) continue;
+      if ((owner === undefined && !hasOtherOwner) || owner?.baseOffset === base || base >= validEnd) continue;
       log.newSegment(base, 0).renameFiles(DAMAGED_FILE_SUFFIX);
       bases.delete(base);
     }

@@ -2,7 +2,7 @@ import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, PARTITION_METADATA, pa
 import type { Log } from "../log.js";
 import { encodePartitionMetadata, META_PROPERTIES } from "../meta-properties.js";
 import type { Segment } from "../segment.js";
-import { claimFolder, otherOwners, ownsFolder } from "./folder-owner.js";
+import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "./folder-owner.js";
 import { identityOf } from "./identified-write.js";
 
 /**
@@ -12,20 +12,26 @@ import { identityOf } from "./identified-write.js";
  */
 export function restoreLostDirectory(log: Log): void {
   const { disk } = log.context.ports;
-  if (!log.hasDirectory || log.isClosing || log.failure !== null || log.topic === METADATA_TOPIC) return;
+  if (!log.hasDirectory || log.isClosing || log.failure !== null) return;
+  if (log.topic === METADATA_TOPIC) {
+    // Snapshots replace the metadata log's lost segments, which may happen before their loss is noticed.
+    renameUnknownSegments(log);
+    return;
+  }
   if (ownsFolder(log) || !disk.exists(`${log.parentDirectory}/${META_PROPERTIES}`)) return;
   const isMissing = !disk.exists(log.directory);
   const names = isMissing ? [] : disk.list(log.directory).map(({ name }) => name);
-  const owners = otherOwners(log, names);
-  if (owners.length > 0 && log.pendingTruncations.length > 0) return;
+  const isForeign = isOthersFolder(log, names);
+  if (isForeign && log.pendingTruncations.length > 0) return;
   if (isMissing) disk.makeDirectory(log.directory);
-  if (isMissing || owners.length > 0) {
+  if (isMissing || isForeign) {
     disk.writeFileAtomicallySync(`${log.directory}/${PARTITION_METADATA}`, encodePartitionMetadata(log.topicId));
     disk.syncDirectorySync(log.parentDirectory);
     renameUnknownSegments(log);
     findMissingSegments(log);
   }
-  claimFolder(log, owners);
+  if (isForeign) takeOverFolder(log, names);
+  else claimFolder(log);
 }
 
 /** Has the segments repaired whose files were removed or replaced. Throws DiskError. */
