@@ -13,7 +13,7 @@ import { readEpochCheckpoint } from "./checkpoint-file.js";
 import { FOREIGN_FILE } from "./damage/batch-placement.js";
 import { checksum } from "./damage/checksum.js";
 import { readDamageFile, removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
-import { isOthersFolder, takeOverFolder } from "./damage/folder-owner.js";
+import { isOthersFolder, ownsFolder, takeOverFolder } from "./damage/folder-owner.js";
 import type { ListedLog } from "./damage/inventory.js";
 import { ListedSegments } from "./damage/listed-segments.js";
 import { findNextBatch } from "./damage/next-batch.js";
@@ -184,6 +184,8 @@ export class LogLoader {
     bases.sort((a, b) => a - b);
     const present = new Set(names);
     if (present.has(DAMAGE_FILE)) this.restoreDamage();
+    if (options.listed?.lostEnd !== undefined && !ownsFolder(log))
+      this.durableEnd = Math.max(this.durableEnd, options.listed.lostEnd);
     if (present.has(TRUNCATION_FILE) || this.damagedFrom >= 0) this.needsSync = true;
     log.logStartOffset = options.logStartOffset;
     log.gapsEnd = Math.max(options.listed?.gapsEnd ?? 0, options.knownEnd?.gapsEnd ?? 0);

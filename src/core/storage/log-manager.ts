@@ -341,7 +341,10 @@ export class LogManager implements CheckpointerOwner, TimerTask {
         topicId,
         partition,
       );
-      const listedEnd = listed === undefined || listed.topicId === topicId ? Math.max(recoveryPoint, writtenPoint) : 0;
+      const listedEnd =
+        listed === undefined || listed.topicId === topicId
+          ? Math.max(recoveryPoint, writtenPoint, listed?.lostEnd ?? 0)
+          : 0;
       const known = Math.max(listedEnd, knownEnd?.offset ?? 0);
       if (known > logStartOffset) end = Math.max(end, known);
     }

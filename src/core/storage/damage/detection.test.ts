@@ -94,6 +94,14 @@ for (const sign of [`holdfast.owner.${TEST_TOPIC_ID}.1`, QUORUM_STATE]) {
   });
 }
 
+test("a damaged log whose folder is emptied as well still knows how long it was", () => {
+  const opened = withFileOf(closedLog("x", "y"), closedLog("a", "b"));
+  closeCleanly(opened);
+  const { ports } = opened;
+  for (const { name } of ports.disk.list("/data/t-0")) ports.disk.remove(`/data/t-0/${name}`);
+  assert.equal(openLog({}, {}, ports).log.damage?.expectedEnd, 2);
+});
+
 test("a running log takes over a folder that has replaced its own, and sets the other log's segments aside", () => {
   const { ports, log, swap } = twoYoungLogs();
   swap();

@@ -39,6 +39,8 @@ export interface ListedLog {
   readonly gapsEnd: number;
   readonly checkedFrom: number;
   readonly isUnverified: boolean;
+  /** The end that a damaged log once had, in case its folder is lost with the damage file; absent if it is intact. */
+  readonly lostEnd?: number;
   readonly epochs: readonly EpochEntry[];
   readonly segments: readonly ListedSegment[];
 }
@@ -70,7 +72,8 @@ const SEAL_NUMBERS = 10;
 export function formatListedLog(log: ListedLog): string {
   let text =
     `log ${log.topic} ${log.partition} ${log.topicId} ${log.logStartOffset} ${log.recoveryPoint} ${log.writtenPoint} ` +
-    `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}\nepochs`;
+    `${log.highWatermark} ${log.cleanedOffset} ${log.gapsEnd} ${log.checkedFrom} ${log.isUnverified ? 1 : 0}` +
+    `${log.lostEnd === undefined ? "" : ` ${log.lostEnd}`}\nepochs`;
   for (const { epoch, startOffset } of log.epochs) text += ` ${epoch} ${startOffset}`;
   for (const { baseOffset, seal, swap, landmark } of log.segments) {
     text += `\nsegment ${baseOffset} ${formatSeal(seal)}`;
@@ -152,6 +155,7 @@ function parseLog(words: readonly string[], epochs: EpochEntry[], segments: List
     gapsEnd,
     checkedFrom,
     isUnverified: unverified === 1,
+    ...(words.length > 12 && { lostEnd: Number(words[12]) }),
     epochs,
     segments,
   };

@@ -25,6 +25,7 @@ export function listLog(log: Log, isClosed: boolean): ListedLog {
     gapsEnd: log.gapsEnd,
     checkedFrom: log.checkedFrom,
     isUnverified: log.isUnverified,
+    ...(log.damage !== null && { lostEnd: log.damage.expectedEnd }),
     epochs: log.epochs.entries.filter(({ startOffset }) => startOffset < end),
     segments,
   };

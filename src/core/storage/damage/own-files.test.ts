@@ -33,6 +33,7 @@ function randomInventory(random: SeededRandom): Inventory {
       gapsEnd: offset(),
       checkedFrom: offset(),
       isUnverified: random.chance(0.5),
+      ...(random.chance(0.3) && { lostEnd: offset() }),
       epochs: list(() => ({ epoch: random.below(100), startOffset: offset() })),
       segments: list(() => ({
         baseOffset: offset(),
