@@ -1,11 +1,12 @@
 import type { TopicPartition } from "../core/base/topic-partition.js";
 import { ZERO_UUID } from "../core/base/uuid.js";
 import { AbortedBatches, type AbortedTransaction } from "../core/client/aborted-batches.js";
-import { Apis } from "../core/protocol/apis.js";
+import { Apis, type ResponseOf } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { batchBytes, isControl, lastOffset } from "../core/protocol/records/batch.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import { RecordCursor } from "../core/protocol/records/cursor.js";
+import type { Input } from "../core/protocol/schema.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { DamagedBatchFailure } from "./damaged-batch.js";
@@ -62,6 +63,22 @@ export interface FetchedPartition {
   readonly aborted: readonly AbortedTransaction[];
 }
 
+/** Sends a fetch, and again as long as the response is empty because the client is over its quota. */
+export async function callFetch(
+  link: BrokerLink,
+  request: Input<typeof Apis.Fetch.request>,
+  timeoutMs: number,
+  version: number,
+): Promise<ResponseOf<typeof Apis.Fetch>> {
+  // The broker reads the next request only after the throttle time.
+  for (let throttleTimeMs = 0; ; ) {
+    const response = await link.call(Apis.Fetch, request, Math.min(timeoutMs + throttleTimeMs, 2 ** 31 - 1), version);
+    if (response.responses.length > 0 || response.throttleTimeMs <= 0 || response.errorCode !== ErrorCode.NONE)
+      return response;
+    throttleTimeMs = response.throttleTimeMs;
+  }
+}
+
 /**
  * Fetches partitions of a topic from one broker, which need not be their leader. The caller handles
  * per-partition errors.
@@ -91,7 +108,7 @@ export async function fetchFrom(
       },
     ],
   };
-  const response = await link.call(Apis.Fetch, request, timeoutMs, isById ? NEWEST_FETCH : LAST_FETCH_WITH_NAMES);
+  const response = await callFetch(link, request, timeoutMs, isById ? NEWEST_FETCH : LAST_FETCH_WITH_NAMES);
   throwIfError(response.errorCode, null, `Fetch of ${topic}`);
   return (response.responses[0]?.partitions ?? []).map(({ partitionIndex, ...fetched }) => ({
     partition: partitionIndex,

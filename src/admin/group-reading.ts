@@ -1,10 +1,9 @@
 import { nameOf } from "../core/base/topic-partition.js";
-import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import type { Admin } from "./admin.js";
 import type { CommittedOffset } from "./committed-offsets.js";
 import { Failure } from "./failure.js";
-import { LAST_FETCH_WITH_NAMES, recordsIn } from "./fetch-records.js";
+import { callFetch, LAST_FETCH_WITH_NAMES, recordsIn } from "./fetch-records.js";
 import type { GroupMember } from "./group-description.js";
 import { type LogOffsets, logOffsets, type PartitionWithLeader } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
@@ -152,7 +151,7 @@ async function readFromLeader(
     })),
   };
   const byName = new Map(readPartitions.map((each) => [nameOf(each), each]));
-  const response = await link.call(Apis.Fetch, request, RESPONSE_TIMEOUT_MS, LAST_FETCH_WITH_NAMES);
+  const response = await callFetch(link, request, RESPONSE_TIMEOUT_MS, LAST_FETCH_WITH_NAMES);
   for (const { topic, partitions } of response.responses) {
     for (const {
       partitionIndex: partition,

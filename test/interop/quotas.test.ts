@@ -17,6 +17,8 @@ const HOST = "127.0.0.1";
 /** Client id of `HostClient`. */
 const CLIENT_ID = "tester";
 const CLIENT = { "client-id": CLIENT_ID };
+/** Windows are long, so that the results do not depend on the machine's speed. */
+const WINDOW_SECONDS = 100;
 
 type Entity = Readonly<Record<string, string | null>>;
 type Quotas = Readonly<Record<string, number | null>>;
@@ -34,7 +36,11 @@ class Side {
   }
 
   static async start(engine: EngineName): Promise<Side> {
-    const cluster = await startCluster({ engine, brokers: 1 });
+    const cluster = await startCluster({
+      engine,
+      brokers: 1,
+      properties: { "quota.window.size.seconds": String(WINDOW_SECONDS) },
+    });
     await makeTopic(cluster, "orders:1:1");
     return new Side(engine, cluster);
   }
@@ -91,6 +97,17 @@ class Side {
     return (await this.call(Apis.Fetch, 11, request)).throttleTimeMs > 0;
   }
 
+  /** Fetches from the start again and again, each time on a new connection. Returns the bytes received. */
+  async fetchRepeatedly(times: number): Promise<number> {
+    const topics = [{ topic: "orders", partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1 }] }];
+    let bytes = 0;
+    for (let i = 0; i < times; i++) {
+      const { responses } = await this.call(Apis.Fetch, 11, { replicaId: -1, maxBytes: 1_000_000, topics });
+      bytes += responses[0]?.partitions[0].records?.length ?? 0;
+    }
+    return bytes;
+  }
+
   async createTopic(version: number, name: string, numPartitions: number): Promise<readonly [string, boolean]> {
     const topics = [{ name, numPartitions, replicationFactor: 1 }];
     const response = await this.call(Apis.CreateTopics, version, { topics, timeoutMs: 10_000 });
@@ -134,13 +151,26 @@ test("both engines accept and reject the same quotas", async () => {
 
 test("both engines throttle producers and consumers that exceed their quotas", async () => {
   await assertSame([false, true], async (side) => {
-    await side.limit({ producer_byte_rate: 1000 });
+    await side.limit({ producer_byte_rate: 1000 / WINDOW_SECONDS });
     return [await side.produce(5000), await side.produce(10_000)];
   });
   await assertSame([false, true], async (side) => {
-    await side.limit({ consumer_byte_rate: 2000 });
+    await side.limit({ consumer_byte_rate: 2000 / WINDOW_SECONDS });
     return [await side.fetch(), await side.fetch()];
   });
+});
+
+test("a consumer that reconnects for every fetch gets as much as from Apache Kafka, within 20 %", async () => {
+  const received: number[] = [];
+  for (const side of sides) {
+    await side.limit({ consumer_byte_rate: 20_000 / WINDOW_SECONDS });
+    received.push(await side.fetchRepeatedly(100));
+  }
+  const [own, theirs] = received;
+  assert.ok(
+    theirs > 100_000 && Math.abs(own - theirs) <= 0.2 * theirs,
+    `${own} bytes, and ${theirs} from Apache Kafka`,
+  );
 });
 
 test("a client that creates too many partitions gets the same errors from both engines", async () => {

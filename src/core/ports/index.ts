@@ -28,6 +28,7 @@ export interface Ports {
   readonly worker: Worker;
 }
 
+export type { AuditSink } from "./audit.js";
 export {
   type Clock,
   LONG_STALL_MS,

@@ -8,6 +8,8 @@ export interface Authentication {
   readonly principal: KafkaPrincipal;
   /** Whether the client has authenticated. Stays true during reauthentication. */
   readonly isComplete: boolean;
+  /** The latest SASL mechanism and user name that the client has given; absent without SASL. */
+  readonly claim?: { readonly mechanism: string | null; readonly user: string };
   /** Time by which the client must have authenticated, in ms on the monotonic clock. */
   readonly deadlineMs: number;
   /**

@@ -37,13 +37,13 @@ function toAclEntry({ id, principal, host, operation, permissionType }: AccessCo
 class TypeIndex {
   readonly literal: Map<string, AclEntry[]>;
   readonly prefixed: Map<string, AclEntry[]>;
-  /** Lengths of the prefixes in `prefixed`. A lookup tries only these lengths. */
-  private prefixLengths: readonly number[];
+  /** Number of prefixes in `prefixed` by their length. A lookup tries only these lengths. */
+  private readonly prefixLengths: Map<number, number>;
 
   constructor() {
     this.literal = new Map();
     this.prefixed = new Map();
-    this.prefixLengths = [];
+    this.prefixLengths = new Map();
   }
 
   add(acl: AccessControlEntryRecord): void {
@@ -52,7 +52,7 @@ class TypeIndex {
     if (entries !== undefined) entries.push(toAclEntry(acl));
     else {
       byName.set(acl.resourceName, [toAclEntry(acl)]);
-      if (byName === this.prefixed) this.updatePrefixLengths();
+      if (byName === this.prefixed) this.countPrefix(acl.resourceName, 1);
     }
   }
 
@@ -61,8 +61,7 @@ class TypeIndex {
     const entries = (byName.get(acl.resourceName) ?? []).filter(({ id }) => id !== acl.id);
     if (entries.length > 0) byName.set(acl.resourceName, entries);
     else {
-      byName.delete(acl.resourceName);
-      if (byName === this.prefixed) this.updatePrefixLengths();
+      if (byName.delete(acl.resourceName) && byName === this.prefixed) this.countPrefix(acl.resourceName, -1);
     }
   }
 
@@ -70,8 +69,10 @@ class TypeIndex {
     return patternType === AclPattern.prefixed ? this.prefixed : this.literal;
   }
 
-  private updatePrefixLengths(): void {
-    this.prefixLengths = [...new Set(Array.from(this.prefixed.keys(), ({ length }) => length))];
+  private countPrefix({ length }: string, change: 1 | -1): void {
+    const count = (this.prefixLengths.get(length) ?? 0) + change;
+    if (count > 0) this.prefixLengths.set(length, count);
+    else this.prefixLengths.delete(length);
   }
 
   /** Returns all lists of ACLs that apply to the resource with this name. */
@@ -82,7 +83,8 @@ class TypeIndex {
     };
     add(this.literal.get(name));
     if (name !== ACL_WILDCARD) add(this.literal.get(ACL_WILDCARD));
-    for (const length of this.prefixLengths) if (length <= name.length) add(this.prefixed.get(name.slice(0, length)));
+    for (const length of this.prefixLengths.keys())
+      if (length <= name.length) add(this.prefixed.get(name.slice(0, length)));
     return found;
   }
 }

@@ -124,3 +124,12 @@ test("decisions stay correct when there are more resources than the cache can ho
     if (authorizer.allows(alice, read, topic, name) !== name.startsWith("t-7")) assert.fail(name);
   }
 });
+
+test("the cache of decisions is limited by the length of the names", () => {
+  const authorizer = authorizerWith([acl({})]);
+  const alice = client("alice");
+  for (let i = 0; i < 1000; i++) assert.ok(!authorizer.allows(alice, read, topic, `${i}`.padEnd(30_000)));
+  const [[, byType]] = Reflect.get(authorizer, "decisions") as Map<string, Map<string, number>[]>;
+  assert.ok(byType[topic].size < 250, `${byType[topic].size} names are cached`);
+  assert.ok(authorizer.allows(alice, read, topic, "orders"));
+});

@@ -13,8 +13,9 @@ const EVERY_USER = "User:*";
  * to every resource without its own ACLs.
  */
 const PROBED_NAME = "hardcode";
-/** Maximum number of cached decisions. The cache is cleared when it reaches this size. */
-const MAX_CACHED_DECISIONS = 100_000;
+/** Approximate memory of the cached decisions at which the cache is cleared. Clients choose the names. */
+const MAX_CACHE_BYTES = 12 * 1024 * 1024;
+const ENTRY_BYTES = 64;
 
 /** The client that requests an operation. */
 export interface AuthorizedClient {
@@ -69,7 +70,7 @@ export class StandardAuthorizer implements MetadataPublisher {
   private decisionsByClient: WeakMap<AuthorizedClient, Decisions>;
   /** Cached results of `allowsOnAny`, by operation, resource type and client. */
   private decisionsByResourceType: Map<string, boolean>;
-  private decisionCount: number;
+  private cacheBytes: number;
 
   constructor(options: AuthorizerOptions) {
     this.options = options;
@@ -79,7 +80,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     this.decisions = new Map();
     this.decisionsByClient = new WeakMap();
     this.decisionsByResourceType = new Map();
-    this.decisionCount = 0;
+    this.cacheBytes = 0;
   }
 
   onMetadata(delta: MetadataDelta, image: MetadataImage): void {
@@ -110,14 +111,14 @@ export class StandardAuthorizer implements MetadataPublisher {
     let decisions = this.decisionsFor(client);
     const known = decisions[resourceType]?.get(name);
     if (known !== undefined) return known;
-    if (this.decisionCount >= MAX_CACHED_DECISIONS) {
+    if (this.cacheBytes >= MAX_CACHE_BYTES) {
       this.clearCache();
       decisions = this.decisionsFor(client);
     }
     const operations = this.decide(client, resourceType, name);
     decisions[resourceType] ??= new Map();
     decisions[resourceType].set(name, operations);
-    this.decisionCount++;
+    this.countEntry(name);
     return operations;
   }
 
@@ -133,7 +134,7 @@ export class StandardAuthorizer implements MetadataPublisher {
     if (isAllowed === undefined) {
       isAllowed = this.decideByResourceType(client, operation, resourceType);
       this.decisionsByResourceType.set(key, isAllowed);
-      this.decisionCount++;
+      this.countEntry(key);
     }
     return isAllowed;
   }
@@ -189,17 +190,21 @@ export class StandardAuthorizer implements MetadataPublisher {
     if (decisions === undefined) {
       decisions = [];
       this.decisions.set(key, decisions);
-      this.decisionCount++;
+      this.countEntry(key);
     }
     this.decisionsByClient.set(client, decisions);
     return decisions;
+  }
+
+  private countEntry(key: string): void {
+    this.cacheBytes += ENTRY_BYTES + 2 * key.length;
   }
 
   private clearCache(): void {
     this.decisions = new Map();
     this.decisionsByClient = new WeakMap();
     this.decisionsByResourceType = new Map();
-    this.decisionCount = 0;
+    this.cacheBytes = 0;
   }
 }
 

@@ -47,6 +47,11 @@ export class SaslAuthentication implements Authentication {
     this.loggedInMs = Number.NEGATIVE_INFINITY;
   }
 
+  get claim(): Authentication["claim"] {
+    const user = this.exchange?.claimedUser ?? (this.isComplete ? this.principal.name : "");
+    return { mechanism: this.mechanism?.name ?? null, user };
+  }
+
   allows(apiKey: number, nowMs: number): boolean {
     if (this.exchange !== null) return apiKey === Apis.SaslAuthenticate.key;
     if (apiKey === Apis.SaslHandshake.key) return true;

@@ -1,6 +1,7 @@
 import type { ControllerChannel } from "../client/controller-channel.js";
 import type { NodeConfig } from "../config/node-config.js";
-import type { Ports } from "../ports/index.js";
+import type { AuditSink, Ports } from "../ports/index.js";
+import { AuditLog } from "./audit/audit-log.js";
 import { ProducerIdPool } from "./broker/producer-id-pool.js";
 import { TopicCreation } from "./broker/topic-creation.js";
 import { BufferedResponses, maxBufferedResponseBytes } from "./front/buffered-responses.js";
@@ -22,6 +23,8 @@ export class FrontServices {
   readonly quotas: ClientQuotas;
   /** Rate-limited log for denied requests. */
   readonly denials: RateLimitedLogger;
+  /** The audit log; null if it is off. */
+  readonly audit: AuditLog | null;
   /**
    * Dispatcher for requests within envelopes. Set by the `ServerFront` that uses these services.
    */
@@ -33,7 +36,9 @@ export class FrontServices {
     channel: ControllerChannel,
     loggers: LogLevels = new LogLevels(),
     producerIds: ProducerIdPool = new ProducerIdPool(ports, config, channel),
+    auditSink: AuditSink | null = null,
   ) {
+    this.audit = auditSink === null ? null : new AuditLog(auditSink, ports.clock, config.nodeId);
     this.metrics = new ServerMetrics();
     this.bufferedResponses = new BufferedResponses(maxBufferedResponseBytes(config));
     this.topicCreation = new TopicCreation(ports, config, channel, this.metrics);

@@ -11,7 +11,7 @@ import { TRANSACTION_COORDINATOR } from "../metadata/coordinator-types.js";
 import type { MetadataImage } from "../metadata/image.js";
 import { MetadataLoader } from "../metadata/loader.js";
 import { MetadataEvents } from "../metadata/metadata-events.js";
-import { DiskError, type Ports, type TlsStores, type TurnTask } from "../ports/index.js";
+import { type AuditSink, DiskError, type Ports, type TlsStores, type TurnTask } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
 import { ProtocolError } from "../protocol/protocol-error.js";
 import { openMetadataLog } from "../raft/open-metadata-log.js";
@@ -62,6 +62,8 @@ export interface NodeOptions {
   readonly events: EventFeed;
   /** Key and trust stores of the TLS listeners. */
   readonly tlsStores?: TlsStores;
+  /** Destination of the audit log, if `holdfast.audit.log` is set. */
+  readonly audit?: AuditSink;
   /** Interceptor that sees client requests before they reach their handlers. Used only in tests. */
   readonly interceptor?: RequestInterceptor;
   /**
@@ -362,6 +364,11 @@ export class HoldfastNode
     }
   }
 
+  /** Number of entries that the audit log has dropped. */
+  get droppedAuditEntries(): number {
+    return this.options.audit?.dropped ?? 0;
+  }
+
   private createParts(logs: LogManager, metadataLogs: LogManager): NodeParts {
     const { config, ports, loader, listeners } = this;
     const { events, tlsStores = null } = this.options;
@@ -416,7 +423,7 @@ export class HoldfastNode
       failureDetector: controllerService?.failureDetector ?? null,
       propagation: controllerService?.propagation ?? null,
       channel,
-      services: new FrontServices(ports, config, channel, this.loggers, producerIds),
+      services: new FrontServices(ports, config, channel, this.loggers, producerIds, this.options.audit),
     };
     // This publisher is added after the broker, because requests waiting for a topic must not
     // resume until this broker serves the topic.

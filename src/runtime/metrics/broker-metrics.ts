@@ -35,6 +35,7 @@ export function* exposeNode(node: HoldfastNode, idle: number, into: Exposition):
     "Failed data directories.",
     node.status.offlineLogDirs.length,
   );
+  into.counter("holdfast_audit_dropped_total", "Entries that the audit log could not store.", node.droppedAuditEntries);
   exposeDamage(node, into);
   if (replicas === null) return;
   yield* exposeReplicas(replicas.partitions(), into);

@@ -4,12 +4,16 @@ import type { Patterns } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import type { ConsumerGroup, ResolvedRegex } from "./group.js";
 import { GroupPlan } from "./plan.js";
+import { expandedSize } from "./regex-size.js";
 import { Rejection } from "./rejection.js";
 
 /** Minimum interval between matching runs triggered by new topics, in ms. */
 const NEW_TOPICS_INTERVAL_MS = 10_000;
-/** Number of topic names to match per turn of the event loop. */
+/** Number of topic names to match per turn of the event loop, if the expression has at most `USUAL_SIZE`. */
 const TOPICS_PER_SLICE = 500;
+const USUAL_SIZE = 40;
+/** Maximum `expandedSize` of an expression. */
+export const MAX_REGEX_SIZE = 10_000;
 
 /**
  * Provides groups to the resolver, and converts its plans to results for the coordinator's runtime.
@@ -21,6 +25,13 @@ export interface RegexHost {
 
 /** Returns an error if the regular expression is invalid, or null if it is valid. */
 export function regexRejection(regex: string, patterns: Patterns): Rejection | null {
+  const size = expandedSize(regex);
+  if (size > MAX_REGEX_SIZE) {
+    return new Rejection(
+      ErrorCode.INVALID_REGULAR_EXPRESSION,
+      `SubscribedTopicRegex is too large: with its repetitions written out, its size is ${size}, and at most ${MAX_REGEX_SIZE} is allowed.`,
+    );
+  }
   const compiled = patterns.compile(regex);
   if (typeof compiled !== "string") return null;
   return new Rejection(
@@ -72,11 +83,15 @@ export class RegexResolver {
     const found = new Map<string, ResolvedRegex>();
     let remaining = TOPICS_PER_SLICE;
     for (const regex of usedRegexes(before)) {
-      const compiled = this.context.ports.patterns.compile(regex);
+      const size = expandedSize(regex);
+      // An earlier release may have stored an expression that is too large.
+      const compiled = size > MAX_REGEX_SIZE ? "too large" : this.context.ports.patterns.compile(regex);
+      const cost = Math.ceil(size / USUAL_SIZE);
       const matching: string[] = [];
       for (const name of topics.byName.keys()) {
         if (typeof compiled !== "string" && compiled.matches(name) && mayDescribe(name)) matching.push(name);
-        if (--remaining > 0) continue;
+        remaining -= cost;
+        if (remaining > 0) continue;
         yield EMPTY_RESULT;
         remaining = TOPICS_PER_SLICE;
       }

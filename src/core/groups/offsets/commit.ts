@@ -14,7 +14,8 @@ export function commitOffsets(
   results: CommitTopicResult[],
 ): CoordinatorResult {
   const records: CoordinatorRecord[] = [];
-  const expireTimestampMs = request.retentionTimeMs < 0 ? -1 : nowMs + request.retentionTimeMs;
+  const expireTimestampMs =
+    request.retentionTimeMs < 0 ? -1 : Math.min(nowMs + request.retentionTimeMs, Number.MAX_SAFE_INTEGER);
   for (const { name, topicId, partitions } of request.topics) {
     const result: CommitTopicResult = { name, topicId, partitions: [] };
     results.push(result);

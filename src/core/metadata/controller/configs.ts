@@ -178,7 +178,7 @@ export function applyOverrides(
     const topicName = type === ConfigResource.topic ? name : "";
     changed.push({ kind: "ClearElrRecord", version: 0, value: { topicName } });
   }
-  records.push(...changed);
+  for (const record of changed) records.push(record);
   return null;
 }
 

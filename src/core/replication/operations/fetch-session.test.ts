@@ -99,3 +99,21 @@ test("when the session cache is full, a follower's session evicts a consumer's s
   assert.equal(sessions.size, 1);
   assert.equal(sessions.contextFor(request(first, 1), VERSION, false).errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
 });
+
+test("consumers' sessions share a limited amount of memory", () => {
+  const sessions = new FetchSessions(new TestPorts(), 1000);
+  const withLongNames = (id: number, epoch: number, first: number): FetchRequest => {
+    const plain = request(id, epoch, [0]);
+    const topics = Array.from({ length: 400 }, (_, i) => ({
+      ...plain.topics[0],
+      topic: `${first + i}`.padEnd(32_000),
+    }));
+    return { ...plain, topics };
+  };
+  const open = (): number => sessions.contextFor(withLongNames(0, 0, 0), 12, false).sessionId;
+  const [first, second, third] = [open(), open(), open()];
+  assert.deepEqual([first > 0, second > 0, third], [true, true, 0], "the third consumer gets no session");
+  const grown = sessions.contextFor(withLongNames(first, 1, 400), 12, false);
+  assert.equal(grown.errorCode, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
+  assert.ok(open() > 0, "the removed session has made room");
+});

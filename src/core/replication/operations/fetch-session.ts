@@ -11,6 +11,13 @@ const FINAL_EPOCH = -1;
  * Idle time after which a session can be evicted by another session with the same privilege, in ms.
  */
 const EVICTION_MS = 120000;
+/**
+ * Approximate memory that all consumers' sessions may use. They can name any partition, whether or
+ * not it exists. A consumer without a session sends full requests.
+ */
+const MAX_CONSUMER_BYTES = 64 * 1024 * 1024;
+/** Approximate memory of a topic or a partition in a session. */
+const ENTRY_BYTES = 300;
 
 type RequestTopic = FetchRequest["topics"][number];
 type RequestPartition = RequestTopic["partitions"][number];
@@ -35,6 +42,8 @@ export class FetchSession {
    * partitions.
    */
   readonly watched: WatchedParts | null;
+  /** Approximate memory of the session's topics and partitions. */
+  bytes: number;
   /** Called when the session ends for any reason. */
   onEnded: () => void;
   /** Partitions by topic id or name, then by index. */
@@ -51,6 +60,7 @@ export class FetchSession {
     this.createdMs = nowMs;
     this.isBusy = false;
     this.watched = isPrivileged ? new WatchedParts() : null;
+    this.bytes = 0;
     this.onEnded = () => {};
     this.topics = new Map();
     this.ordered = [];
@@ -102,12 +112,14 @@ export class FetchSession {
       if (parts === undefined) {
         parts = new Map();
         this.topics.set(key, parts);
+        this.bytes += ENTRY_BYTES + 2 * key.length;
       }
       for (const data of topic.partitions) {
         let part = parts.get(data.partition);
         if (part === undefined) {
           part = newPart(topic, data.partition, this.usesTopicIds);
           parts.set(data.partition, part);
+          this.bytes += ENTRY_BYTES;
           this.isOrderStale = true;
           this.watched?.add(part);
         }
@@ -127,10 +139,13 @@ export class FetchSession {
         const part = parts.get(index);
         if (part === undefined) continue;
         parts.delete(index);
+        this.bytes -= ENTRY_BYTES;
         this.isOrderStale = true;
         forgotten.push(part);
       }
-      if (parts.size === 0) this.topics.delete(key);
+      if (parts.size > 0) continue;
+      this.topics.delete(key);
+      this.bytes -= ENTRY_BYTES + 2 * key.length;
     }
     this.watched?.remove(forgotten);
   }
@@ -188,12 +203,15 @@ export class FetchSessions {
   private readonly slots: number;
   private readonly sessions: Map<number, FetchSession>;
   private readonly context: FetchContext;
+  /** Sum of the consumers' `FetchSession.bytes`. */
+  private consumerBytes: number;
 
   constructor(ports: Ports, slots: number) {
     this.ports = ports;
     this.slots = slots;
     this.sessions = new Map();
     this.context = new FetchContext();
+    this.consumerBytes = 0;
   }
 
   get size(): number {
@@ -238,8 +256,10 @@ export class FetchSessions {
       context.errorCode = ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR;
     } else if (session.epoch !== sessionEpoch) {
       context.errorCode = ErrorCode.INVALID_FETCH_SESSION_EPOCH;
+    } else if (!this.update(session, request)) {
+      this.removeSession(sessionId);
+      context.errorCode = ErrorCode.FETCH_SESSION_ID_NOT_FOUND;
     } else {
-      session.update(request);
       session.epoch = sessionEpoch === 2147483647 ? 1 : sessionEpoch + 1;
       session.lastUsedMs = this.ports.clock.monotonicMs();
       context.session = session;
@@ -257,6 +277,15 @@ export class FetchSessions {
     return context;
   }
 
+  /** Applies a request to its session. Returns false if the session has grown too large to keep. */
+  private update(session: FetchSession, request: FetchRequest): boolean {
+    const before = session.bytes;
+    session.update(request);
+    if (session.isPrivileged) return true;
+    this.consumerBytes += session.bytes - before;
+    return this.consumerBytes <= MAX_CONSUMER_BYTES;
+  }
+
   /** Removes the session of a client that has disconnected, perhaps during a read. */
   end(session: FetchSession): void {
     if (this.sessions.get(session.id) === session) this.removeSession(session.id);
@@ -266,6 +295,7 @@ export class FetchSessions {
     const session = this.sessions.get(id);
     if (session === undefined) return;
     this.sessions.delete(id);
+    if (!session.isPrivileged) this.consumerBytes -= session.bytes;
     session.watched?.close();
     session.onEnded();
   }
@@ -278,8 +308,21 @@ export class FetchSessions {
     while (this.sessions.has(id));
     const session = new FetchSession(id, isPrivileged, byId, now);
     session.addPartitions(request);
+    if (!isPrivileged) {
+      if (!this.makeRoomFor(session.bytes, now)) return null;
+      this.consumerBytes += session.bytes;
+    }
     this.sessions.set(id, session);
     return session;
+  }
+
+  /** Evicts idle sessions of consumers until another `bytes` fit. Returns whether they do. */
+  private makeRoomFor(bytes: number, nowMs: number): boolean {
+    for (const session of this.sessions.values()) {
+      if (this.consumerBytes + bytes <= MAX_CONSUMER_BYTES) break;
+      if (!session.isPrivileged && nowMs - session.lastUsedMs > EVICTION_MS) this.removeSession(session.id);
+    }
+    return this.consumerBytes + bytes <= MAX_CONSUMER_BYTES;
   }
 
   /**

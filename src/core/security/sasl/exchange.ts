@@ -2,6 +2,8 @@
 export interface SaslServer {
   /** Name of the authenticated user; null until the exchange is complete. */
   readonly user: string | null;
+  /** Name that the client has given; empty until it has. */
+  readonly claimedUser: string;
   /** Returns the response to the client's token. Throws SaslFailure if the token is rejected. */
   evaluate(token: Uint8Array): Uint8Array;
 }

@@ -10,6 +10,7 @@ const EMPTY = new Uint8Array(0);
  * listener's JAAS config.
  */
 export class PlainServer implements SaslServer {
+  claimedUser = "";
   user: string | null;
   private readonly users: ReadonlyMap<string, string>;
 
@@ -25,6 +26,7 @@ export class PlainServer implements SaslServer {
     }
     const [authorizationId, name, password] = parts;
     const user = readText(name, 0, name.length);
+    this.claimedUser = user;
     if (user === "") throw new SaslFailure("Authentication failed: username not specified");
     if (password.length === 0) throw new SaslFailure("Authentication failed: password not specified");
     const expected = this.users.get(user);

@@ -29,7 +29,7 @@ export class ScramServer implements SaslServer {
   private readonly find: FindCredential;
   /** Secret from which the salts for unknown users are derived. */
   private readonly saltKey: Uint8Array;
-  private claimedUser: string;
+  claimedUser: string;
   private credential: ScramCredential | null;
   private nonce: string;
   private firstMessages: string;

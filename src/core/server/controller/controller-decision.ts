@@ -107,6 +107,7 @@ export function handleLocally(
       : scope.services.quotas.mutationQuotaFor(request, version >= quotaErrorFrom, scope.image.clientQuotas);
   const later = request.wrapCallback((response: unknown) => {
     if (mutations !== null) request.throttle(mutations.throttleTimeMs);
+    scope.services.audit?.changes(request, body, response);
     reply(response as Input<Api["response"]>);
   });
   controller.handle({ handler: decided, version, body, timeoutMs: waitMs, mutations: mutations ?? undefined }, later);

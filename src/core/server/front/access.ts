@@ -34,11 +34,13 @@ export function authorize(request: AuthorizedRequest, scope: ServerScope, rule: 
 }
 
 export function logDenial({ api, caller }: AuthorizedRequest, scope: ServerScope, rule: Rule, name: string): void {
+  const needs = rule.rights.map((right) => right.name).join(" or ");
+  scope.services.audit?.denial({ api, caller }, needs, name);
   scope.services.denials.info("A request was denied.", {
     principal: principalText(caller.principal),
     host: caller.host,
     api: api.name,
-    needs: rule.rights.map((right) => right.name).join(" or "),
+    needs,
     resource: name,
   });
 }

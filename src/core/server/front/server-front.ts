@@ -1,4 +1,4 @@
-import { plainAddress } from "../../base/network-address.js";
+import { javaAddress, plainAddress } from "../../base/network-address.js";
 import { usesTls } from "../../config/login-settings.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
@@ -19,6 +19,7 @@ import type {
 } from "../../ports/index.js";
 import type { ListenerKind } from "../../protocol/apis.js";
 import { type Authenticator, createAuthenticator } from "../../security/authenticators.js";
+import type { KafkaPrincipal } from "../../security/principal.js";
 import type { BufferedResponses } from "./buffered-responses.js";
 import type { ConnectionFront } from "./connection-front.js";
 import { ConnectionLimits } from "./connection-limits.js";
@@ -254,8 +255,11 @@ export class ServerFront implements ConnectionFront, TimerTask {
         remoteAddress: address,
         reason,
       });
+      this.auditHandshake(info, address, null, reason);
       return null;
     }
+    if (authentication.isComplete && socket.peerCertificate)
+      this.auditHandshake(info, address, authentication.principal, null);
     const isServed = mayStart && this.served.has(info.kind);
     const id = this.nextConnectionId++;
     const connection = new ServerConnection(this, id, info, socket, authentication, isServed);
@@ -302,6 +306,22 @@ export class ServerFront implements ConnectionFront, TimerTask {
       this.addConnection(connection);
       if (this.served.has(listener.kind)) connection.serve();
     }
+  }
+
+  /** Records a login with a client certificate, or a failed TLS handshake. */
+  auditHandshake(
+    { name }: ListenerInfo,
+    address: string,
+    principal: KafkaPrincipal | null,
+    failure: string | null,
+  ): void {
+    this.scope.services.audit?.login({
+      principal,
+      address: javaAddress(address),
+      listener: name,
+      mechanism: "TLS",
+      failure,
+    });
   }
 
   onConnectionGone(connection: ServerConnection): void {
@@ -443,6 +463,7 @@ class Acceptor implements ListenHandler, TimerTask {
   onHandshakeFailed(remoteAddress: string, error: NetworkError): void {
     const fields = { listener: this.info.name, remoteAddress, reason: error.message };
     this.front.rateLimitedLogger.warn("A client failed the TLS handshake.", fields);
+    this.front.auditHandshake(this.info, remoteAddress, null, error.message);
   }
 
   onAccept(socket: Connection): ConnectionHandler {

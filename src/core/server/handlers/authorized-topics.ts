@@ -1,3 +1,4 @@
+import { repeatedValues } from "../../base/repeats.js";
 import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
 import { METADATA_TOPIC } from "../../metadata/topic-names.js";
 import type { Apis } from "../../protocol/apis.js";
@@ -18,9 +19,8 @@ type CreateResult = NonNullable<Input<typeof Apis.CreateTopics.response>["topics
 type DeleteResult = NonNullable<Input<typeof Apis.DeleteTopics.response>["responses"]>[number];
 
 function uniqueNames<T extends string | null>(names: readonly T[]): Set<T> {
-  const once = new Set(names);
-  for (const name of once) if (names.indexOf(name) !== names.lastIndexOf(name)) once.delete(name);
-  return once;
+  const repeated = repeatedValues(names);
+  return new Set(names.filter((name) => !repeated.has(name)));
 }
 
 export function restrictCreation(

@@ -11,8 +11,9 @@ export const deleteGroups = handler({
   handle(request, scope) {
     const all = [...new Set(request.body.groupsNames)];
     const names = all.filter((groupId) => authorize(request, scope, API_RULES.DeleteGroups.group, groupId));
+    const allowed = new Set(names);
     const denied = all
-      .filter((groupId) => !names.includes(groupId))
+      .filter((groupId) => !allowed.has(groupId))
       .map((groupId) => ({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }));
     const respond = (errorOf: (groupId: string) => number) =>
       request.respond({

@@ -5,6 +5,7 @@ import type { Input } from "../../protocol/schema.js";
 import { DeleteRecordsOperation } from "../../replication/operations/delete-records.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
+import type { AuditLog } from "../audit/audit-log.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { Request } from "../front/request.js";
@@ -23,10 +24,12 @@ export const deleteRecords = handler({
 class RecordDeletion extends DeleteRecordsOperation {
   private readonly request: Request<typeof Apis.DeleteRecords>;
   private readonly denied: ReadonlySet<string>;
+  private readonly audit: AuditLog | null;
 
   constructor(request: Request<typeof Apis.DeleteRecords>, scope: ServerScope) {
     super(request.body.timeoutMs);
     this.request = request;
+    this.audit = scope.services.audit;
     const names = request.body.topics.map(({ name }) => name);
     this.denied = new Set(names.filter((name) => !authorize(request, scope, API_RULES.DeleteRecords.topic, name)));
     for (const { name, partitions } of request.body.topics) {
@@ -54,6 +57,9 @@ class RecordDeletion extends DeleteRecordsOperation {
         }),
       });
     }
+    this.audit?.changes(this.request, this.request.body, {
+      topics: topics.filter(({ name = "" }) => !this.denied.has(name)),
+    });
     this.request.respond({ topics });
   }
 }

@@ -1,3 +1,4 @@
+import { repeatedValues } from "../../base/repeats.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { handler } from "../front/handler.js";
@@ -15,10 +16,11 @@ export const describeUserScramCredentials = handler({
     }
     const requestedUsers = request.body.users?.map(({ name }) => name) ?? [];
     const users = requestedUsers.length === 0 ? credentials.keys() : new Set(requestedUsers);
+    const repeated = repeatedValues(requestedUsers);
     const results: Result[] = [];
     for (const user of users) {
       const infos = credentials.get(user);
-      if (requestedUsers.indexOf(user) !== requestedUsers.lastIndexOf(user)) {
+      if (repeated.has(user)) {
         const message = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`;
         results.push({ user, errorCode: ErrorCode.DUPLICATE_RESOURCE, errorMessage: message, credentialInfos: [] });
       } else if (infos === undefined) {

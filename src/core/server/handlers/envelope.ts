@@ -3,10 +3,11 @@ import { addressFromBytes } from "../../base/network-address.js";
 import { type Api, Apis, apiByKey } from "../../protocol/apis.js";
 import { decode } from "../../protocol/codec.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import { type DecodedRequestHeader, decodeRequestHeader, encodeResponse } from "../../protocol/frames.js";
+import { type DecodedRequestHeader, decodeRequestHeader } from "../../protocol/frames.js";
 import { ProtocolError } from "../../protocol/protocol-error.js";
-import type { Input, Value } from "../../protocol/schema.js";
+import type { Value } from "../../protocol/schema.js";
 import { PROPAGATION_WAIT_MS } from "../controller/metadata-propagation.js";
+import { encodeOrFail } from "../front/encoded-response.js";
 import { type Handler, handler } from "../front/handler.js";
 import { decodePrincipal } from "../front/principal.js";
 import { Request, type Responder } from "../front/request.js";
@@ -103,12 +104,13 @@ class EnvelopeResponder implements Responder {
       this.envelope.respond({ errorCode: ErrorCode.NOT_CONTROLLER });
       return;
     }
-    const body = response as Input<Api["response"]>;
-    const chunks = decodeOrNull(() => encodeResponse(request.api, request.version, request.correlationId, body));
-    if (chunks === null) {
-      this.envelope.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
-      return;
-    }
+    const respondWithError = (): void => this.envelope.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR });
+    const chunks = encodeOrFail(request, response, {
+      fail: respondWithError,
+      reject: respondWithError,
+      onThrown: (_, error) => this.onThrown(request, error),
+    });
+    if (chunks === null) return;
     const responseData = concatBytes(chunks).subarray(4);
     const send = this.envelope.wrapCallback(() => this.envelope.respond({ responseData }));
     const { propagation, image } = this.scope;

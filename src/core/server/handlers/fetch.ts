@@ -163,6 +163,16 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
   private respond(): void {
     const { request, scope, version } = this;
     request.loans = collectLoans(this.parts);
+    if (!this.isFromFollower) {
+      const { isAdmitted, waitMs } = scope.services.quotas.admitFetched(this.bytes, request, scope.image.clientQuotas);
+      request.throttle(waitMs);
+      if (!isAdmitted) {
+        // Clients do not accept a new session from a response that lacks its partitions (KIP-219).
+        if (this.session !== null && !this.isIncremental) scope.replicas?.sessions.end(this.session);
+        request.respond({ sessionId: this.isIncremental ? this.sessionId : 0, responses: [] });
+        return;
+      }
+    }
     const leaders = new Set<number>();
     const responses: TopicResponse[] = [];
     let partitions: PartitionResponse[] = [];
@@ -177,12 +187,6 @@ class ClientFetch extends FetchOperation implements ConnectionObserver {
       partitions.push(this.responseFor(part, leaders));
     }
     if (scope.events.active) this.emitEvents();
-    if (!this.isFromFollower) {
-      // Apache Kafka throttles the client first and sends the records later, but the resulting rate
-      // is the same.
-      const { clientQuotas } = scope.image;
-      request.throttle(scope.services.quotas.countBytes("consumer_byte_rate", this.bytes, request, clientQuotas));
-    }
     const { sessionId } = this;
     if (leaders.size > 0 && version >= ENDPOINTS_FROM) {
       const endpoints = nodeEndpoints(scope, leaders, request.caller.listener);

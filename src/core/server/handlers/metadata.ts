@@ -78,9 +78,8 @@ function topicsToCreate(request: Request<MetadataApi>, scope: ServerScope, denie
   }
   if (names.size === 0 || !scope.config.boolean("auto.create.topics.enable")) return [];
   const visible = [...names].filter((name) => isAuthorized(request, scope, RULES.topic, name));
-  const created = visible.filter((name) => authorize(request, scope, RULES.creation, name));
-  for (const name of visible) if (!created.includes(name)) denied.add(name);
-  return created;
+  for (const name of visible) if (!authorize(request, scope, RULES.creation, name)) denied.add(name);
+  return visible.filter((name) => !denied.has(name));
 }
 
 function errorResponse(request: Request<MetadataApi>, errorCode: number): Partial<ResponseOf<MetadataApi>> {

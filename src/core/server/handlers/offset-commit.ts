@@ -122,7 +122,7 @@ export function mergeResults(
   for (const topic of results) {
     const same = all.find((other) => other.name === topic.name && other.topicId === topic.topicId);
     if (same === undefined) all.push({ ...topic, partitions: [...topic.partitions] });
-    else same.partitions.push(...topic.partitions);
+    else for (const partition of topic.partitions) same.partitions.push(partition);
   }
   return all;
 }

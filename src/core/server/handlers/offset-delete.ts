@@ -51,7 +51,7 @@ export const offsetDelete = handler({
         for (const topic of deleted) {
           const same = all.find(({ name }) => name === topic.name);
           if (same === undefined) all.push({ name: topic.name, partitions: [...topic.partitions] });
-          else same.partitions.push(...topic.partitions);
+          else for (const partition of topic.partitions) same.partitions.push(partition);
         }
         request.respond({ topics: all });
       }),

@@ -143,7 +143,7 @@ class ProduceOperation extends AppendOperation {
     const { request, scope } = this;
     if (scope.events.active) this.emitResults();
     const { clientQuotas } = scope.image;
-    request.throttle(scope.services.quotas.countBytes("producer_byte_rate", request.size, request, clientQuotas));
+    request.throttle(scope.services.quotas.countProduced(request.size, request, clientQuotas));
     if (this.acks === 0) {
       // With acks=0, closing the connection is the only way to make the client refresh its
       // metadata.

@@ -1,5 +1,7 @@
+import { javaAddress } from "../../base/network-address.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
+import { userPrincipal } from "../../security/principal.js";
 import { handler } from "../front/handler.js";
 import type { ClientConnection } from "../front/request.js";
 import type { ServerScope } from "../front/scope.js";
@@ -41,7 +43,10 @@ function onToken(received: Uint8Array, connection: ClientConnection, scope: Serv
     rejectLater(connection, scope, failure, () => undefined);
     return;
   }
-  if (isLast) connection.onToken = null;
+  if (isLast) {
+    connection.onToken = null;
+    auditLogin(connection, scope, null);
+  }
   connection.onAuthenticated();
   connection.sendToken(token);
 }
@@ -59,6 +64,7 @@ export const saslAuthenticate = handler({
       rejectLater(connection, scope, failure, respond);
       return;
     }
+    if (result.isLast) auditLogin(connection, scope, null);
     connection.onAuthenticated();
     respond();
   },
@@ -69,11 +75,23 @@ export const saslAuthenticate = handler({
  * guessing.
  */
 function rejectLater(connection: ClientConnection, scope: ServerScope, reason: string, respond: () => void): void {
+  auditLogin(connection, scope, reason);
   scope.ports.timers.schedule(scope.config.number("connection.failed.authentication.delay.ms"), {
     onTimer: () => {
       if (!connection.isOpen) return;
       respond();
       connection.reject(`the login failed: ${reason}`);
     },
+  });
+}
+
+function auditLogin(connection: ClientConnection, scope: ServerScope, failure: string | null): void {
+  const { mechanism = null, user = "" } = connection.authentication.claim ?? {};
+  scope.services.audit?.login({
+    principal: user === "" ? null : userPrincipal(user),
+    address: javaAddress(connection.remoteAddress),
+    listener: connection.listener.name,
+    mechanism,
+    failure,
   });
 }

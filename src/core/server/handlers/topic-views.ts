@@ -52,7 +52,8 @@ export class TopicViews {
       if (topics === undefined) byView.set(view, [topic]);
       else topics.push(topic);
     }
-    [...byView.values()].at(-1)?.push(...errors);
+    const last = [...byView.values()].at(-1);
+    for (const error of errors) last?.push(error);
     const { encodedTopics } = this.scope.services;
     return joinElements(Array.from(byView, ([view, topics]) => encodedTopics.encodeSome(view, topics)));
   }

@@ -12,6 +12,10 @@ export const writeTxnMarkers = handler({
   api: Apis.WriteTxnMarkers,
   handle(request, scope) {
     const { markers } = request.body;
+    if (markers.some(({ producerId }) => !Number.isSafeInteger(producerId))) {
+      request.respondWithError(ErrorCode.INVALID_REQUEST);
+      return;
+    }
     const writer = scope.transactions?.markers;
     let pendingCount = 1;
     const completeOne = request.wrapCallback(() => {

@@ -2,7 +2,7 @@ import type { MutationQuota } from "../../metadata/controller/mutation-quota.js"
 import type { ApiError } from "../../metadata/controller/options.js";
 import type { Clock } from "../../ports/index.js";
 import { ErrorCode } from "../../protocol/errors.js";
-import type { RateWindows } from "./rate.js";
+import { MAX_THROTTLE_TIME_MS, type RateWindows } from "./rate.js";
 
 /**
  * Permits that accumulate while a client does not use them (Kafka: TokenBucket). A request may take
@@ -28,7 +28,7 @@ export class TokenBucket {
     const max = (perSecond * this.windows.count * this.windows.ms) / 1000;
     this.tokens = Math.min(max, this.tokens + (perSecond * (nowMs - this.updatedMs)) / 1000);
     this.updatedMs = nowMs;
-    return this.tokens >= 0 ? 0 : Math.round((-this.tokens * 1000) / perSecond);
+    return this.tokens >= 0 ? 0 : Math.min(MAX_THROTTLE_TIME_MS, Math.round((-this.tokens * 1000) / perSecond));
   }
 
   /** Returns whether the bucket is idle, so that it can be discarded. */

@@ -45,7 +45,7 @@ function fetch(bench: FrontBench, client: TestClient): { bytes: number; throttle
   client.send(Apis.Fetch, 11, { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000_000, topics });
   bench.testPorts.settle();
   const { responses, throttleTimeMs } = client.receive(Apis.Fetch, 11);
-  return { bytes: responses[0].partitions[0].records?.length ?? 0, throttleTimeMs };
+  return { bytes: responses[0]?.partitions[0].records?.length ?? 0, throttleTimeMs };
 }
 
 test("a producer that exceeds its quota is throttled until its rate drops back to the quota", () => {
@@ -82,7 +82,20 @@ test("a consumer that exceeds its quota is throttled, and fetches at most ten se
   const first = fetch(bench, client);
   assert.ok(first.bytes > 6000 && first.bytes <= 10_000, String(first.bytes));
   assert.equal(first.throttleTimeMs, 0);
-  assert.ok(fetch(bench, client).throttleTimeMs > 5 * SECOND_MS);
+  const second = fetch(bench, bench.connect());
+  assert.equal(second.bytes, 0, "a new connection gets no records either");
+  assert.ok(second.throttleTimeMs > 5 * SECOND_MS);
+});
+
+test("a batch above ten seconds' worth of quota is delivered, and then paid for on every connection", () => {
+  const bench = brokerWithTopic();
+  produce(bench, bench.connect(), 60_000);
+  setQuota(bench, { "client-id": CLIENT_ID }, "consumer_byte_rate", 1000);
+  const receivedAfter = (seconds: number): boolean => {
+    bench.testPorts.advance(seconds * SECOND_MS);
+    return fetch(bench, bench.connect()).bytes > 0;
+  };
+  assert.deepEqual([0, 20, 20, 20].map(receivedAfter), [true, false, false, true]);
 });
 
 test("the most specific quota applies, and a default quota is tracked per client", () => {
@@ -114,7 +127,7 @@ test("a default user quota is tracked per user and shared by that user's clients
   const { quotas } = bench.services;
   const produceAs = (name: string, clientId: string): number => {
     const request = { caller: { principal: { type: "User", name }, host: "", listener: "" }, clientId };
-    return quotas.countBytes("producer_byte_rate", 8000, request, bench.cluster.image.clientQuotas);
+    return quotas.countProduced(8000, request, bench.cluster.image.clientQuotas);
   };
   setQuota(bench, { user: null }, "producer_byte_rate", 1000);
   assert.deepEqual([produceAs("alice", "a"), produceAs("bob", "a")], [0, 0]);
@@ -166,6 +179,9 @@ test("a client that creates too many partitions gets THROTTLING_QUOTA_EXCEEDED",
   bench.testPorts.advance(4000);
   assert.deepEqual(create(7, "b", 1), ["NONE", 0]);
   assert.deepEqual(create(5, "c", 2), ["NONE", 3000], "clients that do not know the error only pause");
+  setQuota(bench, { "client-id": CLIENT_ID }, "controller_mutation_rate", 0.000001);
+  bench.testPorts.advance(3000);
+  assert.deepEqual(create(5, "d", 30), ["NONE", 2 ** 31 - 1], "the longest pause that a response can hold");
 });
 
 test("connections that exceed an IP address's connection rate quota are closed after a delay", () => {

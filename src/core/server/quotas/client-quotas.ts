@@ -9,6 +9,9 @@ import { Rate, type RateWindows } from "./rate.js";
 
 /** Number of tracked clients above which idle clients are evicted. */
 const CLIENT_EVICTION_THRESHOLD = 1000;
+/** Clients choose their ids, so only this much of a key is kept. Longer keys with the same start share their usage. */
+const MAX_KEY_CHARS = 1024;
+const UNLIMITED = { isAdmitted: true, waitMs: 0 } as const;
 
 type Quotas = MetadataImage["clientQuotas"];
 
@@ -56,14 +59,25 @@ export class ClientQuotas {
     this.hasTimeQuota = false;
   }
 
-  /** Records transferred bytes. Returns the client's throttle time, in ms. */
-  countBytes(name: "producer_byte_rate" | "consumer_byte_rate", bytes: number, client: Client, quotas: Quotas): number {
-    const quota = this.findQuota(name, client, quotas);
+  /** Records produced bytes. Returns the client's throttle time, in ms. */
+  countProduced(bytes: number, client: Client, quotas: Quotas): number {
+    const quota = this.findQuota("producer_byte_rate", client, quotas);
     if (quota === null) return 0;
     const nowMs = this.clock.monotonicMs();
-    const rate = this.rates.of(`${name} ${quota.sharedBy}`, nowMs);
+    const rate = this.rates.of(`producer_byte_rate ${quota.sharedBy}`, nowMs);
     rate.add(bytes, nowMs);
     return rate.throttleTimeMs(quota.limit, nowMs);
+  }
+
+  /**
+   * Decides whether fetched bytes may be sent, and if so records them. Muting the connection would
+   * not be enough, because the client could open another one.
+   */
+  admitFetched(bytes: number, client: Client, quotas: Quotas): ReturnType<Rate["admit"]> {
+    const quota = this.findQuota("consumer_byte_rate", client, quotas);
+    if (quota === null) return UNLIMITED;
+    const nowMs = this.clock.monotonicMs();
+    return this.rates.of(`consumer_byte_rate ${quota.sharedBy}`, nowMs).admit(bytes, quota.limit, nowMs);
   }
 
   /**
@@ -143,7 +157,7 @@ export class ClientQuotas {
     if (quota === undefined) {
       quota = findClientQuota(quotas, name, user, clientId ?? "");
       if (this.quotaCache.size >= CLIENT_EVICTION_THRESHOLD) this.quotaCache.clear();
-      this.quotaCache.set(key, quota);
+      if (key.length <= MAX_KEY_CHARS) this.quotaCache.set(key, quota);
     }
     return quota;
   }
@@ -182,7 +196,9 @@ class UsageTable<U extends Usage> {
     this.maxSize = CLIENT_EVICTION_THRESHOLD;
   }
 
-  of(client: string, nowMs: number): U {
+  of(key: string, nowMs: number): U {
+    // A slice would keep the whole string in memory.
+    const client = key.length > MAX_KEY_CHARS ? [...key.slice(0, MAX_KEY_CHARS)].join("") : key;
     let usage = this.byClient.get(client);
     if (usage !== undefined) return usage;
     if (this.byClient.size >= this.maxSize) this.evictIdle(nowMs);

@@ -10,23 +10,42 @@ interface Window {
 }
 
 /** Longest throttle time that a response can represent, in ms. */
-const MAX_THROTTLE_TIME_MS = 2 ** 31 - 1;
+export const MAX_THROTTLE_TIME_MS = 2 ** 31 - 1;
 
 /** An amount per second, measured over the most recent windows (Kafka: Rate). */
 export class Rate {
   private readonly windows: RateWindows;
   /** Windows that have not expired yet, oldest first. */
   private recent: Window[];
+  /** Time until which an amount is paid for that was too large for the windows, in ms. */
+  private debtEndMs: number;
 
   constructor(windows: RateWindows) {
     this.windows = windows;
     this.recent = [];
+    this.debtEndMs = 0;
   }
 
   add(amount: number, nowMs: number): void {
     const last = this.recent.at(-1);
     if (last !== undefined && nowMs - last.startMs < this.windows.ms) last.amount += amount;
     else this.recent.push({ startMs: nowMs, amount });
+  }
+
+  /**
+   * Adds an amount only if the rate then stays within `limit`. Returns whether it did, and the time
+   * in ms that the client must wait. An amount that no window has room for is added once the windows
+   * are empty, and is paid for afterwards.
+   */
+  admit(amount: number, limit: number, nowMs: number): { readonly isAdmitted: boolean; readonly waitMs: number } {
+    if (nowMs < this.debtEndMs) return { isAdmitted: false, waitMs: Math.ceil(this.debtEndMs - nowMs) };
+    this.expireWindows(nowMs);
+    const isFirst = this.recent.every((window) => window.amount === 0);
+    this.add(amount, nowMs);
+    const waitMs = this.throttleTimeMs(limit, nowMs);
+    if (waitMs > 0 && isFirst) this.debtEndMs = nowMs + waitMs;
+    else if (waitMs > 0) this.subtract(amount);
+    return { isAdmitted: waitMs === 0 || isFirst, waitMs };
   }
 
   /** Subtracts an amount that was just added. */
@@ -50,7 +69,7 @@ export class Rate {
   /** Returns whether the rate is 0, so that this object can be discarded. */
   isIdle(nowMs: number): boolean {
     this.expireWindows(nowMs);
-    return this.recent.length === 0;
+    return this.recent.length === 0 && nowMs >= this.debtEndMs;
   }
 
   private expireWindows(nowMs: number): void {

@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Api, ListenerKind } from "../../src/core/protocol/apis.js";
+import { sample, sampleSize } from "../support/variants.js";
+import { countWork } from "./limits/work-counter.js";
+
+// Sends every API that a node serves with each array long and each value at its limits.
+
+// Only code that is loaded after the counter has started is counted.
+const { HANDLERS } = await import("../../src/core/server/handlers/registry.js");
+const { fieldsOf, LIMITS } = await import("./limits/requests.js");
+const { Target } = await import("./limits/target.js");
+
+const SMALL = sampleSize(100, 1000);
+const LARGE = 10 * SMALL;
+/** Ten times the entries may cost ten times the work, and a little more for sorting and trees. */
+const MAX_GROWTH = 14;
+
+const served = HANDLERS.map(({ api, listeners = api.listeners }): [Api, ListenerKind] => [api, listeners[0]]);
+
+for (const [api, listener] of served) {
+  for (const version of sample([...new Set([api.maxVersion, api.minVersion])])) {
+    const fields = fieldsOf(api.request.fields, version);
+    for (const isAllowed of [true, false]) {
+      const title = `${api.name} v${version} on a ${listener}, ${isAllowed ? "allowed" : "denied"}`;
+
+      test(`${title}: the work grows with the size of the request`, () => {
+        const problems: string[] = [];
+        let target = new Target(isAllowed);
+        for (const [path] of fields.filter(([, { type }]) => type === "array")) {
+          for (const isRepeated of sample([false, true])) {
+            const [small, large] = [SMALL, LARGE].map((value) => {
+              if (isAllowed) target = new Target(true);
+              const work = countWork(target.prepare(listener, api, version, { path, value, isRepeated }));
+              target.assertHealthy();
+              return work;
+            });
+            const entries = isRepeated ? "equal" : "different";
+            if (large > MAX_GROWTH * small) problems.push(`${path}, ${entries} entries: ${small}, then ${large}`);
+          }
+        }
+        assert.deepEqual(problems, []);
+      });
+
+      test(`${title}: no value ends the node or fails its handler`, () => {
+        const problems: string[] = [];
+        let target = new Target(isAllowed);
+        for (const [path, { type, element }] of fields) {
+          for (const value of sample(LIMITS[element ?? (type as keyof typeof LIMITS)] ?? [], 2)) {
+            try {
+              target.prepare(listener, api, version, { path: element === null ? path : `${path}[]`, value })();
+              target.assertHealthy();
+            } catch (error) {
+              problems.push(
+                `${path}=${String(value).slice(0, 20)}: ${(error as Error).stack?.replace(/\s+at |file:\S*dist/g, " ").slice(0, 900)}`,
+              );
+              target = new Target(isAllowed);
+            }
+          }
+        }
+        assert.deepEqual(problems, []);
+      });
+    }
+  }
+}
