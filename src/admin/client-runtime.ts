@@ -7,6 +7,8 @@ import type { RecordPorts } from "./record-sender.js";
  */
 export interface ClientRuntime {
   readonly network: Network;
+  /** Whether connections log in with a password or a certificate. */
+  readonly hasCredentials?: boolean;
   recordPorts(): Promise<RecordPorts>;
   /** Returns the time in ms since 1970. */
   wallMs(): number;

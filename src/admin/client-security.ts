@@ -8,12 +8,14 @@ import { parseProperties } from "../core/config/properties.js";
 import { LoginNetwork } from "../core/security/login/login-network.js";
 import { NodeNetwork } from "../runtime/network/network.js";
 import { TlsContexts } from "../runtime/network/tls-contexts.js";
-import { TlsSettingError } from "../runtime/network/tls-settings.js";
+import { TlsSettingError } from "../runtime/network/tls-setting-error.js";
+import { PROCESS_FILES } from "../runtime/process/config-files.js";
 import { NodeRandom } from "../runtime/process/random.js";
 import { NodeSecrets } from "../runtime/process/secrets.js";
 import { NodeClock } from "../runtime/time/clock.js";
 import { NodeLoop } from "../runtime/time/loop.js";
 import { NodeTimers } from "../runtime/time/timers.js";
+import { inJavaForm } from "./client-properties.js";
 import type { ClientRuntime } from "./client-runtime.js";
 import { ExitCode, Failure, messageOf } from "./failure.js";
 import { THIS_PROCESS } from "./this-process.js";
@@ -45,8 +47,9 @@ export function runtimeFromFile(path: string): ClientRuntime {
 }
 
 /** Like `runtimeFromFile`, with properties that come from `source`. */
-export function securedRuntime(properties: ReadonlyMap<string, string>, source: string): ClientRuntime {
+export function securedRuntime(given: ReadonlyMap<string, string>, source: string): ClientRuntime {
   const invalidSetting = (text: string): Failure => new Failure(`${source}: ${text}`, "", ExitCode.usage);
+  const properties = inJavaForm(given, PROCESS_FILES, invalidSetting);
   const protocol = properties.get("security.protocol")?.trim().toUpperCase() ?? PROTOCOLS[0];
   const id = PROTOCOLS.indexOf(protocol);
   if (id < 0) throw invalidSetting(`security.protocol=${protocol}: it must be one of ${PROTOCOLS.join(", ")}.`);
@@ -66,7 +69,7 @@ export function securedRuntime(properties: ReadonlyMap<string, string>, source: 
   const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom() };
   const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login });
   // Copying the methods is safe, because the methods of `THIS_PROCESS` do not use `this`.
-  return { ...THIS_PROCESS, network };
+  return { ...THIS_PROCESS, network, hasCredentials: login !== null || tls?.client("client").key !== undefined };
 }
 
 function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): PeerLogin {

@@ -145,9 +145,10 @@ async function removeInvalidVariables(sources: Sources, engine: UpOptions["engin
  * Removes invalid environment variables and returns descriptions of them for the warning.
  */
 async function validateTogether(sources: Sources): Promise<string[]> {
-  const [{ nodeConfigFrom }, { brokerProperties }] = await Promise.all([
+  const [{ nodeConfigFrom }, { brokerProperties }, { PROCESS_FILES: files }] = await Promise.all([
     import("../core/config/node-config-from.js"),
     import("../cluster/plan.js"),
+    import("../runtime/process/config-files.js"),
   ]);
   const reserved = Object.entries(brokerProperties(PLAN, BROKER)).map(
     ([name, value]) => [name, { value, line: 0 }] as const,
@@ -156,7 +157,7 @@ async function validateTogether(sources: Sources): Promise<string[]> {
     const given = [...sources]
       .filter(([name]) => name !== except)
       .map(([name, each]) => [name, each.property] as const);
-    return nodeConfigFrom({ properties: new Map([...reserved, ...given]), workingDirectory: "/" });
+    return nodeConfigFrom({ properties: new Map([...reserved, ...given]), files, workingDirectory: "/" });
   };
   const sentenceOf = ({ name, message }: { name: string; message: string }): string =>
     `${sources.get(name)?.where ?? "In combination with the cluster's properties:"} ${message}`;

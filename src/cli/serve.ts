@@ -28,6 +28,11 @@ export function define(): Command {
       const { serve } = (await import(
         pathToFileURL(brokerProgram()).href
       )) as typeof import("../runtime/process/main.js");
-      await serve(options);
+      // The image bitnami/kafka has its own variables for the id.
+      const { KAFKA_CLUSTER_ID, KAFKA_KRAFT_CLUSTER_ID } = process.env;
+      await serve({
+        ...options,
+        clusterId: options.clusterId ?? (KAFKA_CLUSTER_ID || KAFKA_KRAFT_CLUSTER_ID || undefined),
+      });
     });
 }

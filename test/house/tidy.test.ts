@@ -69,7 +69,7 @@ test("each suppression of the type checker or the linter states its reason on th
   const wrong = linesThat((line) => {
     const found = /@ts-(ignore|expect-error|nocheck)|biome-ignore/.exec(line);
     if (found === null || !/^\s*(\/\/|\/\*|\*|\{\/\*)/.test(line)) return false;
-    return !/(@ts-[a-z-]+|biome-ignore [\w/]+:?)\s*[:—-]*\s*\S+ \S+/.test(line);
+    return !/(@ts-[a-z-]+|biome-ignore(-all)? [\w/]+:?)\s*[:—-]*\s*\S+ \S+/.test(line);
   }, code);
   assert.deepEqual(wrong, []);
 });

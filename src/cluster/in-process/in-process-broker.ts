@@ -18,7 +18,9 @@ import { NodeFaults } from "../../runtime/faults/node-faults.js";
 import { type Discarded, VolatileDisk } from "../../runtime/faults/volatile-disk.js";
 import { NodeNetwork, networkSettings } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";
-import { TlsSettingError } from "../../runtime/network/tls-settings.js";
+import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
+import { AuditFile } from "../../runtime/process/audit-file.js";
+import { PROCESS_FILES } from "../../runtime/process/config-files.js";
 import { NodeRandom } from "../../runtime/process/random.js";
 import { NodeSecrets } from "../../runtime/process/secrets.js";
 import { RELEASE } from "../../runtime/release.js";
@@ -163,11 +165,17 @@ export class InProcessBroker implements RunningBroker {
       throw new Failure(`Broker ${this.plan.id} is still losing power.`, "Wait for the power loss before starting it.");
     const { options, shared } = this;
     const properties = new Map(Object.entries(options.properties).map(([name, value]) => [name, { value, line: 0 }]));
-    const result = nodeConfigFrom({ properties, workingDirectory: process.cwd().replaceAll("\\", "/") });
+    const result = nodeConfigFrom({
+      properties,
+      files: PROCESS_FILES,
+      workingDirectory: process.cwd().replaceAll("\\", "/"),
+    });
     if (result.config === null) {
       throw new Failure(result.problems.map(({ message }) => message).join("\n"), "", ExitCode.usage);
     }
     const network = networkOf(result.config, shared);
+    const audit = AuditFile.open(result.config);
+    if (typeof audit === "string") throw new Failure(audit, "", ExitCode.usage);
     this.recentLines = new RecentLines();
     const gate = new ProcessGate((error) => this.handleFailure(gate, `uncaught error: ${formatStack(error)}`));
     const volatileDisk = new VolatileDisk(options.disk, options.powerLosses());
@@ -192,6 +200,7 @@ export class InProcessBroker implements RunningBroker {
       release: RELEASE,
       events: this.events,
       tlsStores: network.tlsStores,
+      audit,
       interceptor: options.clients.interceptor(faults.requests, gated.timers, () => node.replicas as ReplicaManager),
       onReady: () => this.resolveWaiters(gate),
       onStopped: (reason, clean) => this.handleSelfStop(gate, reason, clean),

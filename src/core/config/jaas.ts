@@ -15,9 +15,9 @@ const MODULES: readonly (readonly [string, JaasModule])[] = [
 const FLAGS = ["required", "requisite", "sufficient", "optional"];
 const FORM = 'CLASS required NAME="VALUE" …;';
 
-/** Skips whitespace and comments, then matches a quoted string, a word, `=` or `;`. */
+/** Skips whitespace and comments, then matches a quoted string, a word, or one of `=;{}`. */
 const TOKEN =
-  /(?:\s+|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'|([\p{L}\p{N}._$-]+)|([=;])|$)/uy;
+  /(?:\s|\/\/[^\n]*(?![^\n])|\/\*(?:[^*]|\*(?!\/))*\*\/)*(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\[\s\S]|[^'\\])*)'|([\p{L}\p{N}._$*-]+)|([=;{}])|$)/uy;
 
 interface Token {
   readonly text: string;
@@ -31,30 +31,97 @@ interface Token {
 export function parseJaas(line: string): JaasEntry | string {
   const tokens = tokenize(line);
   if (tokens === null) return `it must have the form ${FORM}, with values in quotes`;
-  const [className, flag] = tokens;
-  if (className.kind === "end") return `it is empty; it must have the form ${FORM}`;
-  const module = MODULES.find(([name]) => name === className.text)?.[1];
+  if (tokens[0].kind === "end") return `it is empty; it must have the form ${FORM}`;
+  const module = moduleNamed(tokens[0]);
   if (module === undefined) {
     return `the login module must be one of ${MODULES.map(([name]) => name).join(", ")}`;
   }
+  const parsed = parseModule(tokens, 0);
+  if (typeof parsed === "string") return parsed;
+  return tokens[parsed.end].kind === "end"
+    ? { module, options: parsed.options }
+    : "it must contain only one login module";
+}
+
+/**
+ * Parses a JAAS file into its sections, without the login modules that are not built in.
+ * `systemProperty` provides the values of `${name}`. If the file is malformed, returns the reason.
+ */
+export function parseJaasFile(
+  text: string,
+  systemProperty: (name: string) => string | undefined,
+): Map<string, JaasEntry[]> | string {
+  const form = `it must have the form SECTION { ${FORM} };`;
+  const tokens = tokenize(text);
+  if (tokens === null) return `${form} with values in quotes`;
+  const sections = new Map<string, JaasEntry[]>();
+  for (let at = 0; tokens[at].kind !== "end"; at += 2) {
+    const section = tokens[at].text;
+    if (tokens[at].kind === "sign" || !isSign(tokens[at + 1], "{")) return form;
+    if (sections.has(section)) return `it has the section ${section} twice`;
+    const entries: JaasEntry[] = [];
+    for (at += 2; !isSign(tokens[at], "}"); ) {
+      const parsed = tokens[at].kind === "end" ? "it must end with };" : parseModule(tokens, at);
+      if (typeof parsed === "string") return `section ${section}: ${parsed}`;
+      const module = moduleNamed(tokens[at]);
+      at = parsed.end;
+      if (module === undefined) continue;
+      const missing = expandOptions(parsed.options, systemProperty);
+      if (missing !== null)
+        return `section ${section}: the option ${missing} refers to a system property that is not set`;
+      entries.push({ module, options: parsed.options });
+    }
+    if (!isSign(tokens[at + 1], ";")) return `section ${section}: it must end with };`;
+    sections.set(section, entries);
+  }
+  return sections;
+}
+
+/** Replaces each `${name}` in the values. Returns the first option for which that fails, or null. */
+function expandOptions(options: Map<string, string>, lookUp: (name: string) => string | undefined): string | null {
+  const reference = /\$\{([^{}]+)\}/g;
+  for (const [option, value] of options) {
+    if ([...value.matchAll(reference)].some(([, name]) => lookUp(name) === undefined)) return option;
+    options.set(
+      option,
+      value.replace(reference, (_, name: string) => lookUp(name) as string),
+    );
+  }
+  return null;
+}
+
+/** Parses the login module whose class name is at `start`. `end` is the index after its semicolon. */
+function parseModule(tokens: readonly Token[], start: number): { options: Map<string, string>; end: number } | string {
+  const flag = tokens[start + 1];
   if (flag.kind !== "word" || !FLAGS.includes(flag.text.toLowerCase())) {
     return `the login module's name must be followed by ${FLAGS.join(", ")}`;
   }
   const options = new Map<string, string>();
-  let at = 2;
+  let at = start + 2;
   for (; tokens[at].kind === "word" || tokens[at].kind === "quoted"; at += 3) {
     const [name, equals, value] = tokens.slice(at, at + 3);
-    if (equals?.text !== "=" || equals.kind !== "sign") return 'each option must have the form NAME="VALUE"';
-    if (value === undefined || value.kind === "sign" || value.kind === "end")
-      return `the option ${name.text} has no value`;
+    if (!isSign(equals, "=")) return 'each option must have the form NAME="VALUE"';
+    if (value.kind === "sign" || value.kind === "end") return `the option ${name.text} has no value`;
     if (value.kind === "word" && /^\d/.test(value.text)) {
       return `the value of ${name.text} begins with a digit, so it must be in quotes`;
     }
     options.set(name.text, value.text);
   }
-  if (tokens[at].text !== ";" || tokens[at].kind !== "sign") return "it must end with a semicolon";
-  if (tokens[at + 1].kind !== "end") return "it must contain only one login module";
-  return { module, options };
+  return isSign(tokens[at], ";") ? { options, end: at + 1 } : "it must end with a semicolon";
+}
+
+function moduleNamed({ text }: Token): JaasModule | undefined {
+  return MODULES.find(([name]) => name === text)?.[1];
+}
+
+function isSign({ kind, text }: Token, sign: string): boolean {
+  return kind === "sign" && text === sign;
+}
+
+/** Formats a `sasl.jaas.config` line. */
+export function formatJaas({ module, options }: JaasEntry): string {
+  const pairs = [...options].map(([name, value]) => ` ${quoteJaasValue(name)}=${quoteJaasValue(value)}`);
+  return `${MODULES.find(([, each]) => each === module)?.[0]} required${pairs.join("")};`;
 }
 
 /** Quotes a value for a JAAS line, so that Java and `parseJaas` can read it. */

@@ -12,6 +12,7 @@ export const MECHANISMS: readonly string[] = Object.keys(MODULE_BY_MECHANISM);
 
 const JAAS = "sasl.jaas.config";
 const USER = "user_";
+const OTHER_SOURCES = "they may also come from a JAAS file in KAFKA_OPTS, or from";
 
 /**
  * An error in a property. `reason` continues a sentence that starts with the property's name and
@@ -39,6 +40,16 @@ export interface PeerLogin {
   readonly mechanism: string;
   readonly username: string;
   readonly password: string;
+}
+
+/** Returns the login module of one of `MECHANISMS`. */
+export function moduleOf(mechanism: string): JaasModule {
+  return MODULE_BY_MECHANISM[mechanism];
+}
+
+/** As in Apache Kafka, a JAAS line counts only if its property names both the listener and the mechanism. */
+export function jaasPropertyName(listener: string, mechanism: string): string {
+  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.${JAAS}`;
 }
 
 export function usesTls(protocol: SecurityProtocol): boolean {
@@ -73,9 +84,12 @@ export function listenerMechanisms(
       }
     }
     if (name === "PLAIN" && entry === null) {
-      const property = `listener.name.${listener.toLowerCase()}.plain.${JAAS}`;
+      const property = jaasPropertyName(listener, name);
       if (!config.properties.has(property)) {
-        onProblem({ name: property, reason: `PLAIN needs it, with the users as ${USER}NAME="PASSWORD"` });
+        onProblem({
+          name: property,
+          reason: `PLAIN needs it, with the users as ${USER}NAME="PASSWORD"; ${OTHER_SOURCES} KAFKA_CLIENT_USERS`,
+        });
       }
     }
     found.push({ name, users, sessionMs: own.number("connections.max.reauth.ms") });
@@ -97,9 +111,12 @@ export function peerLogin(
   const username = entry?.options.get("username");
   const password = entry?.options.get("password");
   if (username !== undefined && password !== undefined) return { mechanism, username, password };
-  const name = `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.${JAAS}`;
+  const name = jaasPropertyName(listener, mechanism);
   if (entry !== null || !config.properties.has(name)) {
-    onProblem({ name, reason: "it needs username and password, with which this node logs in to other nodes" });
+    onProblem({
+      name,
+      reason: `it needs username and password, with which this node logs in to other nodes; ${OTHER_SOURCES} KAFKA_INTER_BROKER_USER and KAFKA_CONTROLLER_USER`,
+    });
   }
   return null;
 }
@@ -111,9 +128,7 @@ function readJaasEntry(
   mechanism: string,
   onProblem: (problem: SettingProblem) => void,
 ): JaasEntry | null {
-  // As in Apache Kafka, use a JAAS line only if its property name contains both the listener and
-  // the mechanism.
-  const name = `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.${JAAS}`;
+  const name = jaasPropertyName(listener, mechanism);
   const line = config.properties.get(name);
   if (line === undefined) return null;
   const entry = parseJaas(line);

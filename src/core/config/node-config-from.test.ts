@@ -126,8 +126,8 @@ test("unknown config names cause warnings, not errors", () => {
   assert.deepEqual(
     warnings.map((warning) => warning.message),
     [
-      "num.partition=3 (line 15): unknown config; did you mean num.partitions? It is ignored.",
-      "zookeeper.connect=z:1 (line 16): Apache Kafka removed it; it is ignored.",
+      "num.partition=[hidden] (line 15): unknown config; did you mean num.partitions? It is ignored.",
+      "zookeeper.connect=[hidden] (line 16): Apache Kafka removed it; it is ignored.",
       "listener.name.a.ssl.keystore.type=PEM (line 17): no listener has the lower-case name a; the config is ignored.",
     ],
   );
@@ -140,15 +140,15 @@ test("thousands of unknown config names are summarized in a few warnings", () =>
   assert.equal(warnings.length, 21);
   assert.match(
     warnings[20].message,
-    /^some\.name\.20=1 \(line 35\): unknown config, and so are 99979 more; all are ignored/,
+    /^some\.name\.20=\[hidden\] \(line 35\): unknown config, and so are 99979 more; all are ignored/,
   );
 });
 
-test("a warning about an unknown config hides its value if the name looks secret", () => {
+test("a warning about an unknown config hides its value, whatever its name", () => {
   const { warnings } = read(COMBINED, { environment: { KAFKA_SASL_PASSWORD: "s3cret", KAFKA_TOPIC: "orders" } });
   assert.deepEqual(
     warnings.map(({ message }) => message.split(":")[0]),
-    ["sasl.password=[hidden]", "topic=orders"],
+    ["sasl.password=[hidden]", "topic=[hidden]"],
   );
 });
 

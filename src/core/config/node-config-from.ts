@@ -1,12 +1,15 @@
 import { brokerDefinitions } from "./catalogue.js";
+import type { ConfigFiles } from "./config-files.js";
 import { environmentProperties } from "./environment.js";
 import { FileNodeConfig, PropertyValues } from "./file-config.js";
+import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./image-variables.js";
 import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.js";
 import { checkNode } from "./node-checks.js";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.js";
 import { type ConfigProblem, Problems } from "./problems.js";
 import { badEscapeReason, type Property } from "./properties.js";
-import { checkSupported, warnAboutUnknownConfigs } from "./unsupported.js";
+import { resolveProviders } from "./providers.js";
+import { checkSupported, rejectMisspeltGuards, warnAboutUnknownConfigs } from "./unsupported.js";
 import { parseValue } from "./values.js";
 
 export type { ConfigProblem } from "./problems.js";
@@ -21,16 +24,26 @@ export interface ConfigSources {
    * apache/kafka image.
    */
   readonly environment?: Readonly<Record<string, string | undefined>>;
+  /** Provides what config providers, the images' variables and JAAS files refer to. Default: nothing. */
+  readonly files?: ConfigFiles;
   /** Absolute path against which relative directories are resolved. */
   readonly workingDirectory: string;
   /** Name of this machine, which is advertised for listeners without a host. Default: localhost. */
   readonly hostName?: string;
 }
 
-export type NodeConfigResult =
-  | { readonly config: NodeConfig; readonly problems: readonly []; readonly warnings: readonly ConfigProblem[] }
-  | { readonly config: null; readonly problems: readonly ConfigProblem[]; readonly warnings: readonly ConfigProblem[] };
+export type NodeConfigResult = (
+  | { readonly config: NodeConfig; readonly problems: readonly [] }
+  | { readonly config: null; readonly problems: readonly ConfigProblem[] }
+) & {
+  readonly warnings: readonly ConfigProblem[];
+  /** The variables or files from which properties were derived, by the properties' names. */
+  readonly origins: ReadonlyMap<string, string>;
+  /** Users that variables ask for, to be created when the node's directories are formatted. */
+  readonly scramUsers: readonly ScramUser[];
+};
 
+const NO_FILES: ConfigFiles = { read: () => ({ problem: "files cannot be read here" }), environment: {} };
 const REQUIRED = ["process.roles", "node.id", "controller.listener.names"];
 const ANY_ADDRESS = "0.0.0.0";
 
@@ -41,18 +54,34 @@ const ANY_ADDRESS = "0.0.0.0";
 export function nodeConfigFrom(sources: ConfigSources): NodeConfigResult {
   const given = mergeSources(sources);
   const problems = new Problems(given);
-  checkProperties(given, problems);
-  const values = new PropertyValues(new Map([...given].map(([name, property]) => [name, property.value])));
-  let config: NodeConfig | null = null;
-  if (problems.errors.length === 0) config = createConfig(values, sources, problems);
-  if (config !== null) {
+  const { files = NO_FILES } = sources;
+  const properties = new Map([...given].map(([name, property]) => [name, property.value]));
+  for (const [name, value] of resolveProviders(properties, files, ({ name, reason }) => problems.error(name, reason))) {
+    properties.set(name, value);
+    given.set(name, { value, line: given.get(name)?.line ?? 0, isSecret: true });
+  }
+  if (problems.errors.length === 0) checkProperties(given, problems);
+  const config = problems.errors.length === 0 ? createConfig(new PropertyValues(properties), sources, problems) : null;
+  const origins = new Map<string, string>();
+  const users = new Map<string, ScramUser>();
+  if (config !== null && sources.environment !== undefined) {
+    deriveSecurityProperties(config, files, {
+      set(name, value, origin) {
+        properties.set(name, value);
+        given.set(name, { value, line: 0, origin });
+        origins.set(name, origin);
+      },
+      error: (message) => problems.errorElsewhere(message),
+      addUser: (user) => users.set(`${user.mechanism} ${user.name}`, user),
+    });
+  }
+  if (config !== null && problems.errors.length === 0) {
     checkNode(config, problems);
     checkSupported(config, problems);
   }
-  if (config === null || problems.errors.length > 0) {
-    return { config: null, problems: problems.errors, warnings: problems.warnings };
-  }
-  return { config, problems: [], warnings: problems.warnings };
+  const common = { warnings: problems.warnings, origins, scramUsers: [...users.values()] };
+  if (config === null || problems.errors.length > 0) return { ...common, config: null, problems: problems.errors };
+  return { ...common, config, problems: [] };
 }
 
 /** Creates a configuration for tests and the simulator. Throws if a value is invalid. */
@@ -66,7 +95,8 @@ export function nodeConfigOf(properties: Readonly<Record<string, string>>): Node
 function mergeSources(sources: ConfigSources): Map<string, Property> {
   const given = new Map(sources.properties);
   const environment = environmentProperties(sources.environment ?? {});
-  for (const [name, { value }] of environment) given.set(name, { value, line: 0 });
+  for (const [name, { value, variable }] of environment)
+    if (!isImageVariable(variable)) given.set(name, { value, line: 0 });
   for (const [name, value] of sources.overrides ?? []) given.set(name, { value, line: 0 });
   const nodeId = given.get("node.id");
   const brokerId = given.get("broker.id");
@@ -93,6 +123,7 @@ function checkProperties(given: ReadonlyMap<string, Property>, problems: Problem
       problems.error(name, reason);
     }
   }
+  rejectMisspeltGuards(unknown, problems);
   warnAboutUnknownConfigs(unknown, problems);
   for (const name of REQUIRED) if (!given.has(name)) problems.error(name, "it is required");
 }

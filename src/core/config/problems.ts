@@ -31,6 +31,17 @@ export class Problems {
     this.errors.push(this.createProblem(name, reason));
   }
 
+  /** Adds an error that is about a variable or a file, which the message names. */
+  errorElsewhere(message: string): void {
+    if (!this.errors.some(({ reason }) => reason === message))
+      this.errors.push({
+        name: "",
+        line: 0,
+        reason: message,
+        message: `${message[0].toUpperCase()}${message.slice(1)}.`,
+      });
+  }
+
   warn(name: string, reason: string): void {
     this.warnings.push(this.createProblem(name, reason));
   }
@@ -46,20 +57,17 @@ export class Problems {
   private createProblem(name: string, reason: string): ConfigProblem {
     const property = this.given.get(name);
     if (property === undefined) return { name, line: 0, reason, message: `${name} (not set): ${reason}.` };
-    const value = isSecret(name) ? "[hidden]" : property.value;
-    const place = property.line === 0 ? "" : ` (line ${property.line})`;
+    const value = property.isSecret === true || isSecret(name) ? "[hidden]" : property.value;
+    const source = property.origin === undefined ? "" : ` (from ${property.origin})`;
+    const place = property.line === 0 ? source : ` (line ${property.line})`;
     return { name, line: property.line, reason, message: `${name}=${value}${place}: ${reason}.` };
   }
 }
 
 /**
- * Returns whether the property's value must stay hidden. An unknown property counts as secret if
- * its name looks like that of a secret, because the environment may contain other programs'
- * secrets.
+ * Returns whether the property's value must stay hidden. An unknown property counts as secret,
+ * because it may be a stray part of a JAAS line, or another program's variable.
  */
 function isSecret(name: string): boolean {
-  return (
-    brokerDefinitions.get(baseConfigName(name) ?? name)?.isSensitive ??
-    /pass|secret|token|credential|jaas|key/i.test(name)
-  );
+  return brokerDefinitions.get(baseConfigName(name) ?? name)?.isSensitive ?? true;
 }

@@ -10,6 +10,10 @@ export interface Property {
    * rejects a file with such an escape.
    */
   readonly badEscape?: string;
+  /** The variable or file from which the property was derived, if it was not given by its name. */
+  readonly origin?: string;
+  /** Whether the value is from a config provider, and so must not appear in messages. */
+  readonly isSecret?: boolean;
 }
 
 /**

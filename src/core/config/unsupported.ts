@@ -82,9 +82,6 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
   if (config.boolean("remote.log.storage.system.enable")) {
     problems.error("remote.log.storage.system.enable", "tiered storage is not supported");
   }
-  if (config.list("config.providers").length > 0) {
-    problems.error("config.providers", "Java classes are not supported; set the values directly instead");
-  }
 }
 
 /**
@@ -107,6 +104,18 @@ export function warnAboutUnknownConfigs(names: readonly string[], problems: Prob
   if (unreported.length === 0) return;
   const others = unreported.length === 1 ? "" : `, and so are ${unreported.length - 1} more`;
   problems.warn(unreported[0], `unknown config${others}; all are ignored`);
+}
+
+/** Configs that let everyone in if they are missing, so that a misspelt name must not be ignored. */
+const GUARDS = ["authorizer.class.name", "ssl.client.auth"];
+
+/** Reports unknown names that resemble one of `GUARDS`, for all listeners or for one. */
+export function rejectMisspeltGuards(names: readonly string[], problems: Problems): void {
+  for (const name of names) {
+    const base = name.replace(/^listener\.name\.[^.]*\./, "");
+    const guard = brokerDefinitions.has(base) ? null : findSimilarName(base.toLowerCase(), GUARDS);
+    if (guard !== null) problems.error(name, `unknown config, which would leave ${guard} unset; correct or remove it`);
+  }
 }
 
 /** Returns a sentence that lists the ignored configs among `names`, or null if there are none. */

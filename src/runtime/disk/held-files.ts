@@ -61,7 +61,9 @@ export function renameWhenReleased(from: string, to: string): Promise<void> {
 export async function replaceFile(path: string, text: string, mode = 0o666): Promise<void> {
   const temporary = `${path}.tmp`;
   try {
-    await writeFile(temporary, text, { mode });
+    // A file that is already there would keep its owner and its mode.
+    await rm(temporary, { force: true });
+    await writeFile(temporary, text, { mode, flag: "wx" });
     await renameWhenReleased(temporary, path);
   } catch (error) {
     await rm(temporary, { force: true });

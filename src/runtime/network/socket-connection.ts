@@ -1,4 +1,4 @@
-import { connect, Socket } from "node:net";
+import { connect, isIP, Socket } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import {
   type Connection,
@@ -306,7 +306,9 @@ export function connectSocket(
 }
 
 function connectTls(options: ConnectionOptions): Socket {
-  const socket = process.getBuiltinModule("node:tls").connect(options);
+  // Node sends no server name by itself. Routers need it, but it must not be an address.
+  const servername = isIP(options.host ?? "") === 0 ? options.host : undefined;
+  const socket = process.getBuiltinModule("node:tls").connect({ servername, ...options });
   // Node does not apply these two options to TLS sockets.
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
 }

@@ -1,4 +1,3 @@
-import type { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
@@ -6,7 +5,9 @@ import { usesTls } from "../../core/config/login-settings.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { isListenerTlsStore } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
-import { ownCertificate, secureContextOptions, TlsSettingError } from "./tls-settings.js";
+import { requireMutualTrust, requireSameNames } from "./store-replacement.js";
+import { TlsSettingError } from "./tls-setting-error.js";
+import { secureContextOptions } from "./tls-settings.js";
 
 /** Timeout for a TLS handshake, in ms. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
@@ -59,6 +60,7 @@ export class TlsContexts implements TlsStores {
    * the server closes.
    */
   keepCurrent(name: string, server: Server): void {
+    allowPartialChains(server, this.server(name));
     this.running.set(name, server);
     server.once("close", () => {
       if (this.running.get(name) === server) this.running.delete(name);
@@ -66,19 +68,24 @@ export class TlsContexts implements TlsStores {
   }
 
   check(overrides: ReadonlyMap<string, string>): string | null {
-    const next = this.prepareReplacement(overrides);
+    const next = this.prepareReplacement(overrides, true);
     return typeof next === "string" ? next : null;
   }
 
   replace(overrides: ReadonlyMap<string, string>): TlsReplacement {
-    const next = this.prepareReplacement(overrides);
+    // After a restart, the stores may have been through several changes, each checked in its time.
+    const next = this.prepareReplacement(overrides, false);
     if (typeof next === "string") return { reason: next, listeners: [] };
     const { servers } = this.contexts;
     const listeners = [...next.servers.keys()].filter(
       (name) => !isDeepStrictEqual(next.servers.get(name), servers.get(name)),
     );
     this.contexts = next;
-    for (const name of listeners) this.running.get(name)?.setSecureContext(this.server(name));
+    for (const [name, server] of this.running) {
+      if (!listeners.includes(name)) continue;
+      server.setSecureContext(this.server(name));
+      allowPartialChains(server, this.server(name));
+    }
     return { reason: null, listeners };
   }
 
@@ -86,12 +93,15 @@ export class TlsContexts implements TlsStores {
    * Returns new contexts with the dynamic configs in `overrides` applied, or the reason why they
    * cannot replace the current contexts.
    */
-  private prepareReplacement(overrides: ReadonlyMap<string, string>): Contexts | string {
+  private prepareReplacement(overrides: ReadonlyMap<string, string>, checksTrust: boolean): Contexts | string {
     const { config, contexts } = this;
     if (config === null) return contexts;
     try {
       const next = buildContexts(config, overrides);
-      for (const [name, options] of next.servers) requireCompatible(this.server(name), options, config, name);
+      for (const [name, options] of next.servers) {
+        requireSameNames(this.server(name), options, new ListenerValues(config, name), name);
+        if (checksTrust && next.clients.has(name)) requireMutualTrust(this.server(name), options, name);
+      }
       return next;
     } catch (error) {
       if (error instanceof TlsSettingError) return error.message;
@@ -120,32 +130,10 @@ function buildContexts(config: NodeConfig, overrides: ReadonlyMap<string, string
   return { servers, clients };
 }
 
-/**
- * Throws a TlsSettingError if clients that identify a listener by its current certificate would not
- * recognize the new one.
- */
-function requireCompatible(before: TlsOptions, after: TlsOptions, config: NodeConfig, listener: string): void {
-  const [old, next] = [ownCertificate(before), ownCertificate(after)];
-  if (old === null || next === null) return;
-  const values = new ListenerValues(config, listener);
-  const store = `The new certificate of listener ${listener}`;
-  if (next.subject !== old.subject && !values.boolean("ssl.allow.dn.changes")) {
-    const [is, was] = [next, old].map(({ subject }) => subject.replaceAll("\n", ","));
-    throw new TlsSettingError(store, null, `its subject is ${is}, not ${was}; ssl.allow.dn.changes=true allows that`);
-  }
-  const names = alternativeNames(next);
-  const missing = alternativeNames(old).filter((name) => !names.includes(name));
-  if (missing.length > 0 && !values.boolean("ssl.allow.san.changes")) {
-    throw new TlsSettingError(
-      store,
-      null,
-      `it is not valid for ${missing.join()}; ssl.allow.san.changes=true allows that`,
-    );
-  }
-}
-
-function alternativeNames({ subjectAltName }: X509Certificate): string[] {
-  return subjectAltName?.split(", ") ?? [];
+/** Sets the option that Node's servers do not pass on to their context. */
+function allowPartialChains(server: Server, { allowPartialTrustChain }: TlsOptions): void {
+  const { _sharedCreds } = server as unknown as { _sharedCreds: { context: { setAllowPartialTrustChain(): void } } };
+  if (allowPartialTrustChain === true) _sharedCreds.context.setAllowPartialTrustChain();
 }
 
 function requireOptions<T>(contexts: ReadonlyMap<string, T>, name: string): T {
@@ -156,7 +144,7 @@ function requireOptions<T>(contexts: ReadonlyMap<string, T>, name: string): T {
 
 function serverOptions(values: NamedValues, usesSasl: boolean): TlsOptions {
   const options = secureContextOptions(values);
-  if (options.key === undefined && options.pfx === undefined) {
+  if (options.key === undefined) {
     const reason = "a listener with TLS needs it, or ssl.keystore.key and ssl.keystore.certificate.chain";
     throw new TlsSettingError(values.nameOf("ssl.keystore.location"), null, reason);
   }

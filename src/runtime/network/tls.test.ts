@@ -2,22 +2,15 @@ import assert from "node:assert/strict";
 import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { EventEmitter, on, once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { connect, type Socket } from "node:net";
+import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { connect as connectTls } from "node:tls";
+import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
 import { CertificateAuthority } from "../../cluster/certificates.js";
-import { nodeConfigOf } from "../../core/config/node-config-from.js";
-import type { Connection, Handshake, ListenHandler, NetworkError } from "../../core/ports/index.js";
-import { certificateSubject } from "../../core/security/certificate-subject.js";
-import { NodeClock } from "../time/clock.js";
-import { NodeLoop } from "../time/loop.js";
-import { NodeTimers } from "../time/timers.js";
-import { KEY_STORES } from "./key-stores.test.support.js";
-import { NodeNetwork } from "./network.js";
-import { TlsContexts } from "./tls-contexts.js";
-import { ownCertificate } from "./tls-settings.js";
+import type { Handshake, ListenHandler } from "../../core/ports/index.js";
+import { KEY_STORES } from "./key-stores/examples.test.support.js";
+import { contexts, exchange, networkWith } from "./tls.test.support.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-tls-"));
 after(() => rmSync(folder, { recursive: true }));
@@ -39,22 +32,6 @@ const store = file("broker.pem", server.key + server.certificate);
 function pkcs12(name: keyof typeof KEY_STORES, password = "canary"): Record<string, string> {
   const location = file(`${name}.p12`, Buffer.from(KEY_STORES[name], "base64"));
   return { "ssl.keystore.type": "PKCS12", "ssl.keystore.location": location, "ssl.keystore.password": password };
-}
-
-/** Returns the TLS contexts of a node whose brokers use TLS. */
-function contexts(properties: Readonly<Record<string, string>>): TlsContexts {
-  return TlsContexts.of(
-    nodeConfigOf({
-      "process.roles": "broker,controller",
-      "node.id": "1",
-      listeners: "SSL://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093",
-      "listener.security.protocol.map": "SSL:SSL,CONTROLLER:PLAINTEXT",
-      "inter.broker.listener.name": "SSL",
-      "controller.listener.names": "CONTROLLER",
-      "controller.quorum.voters": "1@127.0.0.1:9093",
-      ...properties,
-    }),
-  );
 }
 
 test("the error for an unusable TLS setting includes the value unless it is secret", () => {
@@ -85,8 +62,15 @@ test("the error for an unusable TLS setting includes the value unless it is secr
     [{ "ssl.keystore.location": encrypted, "ssl.key.password": "canary2" }, /^ssl\.key\.password: it is wrong/],
     [{ "ssl.keystore.location": file("other.pem", `${other}${server.certificate}`) }, /none of its certificates/],
     [{ "ssl.keystore.location": file("old.pem", expired.key + expired.certificate) }, /its certificate expired on/],
-    [{ "ssl.keystore.location": jks }, /^ssl\.keystore\.location=.*a\.jks: .*JKS is not supported.*keytool -import/],
-    [{ "ssl.keystore.location": store, "ssl.truststore.location": jks }, /^ssl\.truststore\.location=.*JKS is not/],
+    [{ "ssl.keystore.location": jks }, /^ssl\.keystore\.location=.*a\.jks: the JKS file cannot be read: it is damaged/],
+    [
+      { "ssl.keystore.location": store, "ssl.truststore.location": jks },
+      /^ssl\.truststore\.location=.*JKS file cannot/,
+    ],
+    [
+      { "ssl.keystore.location": file("a.jceks", Buffer.from("cececece", "hex")) },
+      /JCEKS is not supported.*keytool -import/,
+    ],
     [pkcs12("keytool", "canary2"), /^ssl\.keystore\.password: it is not the password of .*keytool\.p12/],
     [pkcs12("openssl", "canary2"), /^ssl\.keystore\.password: it is not the password of .*openssl\.p12/],
     [pkcs12("expired"), /^ssl\.keystore\.location=.*expired\.p12: its certificate expired on Jan +[12] .* 2020/],
@@ -118,56 +102,6 @@ test("the error for an unusable TLS setting includes the value unless it is secr
   assert.ok(contexts({ "ssl.keystore.location": store, "ssl.cipher.suites": suites }));
 });
 
-interface Outcome {
-  /** Text that the server received, and the subject of the client's certificate. */
-  readonly received: string;
-  readonly subject: string | null;
-}
-
-function networkWith(tls: TlsContexts): NodeNetwork {
-  const clock = new NodeClock();
-  return new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), { connectTimeoutMs: 10_000, backlog: 10, tls });
-}
-
-/** Connects with the client's settings and sends a string. Rejects if either side fails. */
-function exchange(server: TlsContexts, client: TlsContexts): Promise<Outcome> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: NetworkError | null): void => {
-      listener.close();
-      reject(error ?? new Error("closed"));
-    };
-    const nothing = { onOpen() {}, onDrain() {} };
-    const listener = networkWith(server).listen(
-      "127.0.0.1",
-      0,
-      {
-        onListening(port) {
-          const connection: Connection = networkWith(client).connect(
-            "127.0.0.1",
-            port,
-            { ...nothing, onOpen: () => connection.send([Buffer.from("hello")]), onData() {}, onClose: fail },
-            "SSL",
-          );
-        },
-        onListenError: reject,
-        onHandshakeFailed: (_, error) => fail(error),
-        onAccept: (connection) => ({
-          ...nothing,
-          onClose() {},
-          onData(bytes) {
-            const certificate = connection.peerCertificate ?? null;
-            const subject = certificate === null ? null : certificateSubject(certificate);
-            resolve({ received: Buffer.from(bytes).toString(), subject });
-            connection.destroy();
-            listener.close();
-          },
-        }),
-      },
-      "SSL",
-    );
-  });
-}
-
 const alice = authority.issue("alice", []);
 const withAlice = {
   "ssl.keystore.location": file("alice.pem", alice.key + alice.certificate),
@@ -195,9 +129,9 @@ test("inline certificates work like files", async () => {
   assert.equal((await exchange(contexts(inline), contexts(inline))).received, "hello");
 });
 
-for (const tool of ["keytool", "openssl"] as const) {
-  test(`a PKCS#12 key store written by ${tool} works for servers and clients`, async () => {
-    const certificate = String(ownCertificate(contexts(pkcs12(tool)).server("SSL")));
+for (const tool of ["keytool", "openssl", "legacy", "jks"] as const) {
+  test(`the key store "${tool}" works for servers and clients`, async () => {
+    const certificate = String(contexts(pkcs12(tool)).server("SSL").cert);
     const mutual = contexts({
       ...pkcs12(tool),
       "ssl.truststore.certificates": certificate,
@@ -296,4 +230,44 @@ test("a replacement certificate must be acceptable to the same clients as the ol
     stores.check(elsewhere) ?? "",
     /^listener\.name\.ssl\.ssl\.keystore\.location=\/nowhere: the file does not exist/,
   );
+});
+
+test("a certificate or trust store that would cut the node off from the others is refused", () => {
+  const stores = contexts(required);
+  const stranger = new CertificateAuthority("another CA");
+  const renewed = stranger.issue("broker", ["127.0.0.1"]);
+  const keys = ["listener.name.ssl.ssl.keystore.location", file("new.pem", renewed.key + renewed.certificate)] as const;
+  const trusting = (...authorities: CertificateAuthority[]) => {
+    const path = file("authorities.pem", authorities.map(({ certificate }) => certificate).join(""));
+    return ["listener.name.ssl.ssl.truststore.location", path] as const;
+  };
+  assert.match(stores.check(new Map([keys])) ?? "", /other nodes would not trust it/);
+  assert.match(stores.check(new Map([trusting(stranger)])) ?? "", /does not trust the nodes' certificates/);
+  for (const step of [
+    () => [trusting(authority, stranger)],
+    () => [trusting(authority, stranger), keys],
+    () => [trusting(stranger), keys],
+  ]) {
+    const overrides = new Map(step());
+    assert.equal(stores.check(overrides), null);
+    assert.equal(stores.replace(overrides).reason, null);
+  }
+});
+
+test("a client names the host that it connects to, unless that is an address", async () => {
+  const listener = createServer({ key: server.key, cert: server.certificate }).listen(0, "localhost");
+  await once(listener, "listening");
+  const { address, port } = listener.address() as AddressInfo;
+  const network = networkWith(contexts({ ...withAlice, "ssl.endpoint.identification.algorithm": "" }));
+  for (const [host, expected] of [
+    ["localhost", "localhost"],
+    [address, false],
+  ] as const) {
+    const connection = network.connect(host, port, { onOpen() {}, onData() {}, onDrain() {}, onClose() {} }, "SSL");
+    const [socket] = (await once(listener, "secureConnection")) as [TLSSocket];
+    assert.equal(socket.servername, expected);
+    socket.destroy();
+    connection.destroy();
+  }
+  listener.close();
 });

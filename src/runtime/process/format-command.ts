@@ -7,7 +7,7 @@ import { type InitialControllers, resolveInitialVoters } from "./initial-voters.
 import { createNodePorts } from "./ports.js";
 import { type ConfigOptions, loadConfig } from "./properties-file.js";
 import { reportFailures } from "./report-failures.js";
-import { parseScramArguments } from "./scram-arguments.js";
+import { parseScramArguments, scramRecordOf } from "./scram-arguments.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 export interface FormatOptions extends ConfigOptions, InitialControllers, FeatureChoice {
@@ -41,12 +41,12 @@ export async function format(options: FormatOptions): Promise<void> {
  * Formats the directories and returns the lines to print. Throws a StartFailure if formatting
  * fails.
  */
-function formatDirectories(options: FormatOptions): string[] {
+export function formatDirectories(options: FormatOptions): string[] {
   checkClusterId(options.clusterId);
-  const { config } = loadConfig(options);
+  const { config, scramUsers } = loadConfig(options);
   const initialVoters = resolveInitialVoters(config, options);
   const { metadataVersion, features } = chosenFeatures(options, config.quorumVoters.length === 0);
-  const records = parseScramArguments(options.addScram ?? []);
+  const records = [...scramUsers.map(scramRecordOf), ...parseScramArguments(options.addScram ?? [])];
   const ports = createNodePorts({ logLevel: "info", logFormat: "text", logDescriptor: 2 });
   try {
     const formatted = formatNode(

@@ -1,3 +1,4 @@
+import { escapeControls } from "../../core/base/control-characters.js";
 import type { LogFields, Logger } from "../../core/ports/index.js";
 import { wallMs } from "../time/real-time.js";
 import type { LogSink } from "./log-sink.js";
@@ -61,12 +62,15 @@ const COLOURS: Record<LogLevel, string> = { debug: "2", info: "36", warn: "33", 
 function textLine(now: Date, level: LogLevel, message: string, fields: LogFields): string {
   let rest = "";
   for (const [name, value] of Object.entries(fields)) if (value !== undefined) rest += ` ${name}=${valueText(value)}`;
+  // Clients choose some of the values.
+  rest = escapeControls(rest);
+  const text = escapeControls(message);
   const colours = process.env.NO_COLOR === undefined || process.env.NO_COLOR === "";
   const name = level.toUpperCase().padEnd(5);
   const time = now.toISOString().slice(11, 23);
   return colours
-    ? `\x1b[2m${time}\x1b[0m \x1b[${COLOURS[level]}m${name}\x1b[0m ${message}\x1b[2m${rest}\x1b[0m\n`
-    : `${time} ${name} ${message}${rest}\n`;
+    ? `\x1b[2m${time}\x1b[0m \x1b[${COLOURS[level]}m${name}\x1b[0m ${text}\x1b[2m${rest}\x1b[0m\n`
+    : `${time} ${name} ${text}${rest}\n`;
 }
 
 function valueText(value: string | number | boolean | null): string {

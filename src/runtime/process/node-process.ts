@@ -13,13 +13,14 @@ import { VolatileDisk } from "../faults/volatile-disk.js";
 import type { HttpServer } from "../http/http-server.js";
 import { type NetworkSettings, networkSettings } from "../network/network.js";
 import { TlsContexts } from "../network/tls-contexts.js";
-import { TlsSettingError } from "../network/tls-settings.js";
+import { TlsSettingError } from "../network/tls-setting-error.js";
 import { RELEASE } from "../release.js";
 import { LongTurnLog } from "../time/long-turn-log.js";
 import { performance } from "../time/real-time.js";
 import { SkippingClock } from "../time/skipping-clock.js";
+import { AuditFile } from "./audit-file.js";
 import { machineProblem, reportEnd } from "./end-report.js";
-import { checkClusterId } from "./format-command.js";
+import { checkClusterId, formatDirectories } from "./format-command.js";
 import { checkFormatOnServe } from "./initial-voters.js";
 import { LOG_LEVELS } from "./logger.js";
 import { createNodePorts, type NodePorts } from "./ports.js";
@@ -52,6 +53,7 @@ export class NodeProcess {
   private readonly permit: FaultPermit | null;
   private readonly faults: NodeFaults | null;
   private readonly volatileDisk: VolatileDisk | null;
+  private readonly audit: AuditFile | undefined;
   private http: HttpServer | null;
   private isStopping: boolean;
   private readonly onReady: () => void;
@@ -70,7 +72,7 @@ export class NodeProcess {
     this.config = loaded.config;
     const isSynced = this.config.boolean("holdfast.sync");
     this.permit = takeFaultPermit(process.env);
-    const network = loadNetworkSettings(this.config);
+    const network = loadNetworkSettings(loaded);
     this.ports = createNodePorts({
       // The node filters log lines itself, because its log levels can change at runtime.
       logLevel: "debug",
@@ -83,11 +85,17 @@ export class NodeProcess {
     if (options.clusterId !== undefined) {
       const { disk } = this.ports;
       checkFormatOnServe(this.config, (directory) => disk.exists(`${directory}/${META_PROPERTIES}`));
+      const isNew = !disk.exists(`${this.config.metadataLogDir}/${META_PROPERTIES}`);
+      if (isNew && loaded.scramUsers.length > 0)
+        formatDirectories({ ...options, clusterId: options.clusterId, ignoreFormatted: true });
     }
     this.ports = { ...this.ports, logger: this.ports.logger.child({ broker: this.config.nodeId }) };
     this.volatileDisk = this.permit === null ? null : new VolatileDisk(this.ports.disk, this.permit.powerLosses);
     if (this.volatileDisk !== null) this.ports = { ...this.ports, disk: this.volatileDisk };
     this.faults = this.permit === null ? null : new NodeFaults(this.ports, this.permit.state);
+    const audit = AuditFile.open(this.config);
+    if (typeof audit === "string") throw new StartFailure(audit, ExitCode.usage);
+    this.audit = audit;
     this.events = new EventFeed();
     this.http = null;
     this.isStopping = false;
@@ -97,6 +105,7 @@ export class NodeProcess {
       release: RELEASE,
       events: this.events,
       tlsStores: network.tls,
+      audit,
       ...(this.faults === null ? {} : { interceptor: this.faults.requests }),
       logLevel: resolveLogLevel(this.config),
       onReady: () => this.onNodeReady(),
@@ -212,6 +221,7 @@ export class NodeProcess {
 
   private exit(code: ExitCode): void {
     this.http?.close();
+    this.audit?.flushSync();
     this.ports.logSink.flushSync();
     process.exit(code);
   }
@@ -240,11 +250,12 @@ function resolveLogLevel(config: NodeConfig): LogLevelName {
 }
 
 /** Returns the network settings. Throws a StartFailure if a TLS setting cannot be used. */
-function loadNetworkSettings(config: NodeConfig): NetworkSettings {
+function loadNetworkSettings({ config, origins }: LoadedConfig): NetworkSettings {
   try {
     return { ...networkSettings(config), tls: TlsContexts.of(config) };
   } catch (error) {
     if (!(error instanceof TlsSettingError)) throw error;
-    throw new StartFailure(error.message, ExitCode.usage);
+    const origin = origins.get(error.setting);
+    throw new StartFailure(`${origin === undefined ? "" : `${origin}: `}${error.message}`, ExitCode.usage);
   }
 }

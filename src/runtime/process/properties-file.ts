@@ -7,8 +7,9 @@ import {
 } from "../../core/config/environment.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
-import { type ConfigProblem, nodeConfigFrom } from "../../core/config/node-config-from.js";
+import { type NodeConfigResult, nodeConfigFrom } from "../../core/config/node-config-from.js";
 import { type Property, parseProperties } from "../../core/config/properties.js";
+import { PROCESS_FILES } from "./config-files.js";
 import { ExitCode, StartFailure } from "./start-failure.js";
 
 /** Sources of a node's configuration. */
@@ -22,9 +23,10 @@ export interface ConfigOptions {
   readonly set: readonly string[];
 }
 
-export interface LoadedConfig {
+export interface LoadedConfig extends Pick<NodeConfigResult, "warnings" | "scramUsers"> {
   readonly config: NodeConfig;
-  readonly warnings: readonly ConfigProblem[];
+  /** The variables or files that properties come from, by the properties' names. */
+  readonly origins: ReadonlyMap<string, string>;
 }
 
 /**
@@ -42,6 +44,7 @@ export function loadConfig(options: ConfigOptions): LoadedConfig {
     properties: options.config === undefined ? propertiesWithoutFile(environment) : readProperties(options.config),
     overrides,
     environment: process.env,
+    files: PROCESS_FILES,
     workingDirectory: process.cwd().replaceAll("\\", "/"),
     hostName: hostname(),
   });
@@ -54,7 +57,9 @@ export function loadConfig(options: ConfigOptions): LoadedConfig {
     const where = options.config === undefined ? "The environment" : options.config;
     throw new StartFailure(`${where} has errors:\n${lines.join("").trimEnd()}`, ExitCode.usage);
   }
-  return { config: result.config, warnings: result.warnings };
+  const variables = [...environment].filter(([name]) => !overrides.has(name));
+  const origins = new Map([...variables.map(([name, { variable }]) => [name, variable] as const), ...result.origins]);
+  return { config: result.config, warnings: result.warnings, origins, scramUsers: result.scramUsers };
 }
 
 function readProperties(path: string): ReadonlyMap<string, Property> {

@@ -1,4 +1,5 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
+import type { ScramUser } from "../../core/config/image-variables.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import {
   deriveScramKeys,
@@ -38,6 +39,14 @@ export function parseScramArguments(texts: readonly string[]): MetadataRecord[] 
     seen.add(key);
     return { kind: "UserScramCredentialRecord", version: 0, value: record };
   });
+}
+
+/** Returns the metadata record for a user that environment variables ask for. */
+export function scramRecordOf({ mechanism, name, password }: ScramUser): MetadataRecord {
+  const known = SCRAM_MECHANISMS.find((each) => each.name === mechanism) as ScramMechanism;
+  const invalid = (reason: string): StartFailure => new StartFailure(`User ${name}: ${reason}.`, ExitCode.usage);
+  const value = buildCredentialRecord(known, new Map(Object.entries({ name, password })), invalid);
+  return { kind: "UserScramCredentialRecord", version: 0, value };
 }
 
 type FailureFactory = (reason: string) => StartFailure;

@@ -2,7 +2,8 @@ import type { SecureContextOptions } from "node:tls";
 import { ExitCode, Failure } from "../../../admin/failure.js";
 import { PropertyValues } from "../../../core/config/file-config.js";
 import type { NamedValues } from "../../../core/config/listener-values.js";
-import { secureContextOptions, TlsSettingError } from "../../../runtime/network/tls-settings.js";
+import { TlsSettingError } from "../../../runtime/network/tls-setting-error.js";
+import { secureContextOptions } from "../../../runtime/network/tls-settings.js";
 import { basicAuthorization } from "../service-address.js";
 
 /** The addresses of a schema registry, and the console's credentials for it. */

@@ -50,7 +50,7 @@ export class RegistryHttp {
       ...(hasToken ? ["--oauth2-bearer", "TOKEN"] : Authorization === null ? [] : CURL_PASSWORD_LOGIN),
       ...Object.entries(others).flatMap(([name, value]) => ["--header", `${name}: ${value}`]),
       ...(tls?.ca === undefined ? [] : ["--cacert", "CA_FILE"]),
-      ...((tls?.key ?? tls?.pfx) === undefined ? [] : ["--cert", "CERTIFICATE_FILE", "--key", "KEY_FILE"]),
+      ...(tls?.key === undefined ? [] : ["--cert", "CERTIFICATE_FILE", "--key", "KEY_FILE"]),
     ];
   }
 

@@ -142,9 +142,15 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "medium",
     "Whether every user may access resources that no access control entry applies to.",
   ),
-  list("config.providers", "", "low", "Java classes that provide config values. Not supported.", {
-    updateMode: "cluster-wide",
-  }),
+  list(
+    "config.providers",
+    "",
+    "low",
+    "Names of providers that resolve references to files and environment variables in other configs.",
+    {
+      updateMode: "cluster-wide",
+    },
+  ),
   int(
     "max.request.partition.size.limit",
     2000,
@@ -228,6 +234,12 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "medium",
     "Earlier name of `holdfast.buffered.responses.max.bytes`.",
     { min: 1048576, isInternal: true },
+  ),
+  text(
+    "holdfast.audit.log",
+    null,
+    "medium",
+    "File to which logins, denials and changes are appended as JSON lines. Default: none.",
   ),
   text(
     "holdfast.log.level",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { readPkcs12Certificates, WrongPasswordError } from "./pkcs12.js";
+import { WrongPasswordError } from "./key-store.js";
+import { readPkcs12 } from "./pkcs12.js";
 
 /** Trust stores with the same certificate and the password "secret". */
 const STORES = {
@@ -32,12 +32,12 @@ for (const [tool, store] of Object.entries(STORES)) {
   const bytes = Buffer.from(store, "base64");
 
   test(`the certificates in a trust store written by ${tool} are found`, () => {
-    const [certificate, ...others] = readPkcs12Certificates(bytes, "secret");
-    assert.equal(new X509Certificate(certificate).subject, "C=DE\nO=a\\, b\nOU=x");
+    const [certificate, ...others] = readPkcs12(bytes, "secret").trusted;
+    assert.equal(certificate.subject, "C=DE\nO=a\\, b\nOU=x");
     assert.equal(others.length, 0);
   });
 
   test(`a wrong password for a trust store written by ${tool} is detected`, () => {
-    for (let i = 0; i < 20; i++) assert.throws(() => readPkcs12Certificates(bytes, `wrong ${i}`), WrongPasswordError);
+    for (let i = 0; i < 20; i++) assert.throws(() => readPkcs12(bytes, `wrong ${i}`), WrongPasswordError);
   });
 }

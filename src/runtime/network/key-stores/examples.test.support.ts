@@ -1,7 +1,7 @@
 /**
- * Base64-encoded PKCS#12 key stores with the password "canary". Each has a self-signed certificate
+ * Base64-encoded key stores with the password "canary". Each has a self-signed certificate
  * for CN=broker. The certificate in `expired` was valid for one day in 2020, and the others are
- * valid for 127.0.0.1 until 2119.
+ * valid for 127.0.0.1 until 2119 or later. All but `jks` are in PKCS#12.
  */
 export const KEY_STORES = {
   keytool:
@@ -42,4 +42,26 @@ export const KEY_STORES = {
     "fqsoJzGc9tri3B0m/ye62OakZDrpt/YebSyw+YsbGJdk7qBzGPxazbetW9mrZgk4P2eiaRQ5ttwRPOofG+F6qqTYIIRGmapDsmG3bOg9x7c32mJh" +
     "Pzs5N7Sb34UEEdWVnkq/2XGtbDHPnCCj+2BkdOVtnyBdR3XeqEkMxrwoU1Qvi76ioF+plQnPVHa/Pf3ekXSa//UJxDBNMDEwDQYJYIZIAWUDBAIB" +
     "BQAEIMBnxm2JT6U8UpRREwUbSzOmXE0cjwUAzf2SOxwsz4ToBBSXME56gI+1Uek0GZROhMC6gJOijgICJxA=",
+  legacy:
+    "MIIDuAIBAzCCA34GCSqGSIb3DQEHAaCCA28EggNrMIIDZzCCAkcGCSqGSIb3DQEHBqCCAjgwggI0AgEAMIICLQYJKoZIhvcNAQcBMBwGCiqGSIb3" +
+    "DQEMAQYwDgQI/LhK16AbESQCAggAgIICAIN4gMk3PuIH9w6BAh3CN0vCTDkZYUMZuQmqgZ3CWSPrys4Ta4UmEUV4gKIcwYweAGqn0ihMgz8dkc3n" +
+    "+P47myMzKLReydA9sVTg8imLTlqlypIzsepQOveyHSiInzV1SwATBcfgdYjPT2zyEcV2PxMqsG9+EsHzatm6EXftJFVpW1qbJoc5fAgp/GOjiXaE" +
+    "+IyKy5RK9IJVqibnP3aRDX1JZDPZGzB1ku+e1XfTZq7VDFJjUObkQCajfItzSf3+Aoqg2Fx1wu1v6qjMGXR2EeLtdWMj3znM1/L1RmKRKRnuqijh" +
+    "BV4DEWI+C+NkLwHCkUv74Qf8ZX5lnuNCa0PysP0jOX/plQqQxNkBmqRaCukXoBpWuWhcC/W47Z+0QLBIENYY3YE5faM2MGyZrpcA94ZwTDrZNS2z" +
+    "uB/ayfhAq/0hOcBAuI0nnsStdLz5Lw5L5vmNiL3KgWJRRZqaFnhTog1IuSa4cwF8fcg1GY21qlCJikY491Kz8E/+tlfF7JoqxJo24OR+fsLp03dX" +
+    "/xQEtZZ8gRGFFXnyKL+n/GhrhFgTSUuIBMNXibH6uaGWjLuTKiaOK6JcRt3V1ar1hECH23kXSxzXS8NELLQtK6CNI6dvgcYcuHvO1spikApfBNro" +
+    "ja/WpgkCfBbT9+vGrKlP1TXzu14BXI0+Gk/oL1JyS+uuMIIBGAYJKoZIhvcNAQcBoIIBCQSCAQUwggEBMIH+BgsqhkiG9w0BDAoBAqCBtDCBsTAc" +
+    "BgoqhkiG9w0BDAEDMA4ECP0k7ji8I17sAgIIAASBkFn/BAmBQmiaSJIpJ0bdCoGNkEwU+tqoMrhysH4knM9w3ypzCHEf98NAiFiX2+Zg89Hf4QJN" +
+    "YigzX0WXjMMp637lAPYIHOiiMjDpr0vX5SLaWSry7unO/1liHeDiym5M18iAej6cI4g4GQzjNet9NspXMOojhEffUcunuluXWgkUlhY3thf6NTqe" +
+    "OWogi5ZgCDE4MBEGCSqGSIb3DQEJFDEEHgIAYjAjBgkqhkiG9w0BCRUxFgQU4IjoRdnKU419uFlWPFAyr/jv7q4wMTAhMAkGBSsOAwIaBQAEFGqX" +
+    "GJyTsDGppWCQfZReM9BI5AFyBAhrI5vG7u8JZwICCAA=",
+  jks:
+    "/u3+7QAAAAIAAAABAAAAAQABYgAAAaKz+aplAAAAyDCBxTAOBgorBgEEASoCEQEBBQAEgbIQALfsrppFHp/wd/TiHxWVJB6d6cN/1MExSs9r+0Ha" +
+    "I/MeaIM6adGSiftABfShCFW5nUQs46lFwci1gF8Fu1Au81bSjj9X8uSD6UBOX920R2dQ5LY8INci9dnIN61BJ7LS7wYW9JTqf3ZfxkpTKathL0Tv" +
+    "MQHTiePYgw70b8pLIHifFHj56pNfBm6okIwphKHTJYfgrsqKwDyfEndozmUEmlHFuyTs8Uy6KMUk9ns0KfsQAAAAAQAFWC41MDkAAAGOMIIBijCC" +
+    "ATCgAwIBAgIUBXwv12+8rFVlpVeS9O30AKIIXYMwCgYIKoZIzj0EAwIwETEPMA0GA1UEAwwGYnJva2VyMCAXDTI2MTIyNjIwMTAxMVoYDzIxMjUw" +
+    "NzIwMjAxMDExWjARMQ8wDQYDVQQDDAZicm9rZXIwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAARCyHFnLcG/PDaVfnvqrBCG1A9yn+L8TnvFVhWE" +
+    "X1Na/DeJ84Wc5YQXJ3Lzn9ZJd9BT+47ogW0EqZ17QyFSP44Xo2QwYjAdBgNVHQ4EFgQURAcb+VNnZXXR98VUMcY+ne8bnAgwHwYDVR0jBBgwFoAU" +
+    "RAcb+VNnZXXR98VUMcY+ne8bnAgwDwYDVR0TAQH/BAUwAwEB/zAPBgNVHREECDAGhwR/AAABMAoGCCqGSM49BAMCA0gAMEUCICxI3Y2uh4ZAAWl8" +
+    "20OHkLiShn7HzgzRuVNsGvTg4G01AiEA8XfZvUfYRe9/v+pQOYrSlETBka1DtPlFvRWYO/bbCEP5lIjN1/6GEXOGqLUhgS+GrgJTmQ==",
 };

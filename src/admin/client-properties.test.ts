@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type JaasEntry, parseJaas } from "../core/config/jaas.js";
+import { parseProperties } from "../core/config/properties.js";
+import { inJavaForm } from "./client-properties.js";
+
+const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+const FILES: Readonly<Record<string, string>> = {
+  "jaas.conf": `KafkaServer { ${PLAIN} username=b password=b; }; KafkaClient { ${PLAIN} username=shop password=secret; };`,
+  "login.properties": "pw=secret",
+  "client.key": "the key",
+};
+
+function translate(text: string, environment: Record<string, string> = {}): Map<string, string> {
+  const given = [...parseProperties(`security.protocol=sasl_ssl\n${text}`)].map(
+    ([name, { value }]) => [name, value] as const,
+  );
+  const read = (path: string) => (path in FILES ? { text: FILES[path] } : { problem: "the file does not exist" });
+  return inJavaForm(new Map(given), { read, environment }, (message) => new Error(message));
+}
+
+test("a client's login may be in librdkafka's form, in a JAAS file or behind a config provider", () => {
+  const provider =
+    "config.providers=f\nconfig.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider";
+  for (const properties of [
+    translate("sasl.mechanisms=PLAIN\nsasl.username=shop\nsasl.password=secret"),
+    translate("sasl.mechanism=PLAIN", { KAFKA_OPTS: "-Djava.security.auth.login.config=jaas.conf" }),
+    translate(
+      `sasl.mechanism=PLAIN\n${provider}\nsasl.jaas.config=${PLAIN} username=shop password="$\{f:login.properties:pw}";`,
+    ),
+  ]) {
+    const { options } = parseJaas(properties.get("sasl.jaas.config") ?? "") as JaasEntry;
+    assert.deepEqual([properties.get("sasl.mechanism"), ...options.values()], ["PLAIN", "shop", "secret"]);
+  }
+  assert.throws(() => translate("sasl.mechanism=PLAIN"), /PLAIN needs sasl.jaas.config, or sasl.username and/);
+});
+
+test("librdkafka's certificate files are read", () => {
+  const properties = translate("ssl.ca.location=ca.pem\nssl.key.location=client.key");
+  assert.deepEqual(
+    [properties.get("ssl.truststore.location"), properties.get("ssl.keystore.key")],
+    ["ca.pem", "the key"],
+  );
+  assert.throws(() => translate("ssl.key.location=none.key"), /ssl.key.location=none.key: the file does not exist/);
+});

@@ -1,0 +1,24 @@
+import type { X509Certificate } from "node:crypto";
+
+/** Returns `own`, followed by its issuer, that one's issuer and so on, as far as they are among `others`. */
+export function chainOf(own: X509Certificate, others: readonly X509Certificate[]): X509Certificate[] {
+  const chain = [own];
+  for (;;) {
+    const issuer = others.find((each) => !chain.some(isSame(each)) && isIssuer(each, chain[chain.length - 1]));
+    if (issuer === undefined) return chain;
+    chain.push(issuer);
+  }
+}
+
+/** Returns whether a certificate in the chain is trusted, or was issued by a trusted one. */
+export function isAnchored(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
+  return chainOf(chain[0], [...chain, ...trusted]).some((each) => trusted.some(isSame(each)));
+}
+
+function isIssuer(issuer: X509Certificate, subject: X509Certificate): boolean {
+  return subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
+}
+
+function isSame({ raw }: X509Certificate): (other: X509Certificate) => boolean {
+  return (other) => other.raw.equals(raw);
+}

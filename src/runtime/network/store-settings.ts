@@ -1,0 +1,149 @@
+import type { KeyObject, X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import type { SecureContextOptions } from "node:tls";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import type { NamedValues } from "../../core/config/listener-values.js";
+import { wallMs } from "../time/real-time.js";
+import { chainOf } from "./key-stores/chains.js";
+import { readJks } from "./key-stores/jks.js";
+import { type KeyStore, KeyStoreError, WrongPasswordError } from "./key-stores/key-store.js";
+import { readPem } from "./key-stores/pem.js";
+import { readPkcs12 } from "./key-stores/pkcs12.js";
+import { TlsSettingError } from "./tls-setting-error.js";
+
+// Turns the configs of a key store and a trust store into TLS options. A file's format is detected
+// from its content, so `ssl.keystore.type` has no effect.
+
+const KEY_STORE = "ssl.keystore.location";
+const KEY = "ssl.keystore.key";
+const CHAIN = "ssl.keystore.certificate.chain";
+const TRUST_STORE = "ssl.truststore.location";
+const TRUSTED = "ssl.truststore.certificates";
+const KEY_PASSWORD = "ssl.key.password";
+const STORE_PASSWORD = "ssl.keystore.password";
+const TRUST_PASSWORD = "ssl.truststore.password";
+
+/** The first bytes of each binary format. */
+const JKS_START = "feedfeed";
+const JCEKS_START = "cececece";
+const PKCS12_START = /^30(8[0-4])/;
+
+interface NamedStore extends KeyStore {
+  readonly isPem: boolean;
+  /** Returns an error about the setting that the store comes from. */
+  error(reason: string): TlsSettingError;
+}
+
+export function keyOptions(values: NamedValues): SecureContextOptions {
+  const store = openKeyStore(values);
+  if (store === null) return {};
+  if (store.keys.length === 0) {
+    const format = store.isPem ? " in PEM, which begins with -----BEGIN PRIVATE KEY-----" : "";
+    throw store.error(`it has no private key${format}`);
+  }
+  requireCertificates(store, store.certificates);
+  const pairs = decryptKeys(store, values).flatMap((key) =>
+    store.certificates.filter((each) => each.checkPrivateKey(key)).map((own) => ({ key, own })),
+  );
+  if (pairs.length === 0) throw store.error("none of its certificates belongs to its private key");
+  const { key, own } = pairs.find((pair) => validityProblem(pair.own) === null) ?? pairs[0];
+  const problem = validityProblem(own);
+  if (problem !== null) throw store.error(problem);
+  // A PEM file has only the chain, which may branch if an authority is cross-signed.
+  const others = store.certificates.filter((each) => each !== own);
+  const chain = store.isPem ? [own, ...others] : chainOf(own, others);
+  return { key: key.export({ type: "pkcs8", format: "pem" }), cert: chain.map(String).join("") };
+}
+
+export function trustOptions(values: NamedValues): SecureContextOptions {
+  const inline = values.optionalText(TRUSTED);
+  const store = inline === null ? openFile(values, TRUST_STORE, TRUST_PASSWORD) : openInline(values, TRUSTED, inline);
+  if (store === null) return {};
+  requireCertificates(store, store.trusted);
+  // As in Java, each certificate is a trust anchor, even without its own issuer.
+  return { ca: store.trusted.map(String), allowPartialTrustChain: true };
+}
+
+function openKeyStore(values: NamedValues): NamedStore | null {
+  const [key, chain] = [KEY, CHAIN].map((name) => values.optionalText(name));
+  if (key === null && chain === null) return openFile(values, KEY_STORE, STORE_PASSWORD);
+  const store = openInline(values, KEY, `${key}\n${chain}`);
+  if (key !== null && chain !== null) return store;
+  const [missing, other] = key === null ? [KEY, CHAIN] : [CHAIN, KEY];
+  throw new TlsSettingError(values.nameOf(missing), null, `it is required, because ${values.nameOf(other)} is set`);
+}
+
+function openInline(values: NamedValues, setting: typeof KEY | typeof TRUSTED, text: string): NamedStore {
+  const fileSetting = setting === KEY ? KEY_STORE : TRUST_STORE;
+  const location = values.optionalText(fileSetting);
+  const name = values.nameOf(setting);
+  if (location !== null)
+    throw new TlsSettingError(values.nameOf(fileSetting), location, `it cannot be combined with ${name}`);
+  const error = (reason: string): TlsSettingError => new TlsSettingError(name, null, reason);
+  try {
+    return { ...readPem(text), isPem: true, error };
+  } catch (thrown) {
+    throw thrown instanceof KeyStoreError ? error(thrown.message) : thrown;
+  }
+}
+
+function openFile(values: NamedValues, setting: string, passwordSetting: string): NamedStore | null {
+  const location = values.optionalText(setting);
+  if (location === null) return null;
+  const error = (reason: string): TlsSettingError => new TlsSettingError(values.nameOf(setting), location, reason);
+  const bytes = readStoreFile(location, error);
+  const start = bytes.toString("hex", 0, 4);
+  if (start === JCEKS_START) {
+    const command = `keytool -importkeystore -srckeystore ${location} -destkeystore store.p12 -deststoretype PKCS12`;
+    throw error(`the format JCEKS is not supported; convert it with \`${command}\``);
+  }
+  const format = start === JKS_START ? "JKS" : PKCS12_START.test(start) ? "PKCS#12" : "PEM";
+  const password = values.optionalText(passwordSetting);
+  try {
+    if (format === "PEM") return { ...readPem(decodeTextFile(bytes)), isPem: true, error };
+    return { ...(format === "JKS" ? readJks : readPkcs12)(bytes, password), isPem: false, error };
+  } catch (thrown) {
+    if (thrown instanceof KeyStoreError) throw error(`the ${format} file cannot be read: ${thrown.message}`);
+    if (!(thrown instanceof WrongPasswordError)) throw thrown;
+    const reason =
+      password === null ? `it is required, because ${location} is encrypted` : `it is not the password of ${location}`;
+    throw new TlsSettingError(values.nameOf(passwordSetting), null, reason);
+  }
+}
+
+function readStoreFile(location: string, error: NamedStore["error"]): Buffer {
+  try {
+    return readFileSync(location);
+  } catch (thrown) {
+    const { code } = thrown as NodeJS.ErrnoException;
+    throw error(code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})`);
+  }
+}
+
+/** Returns the keys that the key's password or the store's password decrypts; at least one. */
+function decryptKeys(store: NamedStore, values: NamedValues): KeyObject[] {
+  const own = values.optionalText(KEY_PASSWORD);
+  for (const password of new Set([own, values.optionalText(STORE_PASSWORD)])) {
+    const keys = store.keys.flatMap((decrypt) => {
+      try {
+        return [decrypt(password)];
+      } catch (thrown) {
+        if (thrown instanceof WrongPasswordError) return [];
+        throw thrown instanceof KeyStoreError ? store.error(thrown.message) : thrown;
+      }
+    });
+    if (keys.length > 0) return keys;
+  }
+  const reason = own === null ? "it is required, because the private key is encrypted" : "it is wrong";
+  throw new TlsSettingError(values.nameOf(KEY_PASSWORD), null, reason);
+}
+
+function requireCertificates(store: NamedStore, certificates: readonly X509Certificate[]): void {
+  const format = store.isPem ? " in PEM, which begins with -----BEGIN CERTIFICATE-----" : "";
+  if (certificates.length === 0) throw store.error(`it has no certificate${format}`);
+}
+
+function validityProblem({ validFrom, validTo }: X509Certificate): string | null {
+  if (Date.parse(validTo) < wallMs()) return `its certificate expired on ${validTo}`;
+  return Date.parse(validFrom) > wallMs() ? `its certificate is not valid before ${validFrom}` : null;
+}

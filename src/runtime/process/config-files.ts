@@ -1,0 +1,18 @@
+import { readFileSync } from "node:fs";
+import type { ConfigFiles } from "../../core/config/config-files.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+
+/** The files and the environment of this process. */
+export const PROCESS_FILES: ConfigFiles = {
+  read(path) {
+    try {
+      return { text: decodeTextFile(readFileSync(path)) };
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      return { problem: code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})` };
+    }
+  },
+  get environment() {
+    return process.env;
+  },
+};
