@@ -6,6 +6,7 @@ import type { Input } from "../core/protocol/schema.js";
 import { parseBootstrapServers } from "./addresses.js";
 import { type Address, BrokerLink, type ResponseOf } from "./broker-link.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
+import { unreachableFailure } from "./connection-advice.js";
 import { Failure, NoResponseFailure } from "./failure.js";
 import { newestMetadata } from "./metadata-views.js";
 import { THIS_PROCESS } from "./this-process.js";
@@ -163,6 +164,7 @@ export class Admin {
     const responses: (BrokerResponse<ResponseOf<A>> | null)[] = addresses.map(() => null);
     const expected = addresses.filter((address) => !this.silent.has(keyOf(address))).length;
     const reasons: string[] = [];
+    const codes: string[] = [];
     let answered = 0;
     let timer: ScheduledCall | null = null;
     await new Promise<void>((resolve, reject) => {
@@ -172,14 +174,17 @@ export class Admin {
         else if (answered > 0) timer ??= this.runtime.later(OTHER_BROKERS_TIMEOUT_MS, resolve);
       };
       addresses.forEach(async (address, index) => {
+        let link: BrokerLink | undefined;
         try {
-          const link = await this.linkTo(address).opened;
+          link = this.linkTo(address);
+          await link.opened;
           responses[index] = { link, response: await link.call(api, request, limitMs) };
           answered++;
           this.silent.delete(keyOf(address));
         } catch (error) {
           if (!(error instanceof Failure)) return reject(error);
           reasons.push(error.message);
+          if (link?.endCode) codes.push(link.endCode);
         }
         onSettled();
       });
@@ -188,10 +193,7 @@ export class Admin {
     for (const [index, address] of addresses.entries()) if (responses[index] === null) this.silent.add(keyOf(address));
     const given = responses.filter((each) => each !== null);
     if (given.length > 0) return given;
-    throw new NoResponseFailure(
-      `No broker is responding. ${reasons.slice(0, 3).join(" ")}`,
-      "Is the cluster running? `holdfast doctor` lists the clusters on this machine.",
-    );
+    throw unreachableFailure(reasons, codes);
   }
 
   /**

@@ -41,6 +41,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
    * reached or `close` was called.
    */
   readonly opened: Promise<BrokerLink>;
+  /** Error code with which the connection ended, or "closed" if the broker ended it; null otherwise. */
+  endCode: string | null = null;
   private readonly runtime: ClientRuntime;
   private readonly session: Session<PendingRequest>;
   private closeReason: Failure | null = null;
@@ -124,12 +126,14 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   }
 
   onMalformed(session: Session<PendingRequest>, reason: string): void {
+    this.endCode ??= "closed";
     this.fail(`invalid response: ${reason}`);
     session.close();
   }
 
   onSessionClosed(_session: Session<PendingRequest>, error: NetworkError | null): void {
-    this.fail(error?.message ?? "the connection was closed");
+    if (this.closeReason === null) this.endCode = error?.code ?? "closed";
+    this.fail(error?.message.trim() ?? "the connection was closed");
   }
 
   private requireVersion(api: Api): number {

@@ -40,7 +40,7 @@ export function securityLines(security: ClusterSecurity): string[] {
     "",
     ...formatProperties(java).trimEnd().split("\n").map(indented),
     "",
-    "  For librdkafka:",
+    "  For librdkafka (before 2.6.1, as in many builds of kcat, change the mechanism to PLAIN):",
     "",
     // Unlike Java properties files, librdkafka's config files have no escape sequences.
     ...Object.entries(librdkafka).map(([name, value]) => indented(`${name}=${value}`)),

@@ -37,6 +37,7 @@ for (const [line, message] of [
   ["servers=a:9092", /servers does not begin with a cluster's name\./],
   ["a.bootstrap.servers=a", /a\.bootstrap\.servers a: invalid broker address "a"\./],
   ["a.bootstrap.servers=a:1\na.read.only=yes", /a\.read\.only must be true or false, not "yes"\./],
+  ["a.bootstrap.servers=a:1\na.readOnly=true", /a\.readOnly is unknown\./],
   ["a.bootstrap.servers=a:1\na.connect.url=b:1", /a\.connect\.url must be an http or https address, not "b:1"\./],
   ["a.bootstrap.servers=a:1\na.security.protocol=TLS", /, a: security\.protocol=TLS: it must be one of/],
 ] as const) {

@@ -8,10 +8,20 @@ import { type RegistryAccess, registryAccess } from "../console/server/registry/
 import type { NamedCluster } from "../console/server/serve.js";
 import { decodeTextFile } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
+import { findSimilarName } from "../core/config/similar-name.js";
 import { brokerListeners } from "./broker-listeners.js";
 import { httpUrl, httpUrls } from "./options.js";
 
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";
+/** Other names may be client properties, so only near misses of these are errors. */
+const SETTINGS = [
+  "bootstrap.servers",
+  "connect.url",
+  "http.listeners",
+  "read.only",
+  "schema.registry.url",
+  "security.protocol",
+];
 
 /**
  * Reads several clusters from a properties file. Each key is a cluster name followed by a Kafka
@@ -54,6 +64,10 @@ async function parseCluster(
   name: string,
   properties: ReadonlyMap<string, string>,
 ): Promise<NamedCluster> {
+  for (const property of properties.keys()) {
+    const meant = SETTINGS.includes(property) ? null : findSimilarName(property.toLowerCase(), SETTINGS);
+    if (meant !== null) throw invalidFile(path, `${name}.${property} is unknown`, `Did you mean ${name}.${meant}?`);
+  }
   const bootstrapServers = properties.get("bootstrap.servers");
   if (bootstrapServers === undefined)
     throw invalidFile(

@@ -6,6 +6,7 @@ import type { ReadOptions, ReadRecord } from "../admin/record-reader.js";
 import { ASSIGNORS, type Assignor } from "../core/client/assignors.js";
 import { GapNotes } from "./gap-notes.js";
 import { nonEmpty, topicName, wholeNumber } from "./options.js";
+import { printBytes } from "./output.js";
 import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "./record-output.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
@@ -95,7 +96,7 @@ async function run(topic: string, options: ConsumeOptions): Promise<void> {
     let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
     const format = recordFormatter(options);
     const show = (record: ReadRecord): boolean => {
-      process.stdout.write(format(record));
+      printBytes(format(record));
       return --remaining > 0;
     };
     const gaps = new GapNotes(admin, topic);

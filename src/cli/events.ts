@@ -3,6 +3,7 @@ import type { StreamedEvent } from "../admin/event-source.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { brokerListeners } from "./broker-listeners.js";
 import { addresses, each, nonEmpty, wholeNumber } from "./options.js";
+import { print } from "./output.js";
 import { addCommonOptions, type CommonOptions } from "./with-admin.js";
 
 interface EventsOptions extends CommonOptions {
@@ -152,7 +153,7 @@ class Printer {
     if (isOneClock) events.sort((a, b) => (a.tNs ?? 0) - (b.tNs ?? 0));
     for (const event of events) {
       if (this.remaining-- <= 0) break;
-      process.stdout.write(this.options.json ? `${JSON.stringify(event)}\n` : `${formatEvent(event)}\n`);
+      print(this.options.json ? JSON.stringify(event) : formatEvent(event));
     }
     if (this.remaining <= 0) this.finish();
   }

@@ -1,11 +1,12 @@
 #!/usr/bin/env node
 import { exitOnClosedPipe } from "./closed-pipe.js";
+import { forStream } from "./output.js";
 import { describeError, run } from "./program.js";
 
 exitOnClosedPipe();
 
 run(process.argv.slice(2)).catch(async (error: unknown) => {
   const { text, exitCode } = await describeError(error);
-  process.stderr.write(text);
+  process.stderr.write(forStream(process.stderr, text));
   process.exitCode = exitCode;
 });

@@ -11,7 +11,7 @@ import { storedRecords } from "../core/server/recovery/stored-records.js";
 import { parsePartitionDirectoryName } from "../core/storage/file-names.js";
 import { printable } from "./damage-text.js";
 import { fileDamageText } from "./node-text.js";
-import { counted, note } from "./output.js";
+import { counted, note, printBytes } from "./output.js";
 import { recordFormatter } from "./record-output.js";
 import type { ExportOptions } from "./recover.js";
 import { corePath, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
@@ -90,6 +90,6 @@ class BufferedOutput {
     const chunk = Buffer.concat(this.lines);
     this.lines = [];
     this.bytes = 0;
-    if (!process.stdout.write(chunk)) await once(process.stdout, "drain");
+    if (!printBytes(chunk)) await once(process.stdout, "drain");
   }
 }

@@ -78,7 +78,7 @@ async function run(given: string, options: TraceOptions): Promise<void> {
     if (options.json)
       for (const each of traces) {
         const text = JSON.stringify(toJson(each));
-        process.stdout.write(`${each.record === null ? text : withExactTimestamp(text, each.record)}\n`);
+        print(each.record === null ? text : withExactTimestamp(text, each.record));
       }
     else for (const each of traces) print(await formatTrace(each));
     if (traces.some(({ ok }) => !ok)) process.exitCode = ExitCode.failure;

@@ -161,7 +161,8 @@ async function reportPorts(cluster: LocalCluster, path: string, line: string): P
   const { clusterId } = cluster.plan;
   cluster.guardian.removeFileWith(clusterId, path);
   try {
-    await replaceFile(path, `${line}\n`);
+    // The line of a secured cluster has its password.
+    await replaceFile(path, `${line}\n`, cluster.plan.security ? 0o600 : 0o666);
   } catch (error) {
     throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
   }

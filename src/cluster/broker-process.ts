@@ -183,7 +183,7 @@ export class BrokerProcess implements RunningBroker {
   }
 
   /** Returns the end of the last process's log. */
-  private async readLogTail(): Promise<string> {
+  async readLogTail(): Promise<string> {
     try {
       const file = await open(this.plan.logFile, "r");
       try {

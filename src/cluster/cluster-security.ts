@@ -1,10 +1,12 @@
 import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
+import { ExitCode, Failure } from "../admin/failure.js";
 import { quoteJaasValue } from "../core/config/jaas.js";
 import { formatProperties } from "../core/config/properties.js";
+import { parseSuperUsers } from "../core/config/super-users.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
 import { wallMs } from "../runtime/time/real-time.js";
 import { CertificateAuthority, type CertifiedKey } from "./certificates.js";
@@ -92,6 +94,7 @@ export async function openSecurity(
   { isDurable, onWarning }: SecurityOptions,
 ): Promise<ClusterSecurity> {
   const directory = join(clusterDirectory, "security");
+  await closeToOthers(clusterDirectory, onWarning);
   await (isDurable ? makeDirectoriesDurably(directory, 0o700) : mkdir(directory, { recursive: true, mode: 0o700 }));
   const file = join(directory, SECURITY_FILE);
   const saved = existsSync(file) ? parseSecurity(await readFile(file, "utf8")) : undefined;
@@ -113,6 +116,17 @@ export async function openSecurity(
     write(CLIENT_FILE, formatProperties(javaSettings(security)), OWNER_ONLY),
   ]);
   return security;
+}
+
+/** Keeps other users away from the records and the metadata log. */
+async function closeToOthers(directory: string, onWarning: SecurityOptions["onWarning"]): Promise<void> {
+  try {
+    await chmod(directory, 0o700);
+  } catch (error) {
+    // A directory that belongs to someone else, such as a mounted volume, may still be writable.
+    const { code } = error as NodeJS.ErrnoException;
+    onWarning?.(`Other users may be able to read ${directory}, because its mode cannot be set to 0700 (${code}).`);
+  }
 }
 
 /** Returns the certificates and passwords in the text of `SECURITY_FILE`, or null if it is damaged. */
@@ -221,4 +235,20 @@ export function brokerSettings(security: ClusterSecurity): Record<string, string
     "sasl.mechanism": "PLAIN",
     "sasl.jaas.config": `${PLAIN_MODULE} username="${BROKER_USER}" password="${security.brokerPassword}";`,
   };
+}
+
+/**
+ * Throws a usage `Failure` if the properties give a new cluster without logins an authorizer that
+ * would deny its own brokers.
+ */
+export function requireAuthorizedBrokers(properties: Readonly<Record<string, string>>): void {
+  const superUsers = properties["super.users"] ?? "";
+  const isOpen = properties["allow.everyone.if.no.acl.found"]?.trim().toLowerCase() === "true";
+  if (!properties["authorizer.class.name"]?.trim() || isOpen || superUsers.includes("${")) return;
+  if (parseSuperUsers(superUsers).includes("User:ANONYMOUS")) return;
+  throw new Failure(
+    `With authorizer.class.name and super.users=${superUsers}, the brokers would deny each other, because without a login everyone is User:ANONYMOUS.`,
+    "Use --secure, add User:ANONYMOUS to super.users, or set allow.everyone.if.no.acl.found=true.",
+    ExitCode.usage,
+  );
 }

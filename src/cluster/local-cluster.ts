@@ -201,9 +201,17 @@ export class LocalCluster implements RunningCluster {
     await this.requireAlive();
     throw new Failure(
       `The cluster was not ready within ${timeoutMs / 1000} s: ${unready}.`,
-      `The brokers' logs are in ${join(this.plan.directory, "logs")}.`,
+      await this.whereToLook(),
       ExitCode.notReady,
     );
+  }
+
+  private async whereToLook(): Promise<string> {
+    if (!this.plan.ephemeral) return `The brokers' logs are in ${join(this.plan.directory, "logs")}.`;
+    // The temporary directory is about to be deleted.
+    const [first] = this.brokers;
+    const { text } = this.engine.lastLogLines(await first.readLogTail(), "");
+    return `With --data-dir, the brokers' logs are kept. End of the log of broker ${first.plan.id}:\n${text}`;
   }
 
   /** Throws a `Failure` if the engine is Apache Kafka, which supports only process faults. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { formatProperties } from "../core/config/properties.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
-import { openSecurity, wasSecured } from "./cluster-security.js";
+import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./cluster-security.js";
 import {
   createTemporaryDirectory,
   type ExistingCluster,
@@ -63,6 +63,7 @@ export async function makePlan(
 
   async function plan(directory: string, saved: ExistingCluster | null): Promise<ClusterPlan> {
     if (saved !== null) checkExisting(directory, saved);
+    else if (!options.secure && !options.from) requireAuthorizedBrokers(options.properties);
     const secondHost = hasIpv6Loopback() ? IPV6_LOOPBACK : null;
     const { ports, conflictingPort, consoleMovedFrom } =
       saved === null || saved.ports === null

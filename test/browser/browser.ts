@@ -96,7 +96,9 @@ export class Stage {
     if (this.refreshesQuickly) await context.addInitScript(QUICK_REFRESH);
     const page = await context.newPage();
     watchPage(page, /status of (409|403)|ERR_/);
-    await page.goto(`${(options.server ?? this.server).url}${path}`);
+    const { url } = options.server ?? this.server;
+    if (url.includes("token=")) await context.request.get(url);
+    await page.goto(`${new URL(url).origin}/${path}`);
     return page;
   }
 

@@ -69,7 +69,7 @@ test("the cluster selector opens the current page for another cluster", async ()
     .waitFor();
   await page.getByText("Replace CLIENT_PROPERTIES_FILE with a file that contains this cluster's lines").waitFor();
   await checkLooks(page, "clusters-command");
-  await page.goto(`${server.url}clusters/staging/messages?topic=trial`);
+  await page.goto(`${new URL(server.url).origin}/clusters/staging/messages?topic=trial`);
   await page.locator(".record .value", { hasText: "tea" }).waitFor();
   await page.getByLabel("Cluster", { exact: true }).selectOption("production");
   await page.waitForURL(/\/clusters\/production\/messages/);
@@ -77,9 +77,12 @@ test("the cluster selector opens the current page for another cluster", async ()
 });
 
 test("a read-only cluster rejects changes with an error that names the read.only property", async () => {
-  const response = await fetch(`${server.url}clusters/production/api/topics/live/delete`, {
+  const response = await fetch(`${new URL(server.url).origin}/clusters/production/api/topics/live/delete`, {
     method: "POST",
-    headers: { "Content-Type": "application/json" },
+    headers: {
+      "Content-Type": "application/json",
+      Authorization: `Bearer ${new URL(server.url).searchParams.get("token")}`,
+    },
     body: JSON.stringify({ typed: "live" }),
   });
   assert.equal(response.status, 403);

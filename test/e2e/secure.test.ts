@@ -11,6 +11,8 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { engine, makeTopic, startCluster, withAdmin } from "../support/cluster.js";
 
 const skip = engine === "kafka" ? "Apache Kafka's brokers have no HTTP endpoints" : false;
+/** Header with the console's token, which the brokers ignore. */
+const login: Record<string, string> = {};
 const CANARY = "canary-of-a-wrong-password";
 /** The topic that is created last, so its events follow all others. */
 const LAST_TOPIC = "last-topic";
@@ -40,7 +42,7 @@ test("the error for a wrong password names the user", { skip }, async () => {
  * the text contains `LAST_TOPIC`.
  */
 async function watch(url: string): Promise<() => Promise<string>> {
-  const { status, body } = await fetch(url, { headers: { "Last-Event-ID": "0" } });
+  const { status, body } = await fetch(url, { headers: { ...login, "Last-Event-ID": "0" } });
   assert.equal(status, 200, url);
   return async () => {
     let text = "";
@@ -56,24 +58,26 @@ test("passwords and keys do not appear in any log, response, metric, event or pa
   await makeTopic(cluster, "orders:3:3");
   const texts: [string, string][] = [];
   const scan = async (url: string, body?: object): Promise<void> => {
-    const headers = { "Content-Type": "application/json" };
+    const headers = { ...login, "Content-Type": "application/json" };
     const response = await fetch(
       url,
-      body === undefined ? {} : { method: "POST", headers, body: JSON.stringify(body) },
+      body === undefined ? { headers } : { method: "POST", headers, body: JSON.stringify(body) },
     );
     assert.equal(response.status, 200, url);
     texts.push([url, await response.text()]);
   };
   const brokerUrls = cluster.brokers.map(({ plan }) => `http://127.0.0.1:${plan.httpPort}/`);
   const console = await serveConsole(cluster, "127.0.0.1", 0);
+  const { origin, searchParams } = new URL(console.url);
+  login.Authorization = `Bearer ${searchParams.get("token")}`;
   try {
-    const streams = [...brokerUrls.map((url) => `${url}events`), `${console.url}api/events`];
+    const streams = [...brokerUrls.map((url) => `${url}events`), `${origin}/api/events`];
     const readers = await Promise.all(streams.map(watch));
     await assert.rejects(connectWith(CANARY), (error: Error) => texts.push(["error", String(error.stack)]) > 0);
-    await scan(`${console.url}api/users`, { name: "alice", password: CANARY, mechanism: "SCRAM-SHA-512" });
+    await scan(`${origin}/api/users`, { name: "alice", password: CANARY, mechanism: "SCRAM-SHA-512" });
     const access = ["api/users", "api/acls", "api/quotas", "api/topics/orders/access", "api/groups/billing/access"];
     for (const path of ["", "api/status", "api/brokers", "api/brokers/1/configs", "api/topics", ...access]) {
-      await scan(`${console.url}${path}`);
+      await scan(`${origin}/${path}`);
     }
     await withAdmin(cluster, async (admin) => {
       const link = await admin.broker(1);
@@ -83,7 +87,7 @@ test("passwords and keys do not appear in any log, response, metric, event or pa
       assert.match(JSON.stringify(configs), /listener\.name\.sasl_ssl\.plain\.sasl\.jaas\.config/);
       texts.push(["DescribeConfigs", JSON.stringify(configs)], ["users", JSON.stringify(await describeUsers(admin))]);
     });
-    await scan(`${console.url}api/topics`, { name: LAST_TOPIC, partitions: 3, replicationFactor: 3 });
+    await scan(`${origin}/api/topics`, { name: LAST_TOPIC, partitions: 3, replicationFactor: 3 });
     for (const [index, read] of readers.entries()) texts.push([streams[index], await read()]);
   } finally {
     await console.close();

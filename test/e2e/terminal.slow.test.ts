@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -78,4 +78,23 @@ test("Ctrl-C stops the cluster cleanly, even though npm, the script and the supe
   await terminal.ended;
   for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: "ESRCH" });
   assert.doesNotMatch(terminal.text, /died|bug in Holdfast/);
+});
+
+test("control characters in names and records are escaped on a terminal, but not in a pipe", { skip }, async () => {
+  const holdfast = `${process.execPath} ${MAIN}`;
+  const script = join(runtime, "hostile.sh");
+  await writeFile(
+    script,
+    `code=$(printf 'evil\\033]0;title\\007')
+    ${holdfast} group create "$code" --topic t --to-earliest > /dev/null
+    ${holdfast} produce t "$code" > /dev/null
+    ${holdfast} group list; ${holdfast} consume t --from-beginning; ${holdfast} trace t:0@0
+    ${holdfast} group describe "other $code"
+    ${holdfast} consume t --from-beginning | od -An -c`,
+  );
+  const terminal = new Terminal(`${holdfast} exec -n 1 --topic t:1:1 -- sh ${script}`);
+  assert.equal(await terminal.ended, 0, terminal.text);
+  assert.ok(!terminal.text.includes("\u001b]") && !terminal.text.includes("\u0007"), terminal.text);
+  assert.ok(terminal.text.split("evil\\u001b]0;title\\u0007").length > 4, terminal.text);
+  assert.match(terminal.text, /l +033 +\]/);
 });

@@ -13,7 +13,7 @@ import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
 import { clearTimeout, performance, setImmediate, setTimeout } from "../../runtime/time/real-time.js";
 import { ClusterFaults } from "../cluster-faults.js";
 import { createClusterUser } from "../cluster-login.js";
-import { newSecurity, openSecurity, wasSecured } from "../cluster-security.js";
+import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../cluster-security.js";
 import type { Corruption, CorruptionSpec } from "../corruption.js";
 import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
 import { newUuid } from "../engines/meta-properties.js";
@@ -147,6 +147,7 @@ export class InProcessCluster implements RunningCluster {
     try {
       const saved = opened?.saved ?? null;
       if (opened !== null && saved !== null) checkSavedState(opened.directory, saved, options);
+      else if (!options.secure && !options.from) requireAuthorizedBrokers(options.properties);
       ports =
         saved?.ports ?? (await chooseClusterPorts({ ...options, brokers: saved?.brokerCount ?? options.brokers }));
       if (ports === saved?.ports) await requirePorts(HOST, { ...ports, console: null });

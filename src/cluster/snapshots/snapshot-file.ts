@@ -65,7 +65,14 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
       yield Buffer.from(line);
       for (const content of contents) yield* content.pieces();
     };
-    await pipeline(Readable.from(all()), createGzip({ level: GZIP_LEVEL }), createWriteStream(partial));
+    // The snapshot of a secured cluster has its records and its users' credentials.
+    const mode = snapshot.image.scram.size > 0 ? 0o600 : 0o666;
+    await rm(partial, { force: true });
+    await pipeline(
+      Readable.from(all()),
+      createGzip({ level: GZIP_LEVEL }),
+      createWriteStream(partial, { mode, flags: "wx" }),
+    );
     await renameWhenReleased(partial, path);
   } catch (error) {
     await rm(partial, { force: true });

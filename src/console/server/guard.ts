@@ -41,7 +41,7 @@ export interface GuardOptions {
   readonly host: string;
   /**
    * Token that each request must contain. Null if none is required, which is allowed only on
-   * loopback.
+   * loopback and without credentials.
    */
   readonly token: string | null;
 }
@@ -56,7 +56,7 @@ export function isCanonicalLoopbackHost(host: string): boolean {
 
 /**
  * Returns middleware that rejects unauthorized requests. On loopback addresses, the Host header
- * must be a loopback name, which prevents DNS rebinding. On other addresses, a token is required.
+ * must be a loopback name, which prevents DNS rebinding. If there is a token, it is required.
  * Requests from other sites are always rejected (Origin, Sec-Fetch-Site).
  */
 export function guard({ host, token }: GuardOptions): MiddlewareHandler {
@@ -71,15 +71,16 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
     const isNavigation = context.req.header("sec-fetch-mode") === "navigate" && context.req.method === "GET";
     if ((site === "cross-site" || site === "same-site") && !isNavigation)
       return context.text("Requests from other sites are rejected.\n", 403);
-    if (
-      token !== null &&
-      !matchesToken(extractToken(context.req.header("authorization"), context.req.header("cookie")), token)
-    ) {
+    if (token !== null) {
       if (context.req.path === "/login" && matchesToken(context.req.query("token"), token)) {
-        context.header("Set-Cookie", `holdfast_token=${token}; HttpOnly; SameSite=Strict; Path=/`);
+        // Cookies ignore the port, so each console of a host needs its own name.
+        const name = `holdfast_token_${/:(\d+)$/.exec(authority)?.[1] ?? ""}`;
+        context.header("Set-Cookie", `${name}=${token}; HttpOnly; SameSite=Strict; Path=/`);
         return context.redirect("/", 303);
       }
-      return context.text("A token is required: open the address that the console printed at startup.\n", 401);
+      const offered = offeredTokens(context.req.header("authorization"), context.req.header("cookie"));
+      if (!offered.some((each) => matchesToken(each, token)))
+        return context.text("A token is required: open the address that the console printed at startup.\n", 401);
     }
     if (context.req.method === "POST" && !(context.req.header("content-type") ?? "").startsWith("application/json"))
       return context.text("The request's Content-Type must be application/json.\n", 415);
@@ -93,9 +94,9 @@ export function guard({ host, token }: GuardOptions): MiddlewareHandler {
   };
 }
 
-function extractToken(authorization: string | undefined, cookie: string | undefined): string | undefined {
-  if (authorization?.startsWith("Bearer ")) return authorization.slice(7);
-  return /(?:^|;\s*)holdfast_token=([^;]+)/.exec(cookie ?? "")?.[1];
+function offeredTokens(authorization: string | undefined, cookie = ""): string[] {
+  if (authorization?.startsWith("Bearer ")) return [authorization.slice(7)];
+  return Array.from(cookie.matchAll(/(?:^|;\s*)holdfast_token(?:_\d*)?=([^;]+)/g), ([, token]) => token);
 }
 
 function matchesToken(text: string | undefined, token: string): boolean {

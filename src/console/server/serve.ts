@@ -5,6 +5,7 @@ import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
 import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
 import { isCanonicalLoopbackHost } from "./guard.js";
+import type { RegistryAccess } from "./registry/registry-access.js";
 import { brokerAddresses, Target } from "./target.js";
 
 export interface ConsoleServer {
@@ -42,7 +43,7 @@ export function serveConsole(
   options: Omit<ConsoleOptions, "host" | "port"> = {},
 ): Promise<ConsoleServer> {
   const target = new Target(brokerAddresses(cluster), cluster, options.readOnly ?? false, [], cluster.runtime);
-  return serveTargets([{ ...options, name: "", target }], host, port);
+  return serveTargets([{ ...options, name: "", target, runtime: cluster.runtime }], host, port);
 }
 
 /** Serves the console of a cluster that runs elsewhere, on Holdfast or Apache Kafka. */
@@ -68,8 +69,19 @@ interface ClusterTarget extends ClusterOptions {
   readonly target: Target;
 }
 
+/** Returns whether the console logs in to the cluster or to one of its services. */
+function holdsCredentials({ runtime, schemaRegistry, connect }: ClusterOptions): boolean {
+  const registry: RegistryAccess | undefined =
+    schemaRegistry instanceof URL ? { urls: [schemaRegistry] } : schemaRegistry;
+  const secrets = [registry?.headers?.Authorization, registry?.oauth, registry?.tls?.key];
+  const hasUser = [...(registry?.urls ?? []), connect].some((url) => url?.username || url?.password);
+  return runtime?.hasCredentials === true || hasUser || secrets.some((each) => each !== undefined);
+}
+
 function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
-  const token = isCanonicalLoopbackHost(host) ? null : randomBytes(18).toString("base64url");
+  // Every user of this machine can reach a loopback address, and must not borrow the console's login.
+  const isOpen = isCanonicalLoopbackHost(host) && !served.some(holdsCredentials);
+  const token = isOpen ? null : randomBytes(18).toString("base64url");
   const clusters = served.length === 1 ? [] : served.map(({ name }) => name);
   const common = { clusters, guard: { host, token } };
   const others = served.slice(1).map((each) => new ClusterPages(each.target, { ...each, ...common }));
