@@ -192,7 +192,7 @@ test("a link to a chapter's run replays identically on a slow CPU", { skip: unle
 });
 
 test("a run replays identically in Firefox and Node", {
-  skip: noFirefox,
+  skip: unlessAllVariants || noFirefox,
 }, async () => {
   const firefox = await launchFirefox();
   const open = async (address: string) => {

@@ -9,7 +9,7 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";
 import type { ExchangeClient } from "./exchange-client.js";
 import { assertExactlyOnceInOrder } from "./history.js";
-import { sample } from "./variants.js";
+import { sample, sampleSize } from "./variants.js";
 
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
@@ -81,8 +81,8 @@ export function testClients(
   }
 
   for (const client of clients) {
-    const codecs = client.codecs.join(", ");
-    if (codecs !== "") {
+    const codecs = sample(client.codecs.toReversed(), 3);
+    if (codecs.length > 0) {
       test(`${client.name}: sent records are read exactly once and in order`, async () => {
         for (const codec of sample(client.codecs)) {
           const topic = await makeTopic(cluster, `${client.name}-calm-${codec}:${PARTITIONS}:3`);
@@ -90,11 +90,11 @@ export function testClients(
         }
       });
 
-      test(`${client.name}, ${codecs}: records are read exactly once and in order even if a leader is killed`, async () => {
+      test(`${client.name}, ${codecs.join(", ")}: records are read exactly once and in order even if a leader is killed`, async () => {
         const count = 1200;
-        const topics = client.codecs.map((codec) => `${client.name}-killed-${codec}`);
+        const topics = codecs.map((codec) => `${client.name}-killed-${codec}`);
         for (const topic of topics) await makeTopic(cluster, `${topic}:${PARTITIONS}:3`);
-        const producers = client.codecs.map((codec, i) =>
+        const producers = codecs.map((codec, i) =>
           start(client, "produce", topics[i], PARTITIONS, count, 200, codec, 300),
         );
         await Promise.all(producers.map((producer) => producer.untilAcknowledged(count / 3)));
@@ -110,7 +110,7 @@ export function testClients(
     if (client.transacts) {
       test(`${client.name}: only committed records are read, each exactly once, even if every broker is killed in turn`, async () => {
         const topic = await makeTopic(cluster, `${client.name}-transactions:${PARTITIONS}:3`);
-        const transactions = 300;
+        const transactions = sampleSize(200, 300);
         const producer = start(client, "transact", topic, PARTITIONS, transactions, topic);
         for (const [round, { plan }] of cluster.brokers.entries()) {
           await producer.untilAcknowledged((round + 1) * 150);

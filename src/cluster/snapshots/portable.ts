@@ -5,7 +5,7 @@ import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
  * and machine-specific settings such as addresses, directories and credentials.
  */
 const LOCAL_PROPERTIES =
-  /^(listener|advertised\.|inter\.broker\.|controller\.(listener|quorum)|security\.|ssl\.|sasl\.|http\.|log\.dirs?$|metadata\.log\.dir$|cordoned\.|(node|broker)\.id|process\.roles$|authorizer\.|super\.users$|allow\.everyone|principal\.|connections\.max\.reauth|delegation\.|holdfast\.(sync|ack\.after)$)|password|secret/;
+  /^(listener|advertised\.|inter\.broker\.|controller\.(listener|quorum)|security\.|ssl\.|sasl\.|http\.|log\.dirs?$|metadata\.log\.dir$|cordoned\.|(node|broker)\.id|process\.roles$|authorizer\.|super\.users$|allow\.everyone|principal\.|connections\.max\.reauth|delegation\.|config\.providers|holdfast\.(sync|ack\.after|audit\.log)$)|password|secret/;
 
 /** Kafka's resource type for broker configs. */
 const BROKER_RESOURCE = 4;
@@ -32,5 +32,9 @@ export function isPortableRecord(record: MetadataRecord): boolean {
 
 /** Returns only the properties that are allowed in a snapshot file. */
 export function portableProperties(properties: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(properties).filter(([name]) => isPortableProperty(name)));
+  // A reference to a config provider means nothing without that provider.
+  const portable = Object.entries(properties).filter(
+    ([name, value]) => isPortableProperty(name) && !value.includes("${"),
+  );
+  return Object.fromEntries(portable);
 }

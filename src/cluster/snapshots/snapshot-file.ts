@@ -65,7 +65,7 @@ export async function writeSnapshotFile(snapshot: ClusterSnapshot, path: string)
       yield Buffer.from(line);
       for (const content of contents) yield* content.pieces();
     };
-    // The snapshot of a secured cluster has its records and its users' credentials.
+    // A cluster that has users does not show its records to everyone.
     const mode = snapshot.image.scram.size > 0 ? 0o600 : 0o666;
     await rm(partial, { force: true });
     await pipeline(

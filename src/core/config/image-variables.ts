@@ -67,7 +67,7 @@ class Variables {
   deriveStores(): void {
     for (const [variable, name] of Object.entries({ ...FILE_NAMES, ...PASSWORD_FILES })) {
       const given = this.files.environment[variable];
-      if (!given) continue;
+      if (!given || this.config.properties.has(name)) continue;
       const path = /^([\\/]|[A-Za-z]:)/.test(given) ? given : `${SECRETS_FOLDER}/${given}`;
       const value = variable in FILE_NAMES ? path : this.read(variable, path);
       if (value !== undefined) this.out.set(name, value, variable);
@@ -119,14 +119,16 @@ class Variables {
     const isController = config.controllerListenerNames.includes(listener);
     const role = isController ? "CONTROLLER" : listener === config.interBrokerListenerName ? "INTER_BROKER" : null;
     const mechanisms = new Set(new ListenerValues(config, listener).list("sasl.enabled.mechanisms"));
-    if (role !== null)
-      mechanisms.add(config.text(`sasl.mechanism.${isController ? "controller" : "inter.broker"}.protocol`));
+    const own = config.text(`sasl.mechanism.${isController ? "controller" : "inter.broker"}.protocol`);
+    if (role !== null) mechanisms.add(own);
     for (const mechanism of mechanisms) {
       const name = jaasPropertyName(listener, mechanism);
       if (!MECHANISMS.includes(mechanism) || config.properties.has(name)) continue;
       const file = JaasFile.load(this.files);
-      if (typeof file === "string") this.out.error(file);
-      else if (file !== null) {
+      if (typeof file === "string") {
+        // A listener needs no JAAS line to accept SCRAM.
+        if (mechanism === "PLAIN" || (role !== null && mechanism === own)) this.out.error(file);
+      } else if (file !== null) {
         const line = file.lineOf([`${listener.toLowerCase()}.KafkaServer`, "KafkaServer"], moduleOf(mechanism));
         this.setDefault(name, line ?? undefined, file.origin);
       } else if (hasUsers !== undefined) this.deriveBitnamiLogin(name, mechanism, role, `KAFKA_${hasUsers}`);
