@@ -123,8 +123,12 @@ export class Admin {
     const link = await this.any();
     if (link.versionOf(Apis.DescribeQuorum) === null) return link;
     for (const startMs = this.runtime.wallMs(); ; await this.runtime.pause(RETRY_PAUSE_MS)) {
-      const [view] = await fetchQuorumViews(this);
-      if (view !== undefined) return view.link;
+      const responses = await describeQuorum(this);
+      // The controller decides on the request, so a refusal also shows that there is one.
+      const found =
+        quorumViews(responses)[0] ??
+        responses.find(({ response }) => response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+      if (found !== undefined) return found.link;
       if (this.runtime.wallMs() >= startMs + CONTROLLER_ELECTION_MS && !this.mayRetry(startMs))
         throw new Failure(
           "There is no controller: a majority of the voters is not reachable.",
@@ -268,18 +272,25 @@ const QUORUM_TIMEOUT_MS = 3_000;
  * leader, highest epoch first. The list is empty if there is no leader.
  */
 export async function fetchQuorumViews(admin: Admin): Promise<QuorumView[]> {
+  return quorumViews(await describeQuorum(admin));
+}
+
+function quorumViews(responses: readonly BrokerResponse<DescribeQuorumResponse>[]): QuorumView[] {
+  return responses
+    .flatMap(({ link, response }) =>
+      (response.errorCode === ErrorCode.NONE ? (response.topics[0]?.partitions ?? []) : []).map((partition) => ({
+        link,
+        partition,
+      })),
+    )
+    .filter(({ partition }) => partition.errorCode === ErrorCode.NONE && partition.leaderId >= 0)
+    .sort((a, b) => b.partition.leaderEpoch - a.partition.leaderEpoch);
+}
+
+async function describeQuorum(admin: Admin): Promise<BrokerResponse<DescribeQuorumResponse>[]> {
   const request = { topics: [{ topicName: "__cluster_metadata", partitions: [{ partitionIndex: 0 }] }] };
   try {
-    const responses = await admin.queryBrokers(Apis.DescribeQuorum, request, QUORUM_TIMEOUT_MS);
-    return responses
-      .flatMap(({ link, response }) =>
-        (response.errorCode === ErrorCode.NONE ? (response.topics[0]?.partitions ?? []) : []).map((partition) => ({
-          link,
-          partition,
-        })),
-      )
-      .filter(({ partition }) => partition.errorCode === ErrorCode.NONE && partition.leaderId >= 0)
-      .sort((a, b) => b.partition.leaderEpoch - a.partition.leaderEpoch);
+    return await admin.queryBrokers(Apis.DescribeQuorum, request, QUORUM_TIMEOUT_MS);
   } catch (error) {
     // Without a controller, a broker cannot respond to this request, although it responds to other
     // requests.

@@ -2,21 +2,30 @@ import type { ConfigFiles } from "../core/config/config-files.js";
 import { formatJaas } from "../core/config/jaas.js";
 import { JaasFile } from "../core/config/jaas-file.js";
 import { MECHANISMS, moduleOf } from "../core/config/login-settings.js";
+import { parseProperties } from "../core/config/properties.js";
 import { resolveProviders } from "../core/config/providers.js";
 
 const JAAS = "sasl.jaas.config";
 /** librdkafka's names for settings that Java has too. */
 const LIBRDKAFKA_NAMES: Readonly<Record<string, string>> = {
   "sasl.mechanisms": "sasl.mechanism",
-  "ssl.ca.location": "ssl.truststore.location",
   "ssl.ca.pem": "ssl.truststore.certificates",
   "ssl.key.pem": "ssl.keystore.key",
   "ssl.certificate.pem": "ssl.keystore.certificate.chain",
 };
 const LIBRDKAFKA_FILES: Readonly<Record<string, string>> = {
+  "ssl.ca.location": "ssl.truststore.certificates",
   "ssl.key.location": "ssl.keystore.key",
   "ssl.certificate.location": "ssl.keystore.certificate.chain",
 };
+
+/** Parses a client's file. A backslash is an escape in Java's settings, but not in librdkafka's login and paths. */
+export function parseClientProperties(text: string): Map<string, string> {
+  const isLiteral = (name: string): boolean => name in LIBRDKAFKA_FILES || /^sasl\.(username|password)$/.test(name);
+  return new Map(
+    [...parseProperties(text)].map(([name, { value, rawValue = value }]) => [name, isLiteral(name) ? rawValue : value]),
+  );
+}
 
 /**
  * Returns a client's properties in Java's plain form: with values from config providers, with the
@@ -31,6 +40,11 @@ export function inJavaForm(
     throw invalid(`${name}: ${reason}.`);
   });
   const properties = new Map([...given, ...resolved]);
+  if (properties.get("enable.ssl.certificate.verification")?.trim() === "false")
+    throw invalid("enable.ssl.certificate.verification=false: it must be true; put the authority in ssl.ca.location.");
+  // This value selects the system's authorities, which are the default.
+  if (properties.get("ssl.ca.location")?.trim() === "probe" || properties.has("ssl.truststore.location"))
+    properties.delete("ssl.ca.location");
   for (const [own, name] of Object.entries({ ...LIBRDKAFKA_NAMES, ...LIBRDKAFKA_FILES })) {
     const value = properties.get(own)?.trim();
     if (value === undefined || properties.has(name)) continue;

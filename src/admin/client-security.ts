@@ -4,7 +4,6 @@ import { decodeTextFile } from "../core/config/file-text.js";
 import { parseJaas } from "../core/config/jaas.js";
 import type { NamedValues } from "../core/config/listener-values.js";
 import { MECHANISMS, type PeerLogin } from "../core/config/login-settings.js";
-import { parseProperties } from "../core/config/properties.js";
 import { LoginNetwork } from "../core/security/login/login-network.js";
 import { NodeNetwork } from "../runtime/network/network.js";
 import { TlsContexts } from "../runtime/network/tls-contexts.js";
@@ -15,7 +14,7 @@ import { NodeSecrets } from "../runtime/process/secrets.js";
 import { NodeClock } from "../runtime/time/clock.js";
 import { NodeLoop } from "../runtime/time/loop.js";
 import { NodeTimers } from "../runtime/time/timers.js";
-import { inJavaForm } from "./client-properties.js";
+import { inJavaForm, parseClientProperties } from "./client-properties.js";
 import type { ClientRuntime } from "./client-runtime.js";
 import { ExitCode, Failure, messageOf } from "./failure.js";
 import { THIS_PROCESS } from "./this-process.js";
@@ -42,8 +41,7 @@ export function runtimeFromFile(path: string): ClientRuntime {
   } catch (error) {
     throw new Failure(`The client properties file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
   }
-  const properties = [...parseProperties(text)].map(([name, { value }]) => [name, value] as const);
-  return securedRuntime(new Map(properties), path);
+  return securedRuntime(parseClientProperties(text), path);
 }
 
 /** Like `runtimeFromFile`, with properties that come from `source`. */

@@ -7,6 +7,8 @@ import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
 
+const SECRET_NAME = /(\.password|sasl\.jaas\.config|ssl\.keystore\.key)$/;
+
 export function define(): Command {
   const config = new Command("config").description("read and change configs of topics, brokers and groups");
   addCommonOptions(config.command("list").description("list the resources that have configs")).action(list);
@@ -118,8 +120,9 @@ export async function alterResource(
   await withAdmin(options, async (admin) => {
     const { print, printJson } = await import("./output.js");
     await alterConfigs(admin, resource, changes);
-    if (options.json) printJson({ type: resource.type, name: resource.name, changed: changes });
-    else print(changesText(resource, changes));
+    const changed = changes.map(withoutSecret);
+    if (options.json) printJson({ type: resource.type, name: resource.name, changed });
+    else print(changesText(resource, changed));
   });
 }
 
@@ -139,6 +142,10 @@ export async function configChanges(words: readonly string[], deleted: readonly 
     changes.push({ name, value: null });
   }
   return changes;
+}
+
+function withoutSecret({ name, value }: ConfigChange): ConfigChange {
+  return { name, value: value !== null && SECRET_NAME.test(name) ? "[hidden]" : value };
 }
 
 export function changesText(resource: Resource, changes: readonly ConfigChange[]): string {

@@ -211,9 +211,13 @@ test("the audit log records logins, denials and changes, without secrets", { ski
   assert.equal(created.code, 0, created.stderr);
   await assert.rejects(connect(port, asUser("canary-guess")));
   const intern = await connect(port, asUser("canary-password"));
-  await (await intern.any()).call(Apis.DeleteTopics, { topics: [{ name: "payroll" }], timeoutMs: 5000 });
+  // The user may not describe the quorum either, which must not look like a missing controller.
+  await (await intern.anyWithController()).call(Apis.DeleteTopics, { topics: [{ name: "payroll" }], timeoutMs: 5000 });
   intern.close();
   await shell.out("config", "alter", "topic/payroll", "retention.ms=123456789");
+  const changed = await shell.out("config", "alter", "broker/1", "listener.name.sasl_ssl.ssl.key.password=canary");
+  assert.match(changed, /ssl\.key\.password = \[hidden\]/);
+  await shell.out("quota", "set", "--user", "intern", "producer_byte_rate=123456789");
   await shell.out("acl", "create", "--topic", "payroll", "--principal", "User:intern", "--operation", "read");
   await shell.out("user", "delete", "intern");
   const text = () => readFileSync(path(FILES.audit), "utf8");
@@ -227,8 +231,15 @@ test("the audit log records logins, denials and changes, without secrets", { ski
     { event: "change", principal: "User:admin", type: "user", resource: "intern", detail: "set password" },
     { event: "login-failed", principal: "User:intern", listener: "SASL_SSL", mechanism: "SCRAM-SHA-512" },
     { event: "login", principal: "User:intern" },
-    { event: "denied", principal: "User:intern", api: "DeleteTopics", resource: "payroll" },
+    {
+      event: "denied",
+      principal: "User:intern",
+      api: "DeleteTopics",
+      needs: "Delete Cluster or Delete Topic",
+      resource: "payroll",
+    },
     { event: "change", type: "topic config", resource: "payroll", detail: "alter retention.ms" },
+    { event: "change", type: "quota", resource: "user=intern", detail: "alter producer_byte_rate" },
     { event: "change", type: "acl", detail: "create" },
   ]) {
     const fields = Object.entries({ ...expected, node: 1, address: "127.0.0.1" });

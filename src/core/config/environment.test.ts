@@ -30,6 +30,19 @@ test("a KAFKA_CFG_ variable applies only if the KAFKA_ variable for the same pro
   assert.equal(environmentProperties(environment).get("node.id")?.variable, "KAFKA_CFG_NODE_ID");
 });
 
+test("a variable may name the listener SASL_SSL with a single underscore", () => {
+  const environment = {
+    KAFKA_LISTENER_NAME_SASL_SSL_PLAIN_SASL_JAAS_CONFIG: "a",
+    KAFKA_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH: "b",
+    KAFKA_LISTENER_NAME_SASL_SSL_CLIENT_AUTH: "c",
+  };
+  assert.deepEqual(read(environment), {
+    "listener.name.sasl_ssl.plain.sasl.jaas.config": "a",
+    "listener.name.sasl_ssl.ssl.client.auth": "b",
+    "listener.name.sasl.ssl.client.auth": "c",
+  });
+});
+
 test("listeners default to the advertised ports", () => {
   assert.equal(
     listenersFromAdvertised("PLAINTEXT://broker-1:9092,OUT://[fe80::1]:19092,IN://:29092"),

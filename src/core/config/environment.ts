@@ -31,6 +31,8 @@ const SEPARATORS = new Map([
   ["__", "_"],
   ["_", "."],
 ]);
+/** The listeners SASL_SSL and SASL_PLAINTEXT, which variables often name with a single underscore. */
+const SASL_LISTENER = /^listener\.name\.sasl\.(ssl|plaintext)\.(?=(ssl|sasl|plain|connections|max)\.|scram)/;
 
 export interface EnvironmentProperty {
   readonly value: string;
@@ -53,7 +55,10 @@ export function environmentProperties(
       if (value === undefined || PREFIXES.findLast((each) => variable.startsWith(each)) !== prefix) continue;
       const word = variable.slice(prefix.length);
       if (NOT_PROPERTIES.has(`KAFKA_${word}`)) continue;
-      const name = word.toLowerCase().replace(/___|__|_/g, (separator) => SEPARATORS.get(separator) as string);
+      const name = word
+        .toLowerCase()
+        .replace(/___|__|_/g, (separator) => SEPARATORS.get(separator) as string)
+        .replace(SASL_LISTENER, "listener.name.sasl_$1.");
       if (!properties.has(name)) properties.set(name, { value, variable });
     }
   }

@@ -78,7 +78,7 @@ class Variables {
     const { properties } = this.config;
     const { environment } = this.files;
     const password = this.get("KAFKA_CERTIFICATE_PASSWORD");
-    const variable = password === undefined ? "KAFKA_TLS_TYPE" : "KAFKA_CERTIFICATE_PASSWORD";
+    const variable = environment.KAFKA_CERTS_DIR ? "KAFKA_CERTS_DIR" : "KAFKA_TLS_TYPE";
     const isBitnami =
       password !== undefined ||
       Object.keys(environment).some((name) => /^KAFKA_TLS_/.test(name) && isImageVariable(name));
@@ -100,16 +100,18 @@ class Variables {
       }
     }
     if (!properties.has("ssl.truststore.certificates")) {
-      const path = this.get("KAFKA_TLS_TRUSTSTORE_FILE") ?? pathOf(`kafka.truststore.${type.toLowerCase()}`);
-      this.setDefault("ssl.truststore.location", path, variable);
+      this.copy("KAFKA_TLS_TRUSTSTORE_FILE", "ssl.truststore.location");
+      this.setDefault("ssl.truststore.location", pathOf(`kafka.truststore.${type.toLowerCase()}`), variable);
     }
-    for (const name of Object.values(PASSWORD_FILES)) this.setDefault(name, password, variable);
-    for (const listener of listeners) {
-      const source = [`KAFKA_TLS_${listener}_CLIENT_AUTH`, "KAFKA_TLS_CLIENT_AUTH"].find((each) => this.get(each));
-      if (source === undefined && properties.has("ssl.client.auth")) continue;
-      const value = source === undefined ? "required" : this.get(source);
-      this.setDefault(`listener.name.${listener.toLowerCase()}.ssl.client.auth`, value, source ?? variable);
-    }
+    for (const name of Object.values(PASSWORD_FILES)) this.copy("KAFKA_CERTIFICATE_PASSWORD", name);
+    // As in Apache Kafka, this default does not apply to SASL_SSL listeners.
+    this.copyClientAuth("KAFKA_TLS_CLIENT_AUTH", "ssl.client.auth");
+    this.setDefault("ssl.client.auth", "required", "KAFKA_TLS_CLIENT_AUTH");
+    for (const listener of listeners)
+      this.copyClientAuth(
+        `KAFKA_TLS_${listener}_CLIENT_AUTH`,
+        `listener.name.${listener.toLowerCase()}.ssl.client.auth`,
+      );
   }
 
   deriveLogins(listener: string): void {
@@ -158,7 +160,9 @@ class Variables {
       return text === undefined ? [] : variable.endsWith("S") ? text.split(/[\s,;]+/) : [text];
     });
     if (names.length === passwords.length) return names.map((name, index) => [name, passwords[index]]);
-    this.out.error(`${passwordsVariable}: it must have one password for each user in ${namesVariable}`);
+    this.out.error(
+      `${namesVariable} has ${names.length} and ${passwordsVariable} has ${passwords.length}: each user needs one password`,
+    );
     return [];
   }
 
@@ -174,6 +178,16 @@ class Variables {
     if ("text" in file) return file.text.replace(/[\r\n]+$/, "");
     this.out.error(`${variable}: ${path}: ${file.problem}`);
     return undefined;
+  }
+
+  private copyClientAuth(variable: string, name: string): void {
+    const value = this.get(variable);
+    if (value === undefined || /^(required|requested|none)$/.test(value)) this.copy(variable, name);
+    else this.out.error(`${variable}=${value}: it must be required, requested or none`);
+  }
+
+  private copy(variable: string, name: string): void {
+    this.setDefault(name, this.get(variable), variable);
   }
 
   private setDefault(name: string, value: string | undefined, variable: string): void {

@@ -1,4 +1,5 @@
 import { groupRanges } from "./group-ranges.js";
+import { usesSasl, usesTls } from "./login-settings.js";
 import type { ListenerConfig, NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
 import { findInvalidTopicDefault, NO_BROKER_OVERRIDES } from "./settings.js";
@@ -33,12 +34,23 @@ function checkAuthorizer(config: NodeConfig, problems: Problems): void {
         "super.users",
         "it must contain the controllers' users, because controllers cannot elect a leader otherwise (without authentication, their user is User:ANONYMOUS)",
       );
-    }
+    } else checkAnonymousNodes(config, problems);
     return;
   }
   for (const name of ["super.users", "allow.everyone.if.no.acl.found"]) {
     if (config.properties.has(name)) problems.warn(name, "it has no effect without authorizer.class.name");
   }
+}
+
+function checkAnonymousNodes(config: NodeConfig, problems: Problems): void {
+  const [listener] = config.controllerListenerNames;
+  const protocol = config.protocols.get(listener) ?? 0;
+  if (usesSasl(protocol) || usesTls(protocol) || config.boolean("allow.everyone.if.no.acl.found")) return;
+  if (parseSuperUsers(config.text("super.users")).includes("User:ANONYMOUS")) return;
+  problems.warn(
+    "super.users",
+    `the listener ${listener} has no authentication, so nodes use it as User:ANONYMOUS, which is not a super user; without ACLs for that user, brokers cannot register`,
+  );
 }
 
 function checkQuorum(config: NodeConfig, problems: Problems): void {

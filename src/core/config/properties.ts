@@ -10,6 +10,8 @@ export interface Property {
    * rejects a file with such an escape.
    */
   readonly badEscape?: string;
+  /** The value as written, if it has escapes. librdkafka's files have none. */
+  readonly rawValue?: string;
   /** The variable or file from which the property was derived, if it was not given by its name. */
   readonly origin?: string;
   /** Whether the value is from a config provider, and so must not appear in messages. */
@@ -40,7 +42,8 @@ export function parseProperties(text: string): Map<string, Property> {
     const badEscape = name.badEscape ?? value.badEscape;
     // Delete the name first, because a map otherwise keeps the order of first insertion.
     properties.delete(name.text);
-    properties.set(name.text, { value: value.text, line, ...(badEscape === null ? {} : { badEscape }) });
+    const raw = rawValue === value.text ? {} : { rawValue };
+    properties.set(name.text, { value: value.text, line, ...raw, ...(badEscape === null ? {} : { badEscape }) });
   }
   return properties;
 }

@@ -74,7 +74,7 @@ test("the variables of bitnami/kafka provide users and stores, but no default pa
     KAFKA_INTER_BROKER_USER: "broker",
     KAFKA_INTER_BROKER_PASSWORD_FILE: "/run/secret",
     KAFKA_CERTIFICATE_PASSWORD: "canary",
-    KAFKA_TLS_APPS_CLIENT_AUTH: "none",
+    KAFKA_TLS_APPS_CLIENT_AUTH: "requested",
   };
   const files = { "/run/secret": "c\n", "/bitnami/kafka/config/certs/kafka.keystore.jks": "" };
   const { config, messages, scramUsers } = load("SASL_SSL", "", environment, files);
@@ -82,18 +82,23 @@ test("the variables of bitnami/kafka provide users and stores, but no default pa
   assert.deepEqual(usersOf(config, "APPS"), { shop: 'a"1', billing: "b" });
   assert.equal(peerLogin(config, "INNER", "PLAIN")?.password, "c");
   assert.equal(scramUsers.length, 6);
-  const names = ["ssl.keystore.location", "listener.name.apps.ssl.client.auth", "listener.name.inner.ssl.client.auth"];
+  const names = [
+    "ssl.keystore.location",
+    "listener.name.apps.ssl.client.auth",
+    "listener.name.inner.ssl.client.auth",
+    "ssl.client.auth",
+  ];
   assert.deepEqual(
     names.map((name) => config.properties.get(name)),
-    ["/bitnami/kafka/config/certs/kafka.keystore.jks", "none", "required"],
+    ["/bitnami/kafka/config/certs/kafka.keystore.jks", "requested", undefined, "required"],
   );
   const messagesWith = (more: Record<string, string>) =>
     load("SASL_SSL", "", { ...environment, ...more }, files).messages;
   assert.match(
     messagesWith({ KAFKA_CLIENT_PASSWORDS: "" }),
-    /^KAFKA_CLIENT_PASSWORDS: it must have one password for each/,
+    /^KAFKA_CLIENT_USERS has 2 and KAFKA_CLIENT_PASSWORDS has 0: each user needs one password/,
   );
-  assert.match(messagesWith({ KAFKA_TLS_CLIENT_AUTH: "always" }), /=always \(from KAFKA_TLS_CLIENT_AUTH\)/);
+  assert.match(messagesWith({ KAFKA_TLS_CLIENT_AUTH: "always" }), /^KAFKA_TLS_CLIENT_AUTH=always: it must be required/);
 });
 
 test("a reference that a config provider cannot resolve is an error, and resolved values stay out of messages", () => {
@@ -127,6 +132,19 @@ test("the value of an unknown config is never shown, and a misspelt guard is an 
   assert.match(stray.messages, /^user_alice=\[hidden\]/);
   for (const name of ["authoriser.class.name", "ssl.client.Auth", "listener.name.apps.ssl.clientauth"])
     assert.match(load("PLAINTEXT", `${name}=x`).problems[0].message, /correct or remove it/);
+});
+
+test("a Java class that would validate logins is an error, because the node would not ask it", () => {
+  const messagesWith = (name: string) =>
+    load("PLAINTEXT", `listener.name.apps.plain.sasl.server.callback.handler.class=${name}`).messages;
+  assert.match(messagesWith("org.example.Ldap"), /=org.example.Ldap \(line \d+\): Java classes are not supported/);
+  assert.equal(messagesWith("org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler"), "");
+});
+
+test("an authorizer with a plain-text controller listener causes a warning unless anonymous users have rights", () => {
+  const authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n";
+  assert.match(load("PLAINTEXT", `${authorizer}super.users=User:admin`).messages, /CONTROLLER .* User:ANONYMOUS/);
+  assert.equal(load("PLAINTEXT", `${authorizer}super.users=User:ANONYMOUS`).messages, "");
 });
 
 test("any options survive formatting as a JAAS line, and no text makes the JAAS parsers throw", () => {

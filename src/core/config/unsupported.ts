@@ -67,6 +67,10 @@ export function checkSupported(config: NodeConfig, problems: Problems): void {
     if (config.optionalText(name) !== null)
       problems.error(name, "Java classes are not supported, so this policy would not be enforced");
   }
+  for (const [name, value] of config.properties) {
+    if (name.endsWith("sasl.server.callback.handler.class") && !/^\s*(org\.apache\.kafka\.|$)/.test(value))
+      problems.error(name, "Java classes are not supported, so this class would not validate logins");
+  }
   if (config.properties.has("principal.builder.class")) {
     const builder = config.text("principal.builder.class");
     if (!builder.endsWith(".DefaultKafkaPrincipalBuilder")) {

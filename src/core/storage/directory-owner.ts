@@ -121,6 +121,6 @@ function checkOwner(
 }
 
 export function notFormattedError(path: string): StorageError {
-  const text = `The data directory ${path} is not formatted. Run "holdfast format" with this node's configuration first.`;
+  const text = `The data directory ${path} is not formatted. Run "holdfast format" with this node's configuration first, or give "holdfast serve" the cluster's id in --cluster-id or CLUSTER_ID.`;
   return new StorageError("NOT_FORMATTED", path, text);
 }

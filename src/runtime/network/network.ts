@@ -131,6 +131,9 @@ function tlsServer(
   handshakes: Handshakes,
 ): Server {
   const options = contexts.server(name);
+  const report = (socket: TLSSocket & { readonly _parent?: Socket }, error: Error): void =>
+    // Once the connection is closed, only the TCP socket still knows the address.
+    handler.onHandshakeFailed?.(socket.remoteAddress ?? socket._parent?.remoteAddress ?? "", networkError(error));
   // Load the module only when TLS is used, because loading it slows down startup.
   const { createServer: createTlsServer } = process.getBuiltinModule("node:tls");
   const server = createTlsServer({ ...options, ...socketOptions }, (socket: TLSSocket) => {
@@ -141,8 +144,7 @@ function tlsServer(
     const isRejected = hasCertificate ? !socket.authorized && options.requestCert : options.rejectUnauthorized;
     if (!isRejected) accept(socket);
     else {
-      const reason = hasCertificate ? "the client's certificate is not trusted" : "the client has no certificate";
-      handler.onHandshakeFailed?.(socket.remoteAddress ?? "", networkError(new Error(reason)));
+      report(socket, hasCertificate ? untrustedError(socket) : new Error("the client has no certificate"));
       socket.destroy();
     }
   });
@@ -151,9 +153,15 @@ function tlsServer(
   server.on("tlsClientError", (error, socket) => {
     // Health checks and port scanners only open and close a connection, so do not report them.
     const isProbe = (error as NodeJS.ErrnoException).code === "ECONNRESET";
-    if (!isProbe) handler.onHandshakeFailed?.(socket.remoteAddress ?? "", networkError(error));
+    // Node uses the same code after it has closed a connection because of the certificate.
+    if (socket.authorizationError) report(socket, untrustedError(socket));
+    else if (!isProbe) report(socket, error);
     // Node closes the connection itself, except after a timeout.
     socket.destroy();
   });
   return server;
+}
+
+function untrustedError(socket: TLSSocket): Error {
+  return new Error(`the client's certificate is not trusted (${socket.authorizationError})`);
 }

@@ -344,5 +344,7 @@ function plainAddress(address: string): string {
  */
 export function networkError(error: NodeJS.ErrnoException): NetworkError {
   const inner = (error as unknown as { errors?: NodeJS.ErrnoException[] }).errors?.[0];
-  return new NetworkError(error.code ?? inner?.code ?? "EIO", error.message || (inner?.message ?? "connection failed"));
+  // OpenSSL's messages surround the reason with addresses and source positions.
+  const message = /:SSL routines:[^:]*:([^:]+)/.exec(error.message)?.[1] ?? error.message;
+  return new NetworkError(error.code ?? inner?.code ?? "EIO", message || (inner?.message ?? "connection failed"));
 }

@@ -106,7 +106,9 @@ function openFile(values: NamedValues, setting: string, passwordSetting: string)
     if (thrown instanceof KeyStoreError) throw error(`the ${format} file cannot be read: ${thrown.message}`);
     if (!(thrown instanceof WrongPasswordError)) throw thrown;
     const reason =
-      password === null ? `it is required, because ${location} is encrypted` : `it is not the password of ${location}`;
+      password === null
+        ? `it is required, because ${location} is encrypted`
+        : `it is not the password of ${location}${passwordHint(password)}`;
     throw new TlsSettingError(values.nameOf(passwordSetting), null, reason);
   }
 }
@@ -134,8 +136,17 @@ function decryptKeys(store: NamedStore, values: NamedValues): KeyObject[] {
     });
     if (keys.length > 0) return keys;
   }
-  const reason = own === null ? "it is required, because the private key is encrypted" : "it is wrong";
-  throw new TlsSettingError(values.nameOf(KEY_PASSWORD), null, reason);
+  if (own !== null) throw new TlsSettingError(values.nameOf(KEY_PASSWORD), null, `it is wrong${passwordHint(own)}`);
+  const name = values
+    .nameOf(values.optionalText(KEY) === null ? KEY_STORE : KEY)
+    .replace(/ssl\.keystore\.\w+$/, KEY_PASSWORD);
+  throw new TlsSettingError(name, null, "it is required, because the private key is encrypted");
+}
+
+function passwordHint(password: string): string {
+  return /^\$\{.*\}$/.test(password)
+    ? "; it looks like a reference, but config.providers does not name its provider"
+    : "";
 }
 
 function requireCertificates(store: NamedStore, certificates: readonly X509Certificate[]): void {

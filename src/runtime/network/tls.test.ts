@@ -200,6 +200,30 @@ test("both client and server reject a certificate from an untrusted authority", 
   await assert.rejects(exchange(contexts(plain), untrusting), /certificate|alert/);
 });
 
+test("a listener reports the address of a client whose certificate it rejects, and the reason", async () => {
+  const { key, certificate: cert } = new CertificateAuthority("other").issue("mallory", []);
+  for (const settings of [required, requested]) {
+    const events = new EventEmitter();
+    const listener = networkWith(contexts(settings)).listen(
+      "127.0.0.1",
+      0,
+      {
+        onListening: (port) =>
+          connectTls({ host: "127.0.0.1", port, key, cert, ca: authority.certificate })
+            .on("error", () => {})
+            .resume(),
+        onListenError: (error) => events.emit("error", error),
+        onHandshakeFailed: (address, error) => events.emit("failed", `${address}: ${error.message}`),
+        onAccept: () => assert.fail("the client was accepted"),
+      },
+      "SSL",
+    );
+    const [report] = await once(events, "failed");
+    listener.close();
+    assert.match(report, /^127\.0\.0\.1: the client's certificate is not trusted \(UNABLE_TO_\w+\)$/);
+  }
+});
+
 test("the server's certificate must match its host name unless host name verification is disabled", async () => {
   const elsewhere = authority.issue("broker", ["elsewhere.example"]);
   const remote = contexts({ "ssl.keystore.location": file("remote.pem", elsewhere.key + elsewhere.certificate) });

@@ -24,13 +24,11 @@ export const brokerSasl: readonly ConfigDefinition[] = [
   password("sasl.jaas.config", null, "medium", "Login modules and credentials in JAAS format.", {
     updateMode: "per-broker",
   }),
-  ignored(
-    className(
-      "sasl.server.callback.handler.class",
-      null,
-      "medium",
-      "A Java class that validates clients' credentials. Not supported.",
-    ),
+  className(
+    "sasl.server.callback.handler.class",
+    null,
+    "medium",
+    "A Java class that validates clients' credentials. Only Kafka's own classes are accepted.",
   ),
   ignored(
     className(

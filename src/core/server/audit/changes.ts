@@ -47,11 +47,14 @@ const DESCRIBERS: Describers = {
     ),
   AlterConfigs: ({ resources }, { responses }) => configChanges(resources, responses, "replace all with"),
   IncrementalAlterConfigs: ({ resources }, { responses }) => configChanges(resources, responses, "alter"),
-  AlterClientQuotas: (_, { entries }) =>
-    entries.map(({ entity, errorCode }) => {
-      const parts = entity.map(({ entityType, entityName }) => `${entityType}=${entityName ?? "<default>"}`);
-      return change("quota", parts.join(), "alter", errorCode);
-    }),
+  AlterClientQuotas: (request, { entries }) => {
+    const names = new Map(
+      request.entries.map(({ entity, ops }) => [entityText(entity), ops.map(({ key }) => key).join()]),
+    );
+    return entries.map(({ entity, errorCode }) =>
+      change("quota", entityText(entity), `alter ${names.get(entityText(entity))}`, errorCode),
+    );
+  },
   AlterUserScramCredentials: ({ upsertions }, { results }) => {
     const updated = new Set(upsertions.map(({ name }) => name));
     return results.map(({ user, errorCode }) =>
@@ -85,6 +88,13 @@ function configChanges(
     const type = CONFIG_TYPES.get(each.resourceType) ?? "config";
     return change(type, each.resourceName, `${verb} ${names.get(keyOf(each))}`, each.errorCode);
   });
+}
+
+function entityText(entity: readonly { readonly entityType: string; readonly entityName: string | null }[]): string {
+  return entity
+    .map(({ entityType, entityName }) => `${entityType}=${entityName ?? "<default>"}`)
+    .sort()
+    .join();
 }
 
 /** Responses omit an error code of 0. */

@@ -93,7 +93,9 @@ test("a batch above ten seconds' worth of quota is delivered, and then paid for 
   setQuota(bench, { "client-id": CLIENT_ID }, "consumer_byte_rate", 1000);
   const receivedAfter = (seconds: number): boolean => {
     bench.testPorts.advance(seconds * SECOND_MS);
-    return fetch(bench, bench.connect()).bytes > 0;
+    const { bytes, throttleTimeMs } = fetch(bench, bench.connect());
+    assert.ok(throttleTimeMs <= 11 * SECOND_MS, "heartbeats on the same connection would come too late");
+    return bytes > 0;
   };
   assert.deepEqual([0, 20, 20, 20].map(receivedAfter), [true, false, false, true]);
 });

@@ -35,17 +35,20 @@ export class Rate {
   /**
    * Adds an amount only if the rate then stays within `limit`. Returns whether it did, and the time
    * in ms that the client must wait. An amount that no window has room for is added once the windows
-   * are empty, and is paid for afterwards.
+   * are empty, and is paid for afterwards, in waits no longer than the measured period. A client that
+   * shares the connection with its heartbeats would otherwise be expelled from its group.
    */
   admit(amount: number, limit: number, nowMs: number): { readonly isAdmitted: boolean; readonly waitMs: number } {
-    if (nowMs < this.debtEndMs) return { isAdmitted: false, waitMs: Math.ceil(this.debtEndMs - nowMs) };
+    const periodMs = this.windows.count * this.windows.ms;
+    if (nowMs < this.debtEndMs)
+      return { isAdmitted: false, waitMs: Math.min(periodMs, Math.ceil(this.debtEndMs - nowMs)) };
     this.expireWindows(nowMs);
     const isFirst = this.recent.every((window) => window.amount === 0);
     this.add(amount, nowMs);
     const waitMs = this.throttleTimeMs(limit, nowMs);
     if (waitMs > 0 && isFirst) this.debtEndMs = nowMs + waitMs;
     else if (waitMs > 0) this.subtract(amount);
-    return { isAdmitted: waitMs === 0 || isFirst, waitMs };
+    return { isAdmitted: waitMs === 0 || isFirst, waitMs: isFirst ? Math.min(periodMs, waitMs) : waitMs };
   }
 
   /** Subtracts an amount that was just added. */
