@@ -329,6 +329,22 @@ test("time-based and size-based retention remove whole segments below the high w
   assert.ok(again.log.sizeInBytes >= 2000 && again.log.sizeInBytes < 3000, `${again.log.sizeInBytes}`);
 });
 
+test("retention removes a producer's last batch only after the snapshot that replaces it is synced", () => {
+  const { ports, log } = openLog({ retentionMs: 1000 });
+  log.appendAsLeader(batchOf(["a"], { producerId: 7, producerEpoch: 0, baseSequence: 0 }), 0);
+  ports.settle();
+  log.setHighWatermark(1);
+  const startsAtSync: number[] = [];
+  ports.disk.fail = (name, path) => {
+    if (name === "sync" && path.endsWith("01.snapshot")) startsAtSync.push(log.logStartOffset);
+    return null;
+  };
+  ports.clock.wall += 3_600_000;
+  log.removeOldSegments();
+  ports.settle();
+  assert.deepEqual([startsAtSync, log.logStartOffset], [[0], 1]);
+});
+
 test("a read just past removed segments returns the next record, even if only later records are in memory", () => {
   const { ports, log, manager } = openLog({ segmentBytes: 1000, retentionMs: 1000 });
   const evictAll = () => {

@@ -11,6 +11,8 @@ import type { Segment } from "./segment.js";
  * snapshot are synced too. For a new file, the directory is synced as well.
  */
 export class LogSyncer implements DiskCompletion {
+  /** Called once, when the next segment has been synced. */
+  afterNextSync: (() => void) | null;
   private readonly log: Log;
   private readonly context: LogContext;
   /** Offset up to which the log must be synced, exclusive. */
@@ -23,6 +25,7 @@ export class LogSyncer implements DiskCompletion {
   private extraFile: PooledFile | null;
 
   constructor(log: Log, context: LogContext) {
+    this.afterNextSync = null;
     this.log = log;
     this.context = context;
     this.requestedOffset = 0;
@@ -177,6 +180,9 @@ export class LogSyncer implements DiskCompletion {
     this.steps = [];
     this.log.setFlushed(this.target);
     this.log.notifyFlushed();
+    const { afterNextSync } = this;
+    this.afterNextSync = null;
+    afterNextSync?.();
     if (this.segment === null) this.start();
   }
 }

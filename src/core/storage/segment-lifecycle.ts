@@ -47,6 +47,14 @@ export function removeSegments(log: Log): void {
   if (count === 0) return;
   if (count === log.segmentList.length) rollLog(log, log.context.ports.clock.wallMs(), log.appendEndOffset);
   const next = log.segmentList[count];
+  // Afterwards, the snapshot at the new start is the only record of the removed batches' producers.
+  if (log.producers.size > 0 && log.syncer.syncedSegmentsEnd < next.baseOffset) {
+    log.syncer.afterNextSync = () => {
+      if (!log.isClosing) removeSegments(log);
+    };
+    log.syncer.request(next.baseOffset);
+    return;
+  }
   if (next.nameDirty) {
     if (log.failure === null) log.context.ports.disk.syncDirectory(log.directory, new RemovalAfterSync(log, next));
     return;
