@@ -54,6 +54,7 @@ const DESCRIBE = { keys: null, includeSynonyms: true, includeDocumentation: fals
 const HOLDFAST_ONLY = [
   "allow.everyone.if.no.acl.found",
   "holdfast.ack.after",
+  "holdfast.audit.log",
   "holdfast.buffered.responses.max.bytes",
   "holdfast.decompressed.batch.max.bytes",
   "holdfast.log.level",

@@ -53,7 +53,9 @@ test("the console logs in with --command-config", async () => {
   const running = stranger.start(["console", "--port", "0", "--bootstrap-server", servers, "--command-config", file]);
   try {
     const [line] = await running.lines(1);
-    const response = await fetch(`${line.replace("Console ", "")}api/topics`);
+    const url = new URL(line.replace("Console ", ""));
+    const headers = { Authorization: `Bearer ${url.searchParams.get("token")}` };
+    const response = await fetch(new URL("/api/topics", url), { headers });
     assert.match(await response.text(), /"orders"/);
   } finally {
     running.child.kill();
