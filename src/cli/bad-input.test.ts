@@ -330,7 +330,7 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--mechanism": ["", "PLAIN"],
   "--password": NAMES,
   "--add-scram": NAMES,
-  "--cluster-id": "the node rejects it: src/runtime/process/format-features.test.ts, test/e2e/serve.test.ts",
+  "--cluster-id": "the node rejects it: src/runtime/process/format-features.test.ts, test/e2e/serve.slow.test.ts",
   "--release-version": "like --cluster-id",
   "--initial-controllers": "like --cluster-id",
 };
