@@ -57,6 +57,8 @@ class Variables {
   private readonly config: NodeConfig;
   private readonly files: ConfigFiles;
   private readonly out: DerivedProperties;
+  /** Result of `JaasFile.load`; undefined until a listener needs it. */
+  private jaasFile: JaasFile | string | null | undefined;
 
   constructor(config: NodeConfig, files: ConfigFiles, out: DerivedProperties) {
     this.config = config;
@@ -126,7 +128,8 @@ class Variables {
     for (const mechanism of mechanisms) {
       const name = jaasPropertyName(listener, mechanism);
       if (!MECHANISMS.includes(mechanism) || config.properties.has(name)) continue;
-      const file = JaasFile.load(this.files);
+      this.jaasFile ??= JaasFile.load(this.files);
+      const file = this.jaasFile;
       if (typeof file === "string") {
         // A listener needs no JAAS line to accept SCRAM.
         if (mechanism === "PLAIN" || (role !== null && mechanism === own)) this.out.error(file);

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { SecureContextOptions } from "node:tls";
 import { decodeTextFile } from "../../core/config/file-text.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
+import { readProblem } from "../process/config-files.js";
 import { wallMs } from "../time/real-time.js";
 import { chainOf } from "./key-stores/chains.js";
 import { readJks } from "./key-stores/jks.js";
@@ -117,8 +118,7 @@ function readStoreFile(location: string, error: NamedStore["error"]): Buffer {
   try {
     return readFileSync(location);
   } catch (thrown) {
-    const { code } = thrown as NodeJS.ErrnoException;
-    throw error(code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})`);
+    throw error(readProblem(thrown));
   }
 }
 

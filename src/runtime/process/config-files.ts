@@ -8,11 +8,16 @@ export const PROCESS_FILES: ConfigFiles = {
     try {
       return { text: decodeTextFile(readFileSync(path)) };
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      return { problem: code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})` };
+      return { problem: readProblem(error) };
     }
   },
   get environment() {
     return process.env;
   },
 };
+
+/** Returns why a file could not be read, given the error that reading it threw. */
+export function readProblem(error: unknown): string {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === "ENOENT" ? "the file does not exist" : `the file cannot be read (${code})`;
+}
