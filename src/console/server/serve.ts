@@ -1,10 +1,9 @@
 import { randomBytes } from "node:crypto";
-import { serve } from "@hono/node-server";
-import { Failure } from "../../admin/failure.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { CLUSTERS_PATH } from "../shapes.js";
 import { type ClusterOptions, ClusterPages } from "./cluster-pages.js";
 import { isCanonicalLoopbackHost } from "./guard.js";
+import { listen } from "./listen.js";
 import type { RegistryAccess } from "./registry/registry-access.js";
 import { brokerAddresses, Target } from "./target.js";
 
@@ -78,7 +77,7 @@ function holdsCredentials({ runtime, schemaRegistry, connect }: ClusterOptions):
   return runtime?.hasCredentials === true || hasUser || secrets.some((each) => each !== undefined);
 }
 
-function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
+async function serveTargets(served: readonly ClusterTarget[], host: string, port: number): Promise<ConsoleServer> {
   // Every user of this machine can reach a loopback address, and must not borrow the console's login.
   const isOpen = isCanonicalLoopbackHost(host) && !served.some(holdsCredentials);
   const token = isOpen ? null : randomBytes(18).toString("base64url");
@@ -90,21 +89,11 @@ function serveTargets(served: readonly ClusterTarget[], host: string, port: numb
     for (const [at, name] of clusters.entries())
       app.mount(`${CLUSTERS_PATH}/${name}`, (request) => (at === 0 ? app : others[at - 1].app).fetch(request));
   });
-  return new Promise((resolve, reject) => {
-    const server = serve({ fetch: first.app.fetch, hostname: host, port }, ({ port: bound }) =>
-      resolve({
-        url: `http://${host}:${bound}/${token === null ? "" : `login?token=${token}`}`,
-        close: async () => {
-          await Promise.all([
-            ...[first, ...others].map((each) => each.close()),
-            new Promise<void>((done) => {
-              server.close(() => done());
-              if ("closeAllConnections" in server) server.closeAllConnections();
-            }),
-          ]);
-        },
-      }),
-    );
-    server.once("error", (error: Error) => reject(new Failure(`Cannot start the console: ${error.message}.`)));
-  });
+  const server = await listen(first.app.fetch, host, port);
+  return {
+    url: `http://${host}:${server.port}/${token === null ? "" : `login?token=${token}`}`,
+    close: async () => {
+      await Promise.all([first, ...others, server].map((each) => each.close()));
+    },
+  };
 }

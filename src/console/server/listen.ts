@@ -1,0 +1,31 @@
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { Failure } from "../../admin/failure.js";
+
+export interface HttpListener {
+  readonly port: number;
+  close(): Promise<void>;
+}
+
+/** Answers HTTP requests on this address with `fetch`. Port 0 means any free port. */
+export function listen(
+  fetch: (request: Request) => Response | Promise<Response>,
+  host: string,
+  port: number,
+): Promise<HttpListener> {
+  // The adapter loads Node's fetch implementation, which would slow down the start of a cluster.
+  let adapter: Promise<RequestListener> | undefined;
+  const server = createServer(async (request, response) => {
+    adapter ??= import("@hono/node-server").then((module) => module.getRequestListener(fetch, { hostname: host }));
+    (await adapter)(request, response);
+  });
+  const close = (): Promise<void> =>
+    new Promise((done) => {
+      server.close(() => done());
+      server.closeAllConnections();
+    });
+  return new Promise((resolve, reject) => {
+    server.once("error", (error) => reject(new Failure(`Cannot start the console: ${error.message}.`)));
+    server.listen(port, host, () => resolve({ port: (server.address() as AddressInfo).port, close }));
+  });
+}
