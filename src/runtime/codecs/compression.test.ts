@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32c } from "../../core/base/crc32c.js";
 import { SeededRandom } from "../../core/base/random.js";
 import { type CodecId, CompressionError } from "../../core/ports/index.js";
 import { decompressedBytes, lz4FrameBytes } from "../../core/protocol/records/content-size.js";
@@ -61,6 +62,16 @@ test("CRC-32C matches the standard check value whether computed in one step or i
     digest.crc32cUpdate(digest.crc32c(text, 0, text.length - 10), text, text.length - 10, text.length),
     whole,
   );
+});
+
+test("CRC-32C stays the same when the native module takes over in the middle of a checksum", () => {
+  const bytes = Uint8Array.from({ length: 3 << 20 }, (_, at) => at % 251);
+  const digest = loadDigest();
+  let crc = digest.crc32c(bytes, 0, 1000);
+  for (let at = 1000; at < bytes.length; at += 100_000)
+    crc = digest.crc32cUpdate(crc, bytes, at, Math.min(at + 100_000, bytes.length));
+  assert.equal(crc, crc32c(bytes, 0, bytes.length));
+  assert.equal(digest.crc32c(bytes, 0, bytes.length), crc);
 });
 
 test("portable zstd handles valid frames immediately, but compresses only once its compressor has loaded", async () => {
