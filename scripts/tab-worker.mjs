@@ -19,6 +19,8 @@ const REPLACEMENTS = {
   "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
   "core/security/sasl/plain": "export const PlainServer = undefined;",
   "core/security/sasl/scram-server": "export const ScramServer = undefined;",
+  // This module reads environment variables, which the simulated brokers do not have.
+  "core/config/image-variables": "export const deriveSecurityProperties = undefined, isImageVariable = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };
