@@ -46,13 +46,16 @@ switch (verb) {
     const engine = takeOption("--engine", ["holdfast", "kafka"]);
     const system = takeOption("--emulate", ["win32", "darwin"]);
     if (system.length > 0 && process.platform !== "linux") fail("--emulate only works on Linux.");
+    const isStrict = words.includes("--strict");
+    if (isStrict) words.splice(words.indexOf("--strict"), 1);
     await prepare();
     // Several tests run `npm start` or `npm pack`, which would otherwise build it at the same time.
     await prepareTab();
     // On Apache Kafka's own brokers, the client tests show whether the tests themselves are right.
     if (engine.length > 0) process.env.HOLDFAST_TEST_ENGINE = engine[1];
     if (system.length > 0) Object.assign(process.env, emulationEnvironment(system[1]));
-    await test(words, [...engine, ...system]);
+    if (isStrict) process.env.HOLDFAST_TEST_STRICT = "true";
+    await test(words, [...engine, ...system, ...(isStrict ? ["--strict"] : [])]);
     break;
   }
   case "check":

@@ -23,7 +23,7 @@ const ON_KAFKA_SAMPLE = /^test\/interop\/kafka-tools\./;
 /** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
 const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
-  /^(test\/sim\/(compaction|damage-[a-z]+|lessons|planted[-a-z]*|raft|raft-voters|request-limits|silence[-a-z]*|skipped-time|tab-[a-z]+)|src\/(learn\/tab\/moments|sim\/world))\.test/;
+  /^(test\/sim\/(compaction|damage-[a-z]+|lessons|planted[-a-z]*|raft|raft-voters|request-limits|silence[-a-z]*|skipped-time|strict|tab-[a-z]+)|src\/(learn\/tab\/moments|sim\/world))\.test/;
 
 /** Lanes limit how many of their jobs run at the same time. */
 const DEFAULT_PORTS = { atOnce: 1 };
@@ -135,6 +135,14 @@ export const SUITES = [
     ...onKafka,
     needs: ["java", "kafka", "kcat", "python", "go"],
     files: (path) => ON_KAFKA.test(path) && !ON_KAFKA_SAMPLE.test(path),
+  },
+  {
+    name: "full-strict",
+    stage: "full",
+    needs: ["java", "kafka", "kcat", "python", "go"],
+    lane: JAVA_CLIENTS,
+    environment: { HOLDFAST_TEST_STRICT: "true" },
+    files: (path) => path.startsWith("test/interop/") && !WITH_KAFKA.test(path),
   },
   {
     name: "full-nodes",

@@ -45,6 +45,7 @@ export async function clusterOptionsFrom(
   }
   const from = options.from === undefined ? null : await snapshotFrom(options.from);
   const needsListeners = options.advertise.length > 0 || options.listen !== undefined || options.docker === true;
+  const isStrict = options.strict === true && options.engine === "holdfast";
   return {
     brokers: options.brokers,
     isBrokerCountExplicit: isExplicit("brokers"),
@@ -57,7 +58,7 @@ export async function clusterOptionsFrom(
     consolePort,
     isConsolePortExplicit: isExplicit("consolePort"),
     topics,
-    properties: await brokerPropertiesFrom(options),
+    properties: { ...(await brokerPropertiesFrom(options)), ...(isStrict ? { "holdfast.strict": "true" } : {}) },
     advertise: needsListeners ? (await import("./extra-listeners.js")).extraListeners(options) : [],
     secure: options.secure === true,
     from,

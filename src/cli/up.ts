@@ -22,6 +22,7 @@ export interface UpOptions {
   readonly docker?: boolean;
   readonly allowPlaintext?: boolean;
   readonly secure?: boolean;
+  readonly strict?: boolean;
   readonly open?: boolean;
   readonly json?: boolean;
   readonly portsFile?: string;
@@ -122,6 +123,7 @@ export function addClusterShapeOptions(command: Command, defaultPort?: string): 
     .option("--listen <address>", "also listen on this address, not only on loopback", nonEmpty("--listen"))
     .option("--docker", "let local Docker containers connect through host.docker.internal")
     .option("--secure", "require TLS and a login, and print the settings for clients")
+    .option("--strict", "expose the races that applications meet on Apache Kafka")
     .option("--allow-plaintext", "allow listening beyond loopback without encryption or authentication")
     .addOption(
       new Option("--engine <engine>", "implementation of the brokers")

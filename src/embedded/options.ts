@@ -53,6 +53,11 @@ export interface ClusterOptions {
    */
   readonly secure?: boolean | SecureOptions;
   /**
+   * Whether the brokers expose the races that applications meet on Apache Kafka, such as using a
+   * topic that not all brokers know yet. Has no effect on Apache Kafka. Default: false.
+   */
+  readonly strict?: boolean;
+  /**
    * Whether to serve the web console. Pass an object to choose its port; otherwise any free port is
    * used. Default: false.
    */
@@ -95,6 +100,7 @@ const OPTION_NAMES: readonly (keyof ClusterOptions)[] = [
   "topics",
   "console",
   "secure",
+  "strict",
   "readyTimeoutMs",
 ];
 const MAX_BROKERS = 9;
@@ -159,7 +165,7 @@ export function resolveOptions(options: ClusterOptions = {}): ResolvedOptions {
     dataDir: resolveDirectory(options.dataDir),
     mode,
     engine,
-    properties: resolveProperties(options.properties),
+    properties: { ...resolveProperties(options.properties), ...resolveStrict(options.strict, engine) },
     topics: resolveTopics(options.topics, brokers ?? ports?.length ?? 3),
     consolePort: resolveConsole(options.console),
     readyTimeoutMs:
@@ -288,6 +294,13 @@ function resolveProperties(given: unknown): Readonly<Record<string, string>> {
     }
   }
   return properties;
+}
+
+/** Returns the broker properties for the option `strict`. */
+function resolveStrict(given: unknown, engine: string): Record<string, string> {
+  if (given !== undefined && typeof given !== "boolean")
+    throw invalidValue("The option `strict`", given, "true or false");
+  return given === undefined || engine !== "holdfast" ? {} : { "holdfast.strict": String(given) };
 }
 
 function resolveTopics(given: unknown, brokers: number): ResolvedTopic[] {

@@ -75,6 +75,7 @@ function brokerProperties(scenario: Scenario): Record<string, string> {
     // Damage that no client reads must be found before the run ends.
     ...(damagesFiles(scenario) ? { "holdfast.scrub.interval.ms": "5000" } : {}),
     ...(scenario.hasAuthorizer ? AUTHORIZER : {}),
+    ...(scenario.isStrict ? { "holdfast.strict": "true" } : {}),
     ...(scenario.setsTimeouts ? timeoutProperties(scenario) : {}),
     // The checkers compare replicas batch by batch, so compaction is simulated separately in
     // test/sim/compaction.test.ts.

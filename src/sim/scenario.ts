@@ -62,6 +62,8 @@ export interface Scenario {
   readonly logDirectories?: number;
   /** Number of partitions to which a producer writes at once; 1 by default. */
   readonly partitionsPerRequest?: number;
+  /** Whether the brokers have `holdfast.strict`; false by default. */
+  readonly isStrict?: boolean;
 }
 
 /** The plan for the transactional producers, which write to their own topic. */

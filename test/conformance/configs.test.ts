@@ -62,6 +62,7 @@ const HOLDFAST_ONLY = [
   "holdfast.scrub.interval.ms",
   "holdfast.set.aside.retention.bytes",
   "holdfast.set.aside.retention.ms",
+  "holdfast.strict",
   "holdfast.sync",
   "holdfast.unread.answers.max.bytes",
   "http.listeners",

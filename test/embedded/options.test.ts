@@ -88,6 +88,7 @@ const VALID_VALUES: Readonly<Record<keyof ClusterOptions, readonly unknown[]>> =
   topics: ["[]"],
   console: [true, false, "{}"],
   secure: [true, false, "{}"],
+  strict: [true, false],
   readyTimeoutMs: [],
 };
 const CANDIDATES = [

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Holdfast } from "../../src/index.js";
-import { until } from "../support/cluster.js";
+import { isStrict, until } from "../support/cluster.js";
 import { javaClients } from "../support/java.js";
 
 // Only Holdfast can be restored, so this test always uses Holdfast, regardless of the suite's
@@ -12,7 +12,7 @@ const WAIT_MS = 90_000;
 
 test("Java clients keep working across a restore without losing acknowledged records", async () => {
   const start = await javaClients();
-  await using cluster = await Holdfast.start({ topics: ["orders:1:3"] });
+  await using cluster = await Holdfast.start({ topics: ["orders:1:3"], strict: isStrict });
   const empty = await cluster.snapshot();
   // The producer sends 100 records per second until it is stopped.
   const producer = start(["produce", cluster.bootstrapServers, "orders", "1", "1000000", "20", "none", "100"]);

@@ -14,6 +14,9 @@ import { chooseKafkaJvm } from "./kafka-jvm.js";
  */
 export const engine = process.env.HOLDFAST_TEST_ENGINE === "kafka" ? "kafka" : "holdfast";
 
+/** With HOLDFAST_TEST_STRICT=true, the same tests run on brokers with `--strict`. */
+export const isStrict = process.env.HOLDFAST_TEST_STRICT === "true" && engine === "holdfast";
+
 /**
  * The part of a cluster that tests use, whether its processes were started by `holdfast up` or by
  * separate commands.
@@ -26,7 +29,10 @@ export interface RunningCluster extends Pick<LocalCluster, "bootstrapServers" | 
 export async function startCluster(options: Partial<LocalClusterOptions> = {}): Promise<LocalCluster> {
   const all: LocalClusterOptions = { ...DEFAULT_OPTIONS, engine, anyPort: true, consolePort: null, ...options };
   if (all.engine === "kafka") await chooseKafkaJvm();
-  return LocalCluster.start(all);
+  const needsProperty = isStrict && all.engine === "holdfast";
+  return LocalCluster.start(
+    needsProperty ? { ...all, properties: { "holdfast.strict": "true", ...all.properties } } : all,
+  );
 }
 
 /** Restarts the brokers that are down, so that a failed test does not affect the next one. */

@@ -329,7 +329,12 @@ export class InProcessBroker implements RunningBroker {
 
   /** See `LogCheckpointer.checkpointNow`. Does nothing if the broker is down or paused. */
   checkpointNow(): void {
-    if (this.state === "running") this.gate?.run(() => this.node?.logs?.checkpointNow());
+    if (this.state !== "running") return;
+    this.gate?.run(() => {
+      // A snapshot takes its metadata from the brokers' images.
+      this.node?.applyDelayedMetadata();
+      this.node?.logs?.checkpointNow();
+    });
   }
 
   /**

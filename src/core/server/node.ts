@@ -44,6 +44,7 @@ import { FrontServices } from "./front-services.js";
 import { freeFullDisks } from "./full-disk.js";
 import { HANDLERS } from "./handlers/registry.js";
 import { type LogLevelName, LogLevels } from "./log-levels.js";
+import { MetadataDelay } from "./metadata-delay.js";
 import { MetadataSnapshots } from "./metadata-snapshots.js";
 import { NodeListeners, type NodeListenersHost } from "./node-listeners.js";
 import { metadataLogConfig, storageConfig } from "./node-storage.js";
@@ -150,6 +151,7 @@ export class HoldfastNode
   private readonly loggers: LogLevels;
   private readonly options: NodeOptions;
   private readonly loader: MetadataLoader;
+  private readonly delay: MetadataDelay;
   private readonly snapshots: MetadataSnapshots;
   private readonly listeners: NodeListeners;
   private parts: NodeParts | null;
@@ -165,6 +167,7 @@ export class HoldfastNode
     this.options = options;
     this.config = options.config;
     this.loader = new MetadataLoader();
+    this.delay = new MetadataDelay(ports, (batch) => this.applyBatch(batch));
     this.snapshots = new MetadataSnapshots(ports, options.config, this.loader);
     this.listeners = new NodeListeners(options.config, this);
     this.parts = null;
@@ -211,6 +214,7 @@ export class HoldfastNode
     const { parts } = this;
     if (this.phase !== "started" || parts === null || this.failure !== null) return;
     this.phase = "leaving";
+    this.delay.stop();
     this.ports.logger.info("Shutting down the node.");
     if (parts.broker === null) this.onLeft();
     else parts.broker.leave();
@@ -223,7 +227,13 @@ export class HoldfastNode
    * until it returns null.
    */
   runDueChecks(): string | null {
+    this.delay.flush();
     return this.parts?.broker?.runDueChecks() ?? null;
+  }
+
+  /** Applies the metadata that `holdfast.strict` has delayed. */
+  applyDelayedMetadata(): void {
+    this.delay.flush();
   }
 
   /** Returns the states of the transactions whose markers this node's coordinator is writing. */
@@ -469,26 +479,33 @@ export class HoldfastNode
   // Callbacks from Raft.
 
   onCommit(batch: CommittedRecords): void {
-    this.ports.loop.beginWork("", "metadata delta", null);
-    this.replicas?.uncleanElections.onCommit(batch.records);
-    this.loader.onCommit(batch);
+    this.delay.onCommit(batch);
     const { parts } = this;
     if (parts === null) return;
     parts.controllerService?.onCommitted(batch.lastOffset);
     this.snapshots.onCommit(parts.raft);
   }
 
+  private applyBatch(batch: CommittedRecords): void {
+    this.ports.loop.beginWork("", "metadata delta", null);
+    this.replicas?.uncleanElections.onCommit(batch.records);
+    this.loader.onCommit(batch);
+  }
+
   onLoadSnapshot(snapshot: RaftSnapshot): void {
+    this.delay.flush();
     this.ports.loop.beginWork("", "metadata snapshot", null);
     this.loader.onLoadSnapshot(snapshot);
     this.snapshots.onLoaded();
   }
 
   onKraftVersion(level: number): void {
+    this.delay.flush();
     this.loader.onKraftVersion(level);
   }
 
   onLeading(epoch: number): void {
+    this.delay.flush();
     if (this.phase !== "closing" && this.phase !== "stopped") this.parts?.controllerService?.onLeading(epoch);
   }
 
@@ -555,6 +572,7 @@ export class HoldfastNode
   onReady(): void {
     if (this.hasNotifiedReady || this.phase !== "started") return;
     this.hasNotifiedReady = true;
+    if (this.config.isBroker && this.config.boolean("holdfast.strict")) this.delay.start();
     this.options.onReady?.();
   }
 
@@ -616,6 +634,7 @@ export class HoldfastNode
   onTurnEnd(): void {
     const { parts } = this;
     if (this.phase === "stopped" || this.failure === null) return;
+    this.delay.abandon();
     if (parts !== null) {
       parts.controllerService?.stop();
       parts.broker?.stop();

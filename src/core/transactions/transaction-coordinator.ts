@@ -29,12 +29,6 @@ import type { PartitionSets, Transaction } from "./transaction.js";
 import { type TransactionSettings, transactionSettings } from "./transaction-settings.js";
 import { type TransactionHost, TransactionShard } from "./transaction-shard.js";
 
-/**
- * Maximum time that a client's request waits for the previous transaction to end, in ms. After
- * that, the request fails with CONCURRENT_TRANSACTIONS.
- */
-const MAX_WAIT_MS = 1000;
-
 /** Passes an unused producer id to `receive`, or −1 if none is available now. */
 export type ProducerIdSource = (receive: (producerId: number) => void) => void;
 
@@ -59,8 +53,8 @@ export interface CoordinatorDependencies {
  * The transaction coordinator of one broker (Kafka: TransactionCoordinator). It coordinates the
  * transactional ids in the `__transaction_state` partitions that this broker leads. Responses
  * contain only committed state. If the markers of the previous transaction are still being written,
- * a request waits briefly, whereas Apache Kafka rejects it immediately with
- * CONCURRENT_TRANSACTIONS.
+ * a request waits briefly. Apache Kafka rejects it immediately with CONCURRENT_TRANSACTIONS, and
+ * so does a broker with `holdfast.strict`.
  */
 export class TransactionCoordinator implements Coordinator, TransactionHost {
   readonly settings: TransactionSettings;
@@ -161,7 +155,7 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
       id,
       (transaction, { nowMs }) => addPartitions(transaction, request, partitions, isV2, nowMs),
       ({ errorCode }) => reply(errorCode),
-      isV2 ? this.settings.addRetryMaxMs : MAX_WAIT_MS,
+      isV2 ? this.settings.addRetryMaxMs : this.settings.clientWaitMs,
     );
   }
 
@@ -226,7 +220,12 @@ export class TransactionCoordinator implements Coordinator, TransactionHost {
     return this.runtime.shard(partition) ?? this.runtime.errorOf(partition);
   }
 
-  private handle(id: string, rule: Rule, reply: (response: TransactionResponse) => void, waitMs = MAX_WAIT_MS): void {
+  private handle(
+    id: string,
+    rule: Rule,
+    reply: (response: TransactionResponse) => void,
+    waitMs = this.settings.clientWaitMs,
+  ): void {
     new PendingRequest(this, id, rule, reply, waitMs).run(-1);
   }
 

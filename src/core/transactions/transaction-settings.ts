@@ -1,5 +1,7 @@
 import type { NodeConfig } from "../config/node-config.js";
 
+const CLIENT_WAIT_MS = 1000;
+
 /** Settings for transactions, from the broker's configs. Times are in ms. */
 export interface TransactionSettings {
   readonly topicPartitions: number;
@@ -7,6 +9,11 @@ export interface TransactionSettings {
   readonly idExpirationMs: number;
   readonly timeoutCheckIntervalMs: number;
   readonly expiryCheckIntervalMs: number;
+  /**
+   * Maximum time that a client's request waits for the previous transaction to end, in ms. After
+   * that, the request fails with CONCURRENT_TRANSACTIONS.
+   */
+  readonly clientWaitMs: number;
   /**
    * Maximum time that a partition leader's request to add partitions waits for the previous
    * transaction to end, in ms.
@@ -23,6 +30,7 @@ export function transactionSettings(config: NodeConfig): TransactionSettings {
     idExpirationMs: config.number("transactional.id.expiration.ms"),
     timeoutCheckIntervalMs: config.number("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
     expiryCheckIntervalMs: config.number("transaction.remove.expired.transaction.cleanup.interval.ms"),
+    clientWaitMs: config.boolean("holdfast.strict") ? 0 : CLIENT_WAIT_MS,
     addRetryMaxMs: config.number("add.partitions.to.txn.retry.backoff.max.ms"),
     requestTimeoutMs: config.number("request.timeout.ms"),
   };

@@ -186,6 +186,12 @@ export const brokerNode: readonly ConfigDefinition[] = [
     "high",
     "Whether data is synced to disk at all. Use `false` only for temporary data, as `up` does. With `holdfast.ack.after=fsync`, data is always synced.",
   ),
+  boolean(
+    "holdfast.strict",
+    false,
+    "medium",
+    "Whether to expose the races that applications meet on Apache Kafka: no request waits for a new topic, a coordinator, another broker or transaction markers, and brokers apply admin changes 200 to 400 ms late. For tests only.",
+  ),
   int(
     "holdfast.decompressed.batch.max.bytes",
     268435456,

@@ -20,7 +20,8 @@ const UNSET = -1;
 /**
  * Creates missing topics that clients request (Kafka: AutoTopicCreationManager). In Apache Kafka,
  * the first request for a missing topic or coordinator fails immediately, and the client retries
- * after 100 ms or more. Here most requests wait for the topic and succeed on the first attempt.
+ * after 100 ms or more. Here most requests wait for the topic and succeed on the first attempt,
+ * unless `holdfast.strict` is set.
  */
 export class TopicCreation implements MetadataPublisher {
   private readonly config: NodeConfig;
@@ -66,7 +67,7 @@ export class TopicCreation implements MetadataPublisher {
     // delay the later requests on its connection.
     const recentMs = this.clock.monotonicMs() - TOPIC_WAIT_MS;
     const isRecent = (name: string): boolean => (this.pending.get(name) ?? Number.NEGATIVE_INFINITY) > recentMs;
-    this.waits.add(names.filter(isRecent), image, then);
+    this.waits.add(this.config.boolean("holdfast.strict") ? [] : names.filter(isRecent), image, then);
   }
 
   /** Like `whenCreated`, but for a topic that another broker has created or is creating. */

@@ -113,8 +113,8 @@ class EnvelopeResponder implements Responder {
     if (chunks === null) return;
     const responseData = concatBytes(chunks).subarray(4);
     const send = this.envelope.wrapCallback(() => this.envelope.respond({ responseData }));
-    const { propagation, image } = this.scope;
-    if (propagation === null || this.isQuorumApi) send();
+    const { propagation, image, config } = this.scope;
+    if (propagation === null || this.isQuorumApi || config.boolean("holdfast.strict")) send();
     else propagation.wait(image.offset, propagationLimitMs(request.body as { timeoutMs?: number }), send);
   }
 
