@@ -33,7 +33,7 @@ Examples:
   holdfast exec --topic orders:3 -- npm test
   holdfast exec --in-process -- pytest
 
-The command can run any other holdfast command. Those commands find this cluster through KAFKA_BROKERS.`,
+The command can run any other holdfast command, because holdfast is on its PATH. Those commands find this cluster through KAFKA_BROKERS.`,
     )
     .action(async (words: string[], options: ExecOptions, command: Command) => {
       const [{ Guardian }, { clusterOptionsFrom }, { note }, { StopSignals }, { registerCluster }] = await Promise.all([
@@ -58,7 +58,9 @@ The command can run any other holdfast command. Those commands find this cluster
           guardian = cluster.guardian;
         }
         unregister = await registerCluster(cluster, guardian, { console: null, isForCommand: true }, stop);
-        process.exitCode = await runWith(cluster.plan, guardian, words, stop);
+        const { withOwnCommand } = await import("./own-command.js");
+        const [{ plan }, guard] = [cluster, guardian];
+        process.exitCode = await withOwnCommand(guard, (path) => runWith(plan, guard, words, path, stop));
       } catch (error) {
         if (cluster !== null || !stop.requested) throw error;
         // The command was never started, so the exit code must not be 0.
@@ -145,11 +147,12 @@ async function startInProcess(
   }
 }
 
-/** Runs the command to completion and returns its exit code. */
+/** Runs the command to completion, with the search path in `path`, and returns its exit code. */
 async function runWith(
   plan: ClusterPlan,
   guardian: Guardian,
   words: readonly string[],
+  path: Readonly<Record<string, string>>,
   stop: StopSignals,
 ): Promise<number> {
   // On Windows, npm and many other commands are .cmd files, which `cross-spawn` finds and quotes.
@@ -158,6 +161,7 @@ async function runWith(
   const bootstrapServers = bootstrapServersOf(plan);
   const env = {
     ...process.env,
+    ...path,
     KAFKA_BROKERS: bootstrapServers,
     KAFKA_BOOTSTRAP_SERVERS: bootstrapServers,
     ...(plan.security ? { HOLDFAST_COMMAND_CONFIG: clientPropertiesPath(plan.security) } : {}),

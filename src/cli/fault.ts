@@ -4,6 +4,7 @@ import { DAMAGES, type Damage } from "../cluster/corruption.js";
 import type { ControlRequest, FaultVerb } from "../cluster/faults.js";
 import { METADATA_TOPIC } from "../core/storage/file-names.js";
 import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "./options.js";
+import { requestFaultCommands } from "./request-fault.js";
 
 const DESCRIPTIONS: Record<FaultVerb, string> = {
   kill: "SIGKILL: the process exits immediately",
@@ -15,7 +16,7 @@ const DESCRIPTIONS: Record<FaultVerb, string> = {
   wipe: "SIGKILL, and delete the broker's data; after a restart, the broker copies all data from the others",
   corrupt: "damage a log on a broker's disk, whether the broker is running or not",
   "power-loss": "SIGKILL, and discard the data that the broker has not synced; `all` cuts the power of all at once",
-  heal: "resume paused brokers, start stopped ones, end network partitions and slow disks",
+  heal: "resume paused brokers, start stopped ones, end all other faults",
 };
 
 type Options = ClusterChoice & { json?: boolean; ms?: number; oneWay?: boolean; coordinatorOf?: string };
@@ -72,6 +73,7 @@ export function define(): Command {
       );
     }
   }
+  for (const command of requestFaultCommands()) fault.addCommand(command.copyInheritedSettings(fault));
   return fault.addHelpText("after", EXAMPLES);
 }
 
@@ -84,6 +86,7 @@ Examples:
   holdfast fault slow-disk 2 --ms 50    each write of broker 2 takes 50 ms longer
   holdfast fault corrupt 1 flip-bit --topic orders --offset 42    one bad bit on broker 1
   holdfast fault power-loss all         all brokers lose what they have not synced
+  holdfast fault error NOT_ENOUGH_REPLICAS --api Produce --topic orders    writes to orders fail
   holdfast fault heal all               repair everything`;
 
 const DAMAGE_HELP = `
@@ -183,9 +186,10 @@ async function run(request: ControlRequest, options: Options): Promise<void> {
     }),
   );
   for (const each of processes) {
-    if (options.json) printJson(each);
+    const { wasUp: _, ...fields } = each;
+    if (options.json) printJson(fields);
     else if (started.length === 0 || listening.has(each.broker)) print(processLine(each, request.verb));
-    else print(`Broker ${each.broker} (process ${each.pid}) is starting but is not accepting connections yet.`);
+    else print(processLine({ ...each, state: "starting but is not accepting connections yet" }, request.verb));
   }
 }
 

@@ -201,16 +201,17 @@ async function requestReply(socket: Socket, request: Request): Promise<SuccessRe
 }
 
 function parseRequest(line: string): ControlRequest {
-  const { verb, broker, partition, msPerWrite, corruption } = JSON.parse(line) as Partial<
+  const { verb, broker, partition, msPerWrite, corruption, requests } = JSON.parse(line) as Partial<
     Record<keyof ControlRequest, unknown>
   >;
-  const isKnown = verb === "processes" || verb === "end" || [...FAULTS, ...DATA_FAULTS].some((fault) => fault === verb);
+  const isKnown = [...FAULTS, ...DATA_FAULTS, "requests", "processes", "end"].some((known) => known === verb);
   if (!isKnown) throw new Failure(`Unknown supervisor command: ${JSON.stringify(verb)}.`);
   if (broker !== null && !Number.isSafeInteger(broker))
     throw new Failure(`Invalid broker id: ${JSON.stringify(broker)}.`);
   const request = { verb: verb as ControlRequest["verb"], broker: broker as number | null };
   if (verb === "partition") return { ...request, partition: parsePartition(partition) };
   if (verb === "corrupt") return { ...request, corruption: parseCorruption(corruption) };
+  if (verb === "requests") return { ...request, requests: parseRequestFaults(requests) };
   if (verb !== "slow-disk") return request;
   if (typeof msPerWrite !== "number" || !(msPerWrite >= 0)) {
     throw new Failure(`Invalid number of milliseconds: ${JSON.stringify(msPerWrite)}.`, "", ExitCode.usage);
@@ -238,6 +239,15 @@ function parseCorruption(given: unknown): CorruptionSpec {
   const areWhole = [partition, offset].every((each) => Number.isSafeInteger(each) && each >= 0);
   if (DAMAGES.includes(damage) && typeof topic === "string" && areWhole) return spec;
   throw new Failure(`Invalid corruption: ${JSON.stringify(given)}.`, "", ExitCode.usage);
+}
+
+function parseRequestFaults(given: unknown): NonNullable<ControlRequest["requests"]> {
+  const isValid = (fault: NonNullable<ControlRequest["requests"]>[number] | null): boolean =>
+    fault !== null &&
+    ["error", "delay", "reset"].includes(fault.type) &&
+    [fault.apiKey, fault.errorCode, fault.ms, fault.times ?? 0].every(Number.isFinite);
+  if (Array.isArray(given) && given.every(isValid)) return given;
+  throw new Failure(`Invalid request faults: ${JSON.stringify(given)}.`, "", ExitCode.usage);
 }
 
 function readLine(socket: Socket): Promise<string> {

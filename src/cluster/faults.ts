@@ -1,5 +1,6 @@
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
+import type { RequestFault } from "../core/server/front/request-faults.js";
 import type { Corruption, CorruptionSpec } from "./corruption.js";
 import type { PowerLoss } from "./power-losses.js";
 import type { RunningBroker, RunningCluster } from "./running-cluster.js";
@@ -11,8 +12,8 @@ export const DATA_FAULTS = ["corrupt", "power-loss"] as const;
 export type FaultVerb = (typeof FAULTS)[number] | (typeof DATA_FAULTS)[number];
 
 export interface ControlRequest {
-  /** Command to run; `end` stops the whole cluster cleanly. */
-  readonly verb: FaultVerb | "processes" | "end";
+  /** Command to run. `requests` injects request faults, and `end` stops the whole cluster cleanly. */
+  readonly verb: FaultVerb | "requests" | "processes" | "end";
   /** Id of the affected broker; null for every broker. */
   readonly broker: number | null;
   /** The two groups of brokers to separate; only for `partition`. */
@@ -21,6 +22,8 @@ export interface ControlRequest {
   readonly msPerWrite?: number;
   /** The log and its damage; only for `corrupt`. */
   readonly corruption?: CorruptionSpec;
+  /** The faults to inject, one per API; only for `requests`. */
+  readonly requests?: readonly Omit<RequestFault, "id">[];
 }
 
 /** State of a broker's process, as its supervisor reports it. */
@@ -28,6 +31,8 @@ export interface ProcessReport {
   readonly broker: number;
   readonly pid: number | null;
   readonly state: string;
+  /** True if the command took down a broker that has no process of its own; absent otherwise. */
+  readonly wasUp?: true;
   /**
    * Records that only this broker had when its disk was wiped; only in responses to `processes`.
    */
@@ -41,7 +46,7 @@ export interface ProcessReport {
 /** Runs one command on a cluster that this process supervises. */
 export async function executeCommand(cluster: RunningCluster, request: ControlRequest): Promise<ProcessReport[]> {
   const targets = targetBrokers(cluster, request);
-  const before = targets.map((broker) => ({ broker: broker.plan.id, pid: broker.pid }));
+  const before = targets.map((broker) => ({ pid: broker.pid, isUp: broker.isUp }));
   if (request.verb === "slow-disk" && request.msPerWrite === undefined) {
     throw new Failure("The slow-disk fault requires a number of milliseconds.", "", ExitCode.usage);
   }
@@ -60,6 +65,10 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
       throw new Failure("The partition fault requires two groups of brokers.", "", ExitCode.usage);
     cluster.requireFaults();
     await cluster.faults.add({ kind: "partition", ...request.partition });
+  } else if (request.verb === "requests") {
+    cluster.requireFaults();
+    for (const fault of request.requests ?? [])
+      await cluster.faults.add({ kind: "requests", broker: request.broker, fault });
   } else {
     if (request.verb === "heal") await cluster.faults.heal(request.broker);
     await Promise.all(targets.map((broker) => execute(broker.plan.id)));
@@ -68,6 +77,7 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
     broker: broker.plan.id,
     pid: broker.pid ?? before[index].pid,
     state: broker.state,
+    ...(before[index].isUp && before[index].pid === null && !broker.isUp ? { wasUp: true } : {}),
     ...(request.verb === "processes" ? { lost: lossesOf(broker.plan.id) } : {}),
     ...outcomes.get(broker.plan.id),
   }));
@@ -100,6 +110,7 @@ export async function executeCommand(cluster: RunningCluster, request: ControlRe
       case "corrupt":
       case "power-loss":
       case "partition":
+      case "requests":
       case "processes":
       case "end":
         return;

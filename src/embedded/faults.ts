@@ -1,6 +1,8 @@
+import { isTopicName, TOPIC_NAMES } from "../admin/topic-spec.js";
 import type { ClusterFault } from "../cluster/cluster-faults.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
+import { TOPIC_LISTS } from "../core/server/front/topic-faults.js";
 import { formatValue, HoldfastError } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 
@@ -19,6 +21,12 @@ export interface RequestMatch {
   readonly clientId?: string;
   /** Id of the affected broker. Default: all brokers. */
   readonly broker?: number;
+  /**
+   * Name of the affected topic. An error fails only this topic's part of a request, whereas a delay
+   * or reset affects the whole request. For Produce, Fetch, ListOffsets, Metadata, OffsetCommit,
+   * TxnOffsetCommit and OffsetForLeaderEpoch. Default: all topics.
+   */
+  readonly topic?: string;
   /** Number of affected requests per broker and API. Default: all, until the fault is healed. */
   readonly times?: number;
 }
@@ -124,7 +132,10 @@ export function resolveFault(spec: FaultSpec, brokers: readonly number[]): Fault
   return spec;
 }
 
-const MATCH_FIELDS = ["api", "clientId", "broker", "times"];
+/** The APIs whose faults can select a topic. */
+const TOPIC_APIS: readonly string[] = Object.keys(Apis).filter((name) => TOPIC_LISTS.has(Apis[name as ApiName].key));
+
+const MATCH_FIELDS = ["api", "clientId", "broker", "topic", "times"];
 const FIELDS: Readonly<Record<FaultSpec["type"], readonly string[]>> = {
   error: ["error", ...MATCH_FIELDS],
   delay: ["ms", ...MATCH_FIELDS],
@@ -149,6 +160,7 @@ function checkRequestFault(spec: ErrorFault | DelayFault | ResetFault, brokers: 
   if (spec.clientId !== undefined && typeof spec.clientId !== "string") {
     throw invalidValue("The fault's `clientId`", spec.clientId, "a string", "INVALID_ARGUMENT");
   }
+  if (spec.topic !== undefined) checkTopic(spec.topic, apis);
   if (spec.broker !== undefined) checkBroker(spec.broker, brokers);
   if (spec.times !== undefined && (!Number.isInteger(spec.times) || spec.times < 1)) {
     throw invalidValue("The fault's `times`", spec.times, "a whole number of at least 1", "INVALID_ARGUMENT");
@@ -162,6 +174,19 @@ function checkRequestFault(spec: ErrorFault | DelayFault | ResetFault, brokers: 
       "INVALID_ARGUMENT",
     );
   }
+}
+
+function checkTopic(topic: unknown, apis: readonly ApiName[]): void {
+  if (typeof topic !== "string" || !isTopicName(topic))
+    throw invalidValue("The fault's `topic`", topic, TOPIC_NAMES, "INVALID_ARGUMENT");
+  const other = apis.find((api) => !TOPIC_APIS.includes(api));
+  if (other !== undefined)
+    throw invalidValue(
+      "The fault's `api`",
+      other,
+      `one of ${TOPIC_APIS.join(", ")} if \`topic\` is set`,
+      "INVALID_ARGUMENT",
+    );
 }
 
 function checkBroker(id: unknown, brokers: readonly number[]): void {
@@ -206,6 +231,7 @@ export function toClusterFaults(spec: Exclude<FaultSpec, PauseFault>): ClusterFa
           ms: spec.type === "delay" ? spec.ms : 0,
           clientId: spec.clientId ?? null,
           times: spec.times ?? null,
+          ...(spec.topic === undefined ? {} : { topic: spec.topic }),
         },
       }));
   }

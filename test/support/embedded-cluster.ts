@@ -151,6 +151,14 @@ export function clusterTests(mode: "in-process" | "processes"): void {
       await produce(kafka, "refused", ["yes"]);
     });
 
+    test("an injected error that selects a topic spares other topics", async () => {
+      for (const topic of ["chosen:1:1", "spared:1:1"]) await cluster.createTopic(topic);
+      const error = "TOPIC_AUTHORIZATION_FAILED";
+      await using _ = await cluster.fault({ type: "error", api: "Produce", error, topic: "chosen" });
+      await produce(kafka, "spared", ["yes"]);
+      await assert.rejects(produce(kafka, "chosen", ["no"]), { type: error });
+    });
+
     test("a client reconnects after an injected connection reset", async () => {
       await cluster.createTopic("reset:1:1");
       await cluster.fault({ type: "reset", api: "Produce", times: 1 });

@@ -52,9 +52,9 @@ export class ConnectedClients {
       } else request.abort("the client has disconnected");
     };
     return {
-      intercept: (handler, request, proceed) => {
-        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(handler, request, proceed);
-        if (!faults.intercept(handler, request, (later) => admit(later, proceed))) admit(request, proceed);
+      intercept: (handler, request, proceed, topics) => {
+        if (!STATEFUL_APIS.has(request.api.key)) return faults.intercept(handler, request, proceed, topics);
+        if (!faults.intercept(handler, request, (later) => admit(later, proceed), topics)) admit(request, proceed);
         return true;
       },
     };

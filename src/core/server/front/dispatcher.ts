@@ -67,7 +67,12 @@ export class Dispatcher {
   }
 
   private intercept(interceptor: RequestInterceptor, handler: Handler, request: Request): boolean {
-    return interceptor.intercept(handler, request, (later) => this.callHandler(handler, later));
+    return interceptor.intercept(
+      handler,
+      request,
+      (later) => this.callHandler(handler, later),
+      this.scope.image.topics,
+    );
   }
 
   private callHandler(handler: Handler, request: Request): void {

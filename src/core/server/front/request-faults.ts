@@ -1,8 +1,20 @@
+import type { TopicsImage } from "../../metadata/image.js";
 import type { Timers } from "../../ports/index.js";
 import { Apis } from "../../protocol/apis.js";
-import { errorName } from "../../protocol/errors.js";
+import { decode, encode } from "../../protocol/codec.js";
+import { ErrorCode, errorName } from "../../protocol/errors.js";
+import { MetadataResponse } from "../../protocol/messages/03-metadata.js";
+import type { Input } from "../../protocol/schema.js";
 import type { Handler } from "./handler.js";
 import type { Request, Responder } from "./request.js";
+import {
+  failTopic,
+  involvesTopic,
+  isIncrementalFetch,
+  type TopicTest,
+  topicTest,
+  withoutSession,
+} from "./topic-faults.js";
 
 /** An interceptor between a connection and its request handlers, used for testing clients. */
 export interface RequestInterceptor {
@@ -10,7 +22,7 @@ export interface RequestInterceptor {
    * Returns whether the interceptor takes over the request. If so, it either calls `proceed` or
    * responds itself, now or later.
    */
-  intercept(handler: Handler, request: Request, proceed: (request: Request) => void): boolean;
+  intercept(handler: Handler, request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean;
 }
 
 /** An injected fault for client requests on the brokers' listeners. */
@@ -29,6 +41,8 @@ export interface RequestFault {
   readonly ms: number;
   /** Client id to affect; null for all clients except other brokers and Holdfast's own tools. */
   readonly clientId: string | null;
+  /** Topic to affect; absent for all topics. */
+  readonly topic?: string;
   /** Number of requests to affect; null for all requests until the fault is removed. */
   readonly times: number | null;
 }
@@ -59,23 +73,47 @@ export class RequestFaults implements RequestInterceptor {
     });
   }
 
-  intercept(handler: Handler, request: Request, proceed: (request: Request) => void): boolean {
+  intercept(handler: Handler, request: Request, proceed: (request: Request) => void, topics: TopicsImage): boolean {
     if (this.active.length === 0) return false;
-    const match = this.active.find(({ fault, remaining }) => remaining > 0 && affects(fault, request));
-    if (match === undefined) return false;
-    match.remaining--;
-    const { fault } = match;
+    const candidates = this.active.filter(({ fault, remaining }) => remaining > 0 && affects(fault, request));
+    // A fetch in a session omits its unchanged topics, so the client must fetch without a session.
+    const needsTopics = request.api.key === Apis.Fetch.key && candidates.some(({ fault }) => fault.topic !== undefined);
+    if (needsTopics && isIncrementalFetch(request)) {
+      request.respond({ errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND, sessionId: 0, responses: [] });
+      return true;
+    }
+    const admitted = needsTopics ? withoutSession(request) : request;
+    for (const candidate of candidates) {
+      const { fault } = candidate;
+      const isTopic = fault.topic === undefined ? null : topicTest(fault.topic, topics);
+      if (isTopic !== null && !involvesTopic(request, isTopic)) continue;
+      candidate.remaining--;
+      this.inject(fault, isTopic, handler, admitted, proceed);
+      return true;
+    }
+    if (needsTopics) proceed(admitted);
+    return needsTopics;
+  }
+
+  private inject(
+    fault: RequestFault,
+    isTopic: TopicTest | null,
+    handler: Handler,
+    request: Request,
+    proceed: (request: Request) => void,
+  ): void {
     switch (fault.type) {
       case "reset":
         request.abort("injected fault: connection reset");
         break;
       case "delay":
+        // Later requests may not be delayed, but must not overtake this one.
+        if (isTopic !== null || fault.times !== null) request.connection.holdRequests();
         this.timers.schedule(fault.ms, { onTimer: () => proceed(request) });
         break;
       case "error":
-        respondWithFault(handler, request, fault.errorCode, proceed);
+        respondWithFault(handler, request, fault.errorCode, isTopic, proceed);
     }
-    return true;
   }
 }
 
@@ -89,32 +127,42 @@ function respondWithFault(
   handler: Handler,
   request: Request,
   errorCode: number,
+  isTopic: TopicTest | null,
   proceed: (request: Request) => void,
 ): void {
-  if (request.api.key === Apis.Produce.key && (request.body as { acks: number }).acks === 0) {
+  if (handler.api.key === Apis.Metadata.key) {
+    // Clients need the list of brokers even if the topics have errors.
+    proceed(request.withResponder(new MetadataErrorInjector(request, errorCode, isTopic ?? (() => true))));
+  } else if (isTopic !== null) {
+    failTopic(request, isTopic, errorCode, proceed);
+  } else if (request.api.key === Apis.Produce.key && (request.body as { acks: number }).acks === 0) {
     // Close the connection, as Kafka does, because the client expects no response.
     request.abort(`injected fault: ${errorName(errorCode)} without a response`);
-  } else if (handler.api.key === Apis.Metadata.key) {
-    // Clients need the list of brokers even if the topics have errors.
-    proceed(request.withResponder(new MetadataErrorInjector(request, errorCode)));
   } else {
     request.respondWithError(errorCode);
   }
 }
 
-/** A responder that adds the injected error to each topic in the handler's response. */
+/** A responder that adds the injected error to the selected topics in the handler's response. */
 class MetadataErrorInjector implements Responder {
   private readonly request: Request;
   private readonly errorCode: number;
+  private readonly isTopic: TopicTest;
 
-  constructor(request: Request, errorCode: number) {
+  constructor(request: Request, errorCode: number, isTopic: TopicTest) {
     this.request = request;
     this.errorCode = errorCode;
+    this.isTopic = isTopic;
   }
 
   respond(_request: Request, response: unknown): void {
-    const { topics = [], ...rest } = response as { topics?: readonly object[] };
-    const failedTopics = topics.map((topic) => ({ ...topic, errorCode: this.errorCode, partitions: [] }));
+    // The handler may have encoded the topics already.
+    const { version } = this.request;
+    const bytes = encode(MetadataResponse, version, response as Input<typeof MetadataResponse>);
+    const { topics, ...rest } = decode(MetadataResponse, version, bytes);
+    const failedTopics = topics.map((topic) =>
+      this.isTopic(topic) ? { ...topic, errorCode: this.errorCode, partitions: [] } : topic,
+    );
     this.request.respond({ ...rest, topics: failedTopics } as object);
   }
 
