@@ -40,8 +40,8 @@ const NOT_RUN_HERE: Readonly<Record<string, string>> = {
   "npx holdfast snapshot save bug.snapshot": "test/e2e/snapshot.slow.test.ts",
   "npx holdfast config alter broker/1 listener.name.clients.ssl.keystore.location=broker.pem":
     "test/interop/both-engines-secured.test.ts",
-  "npx holdfast exec --in-process --topic customers --topic orders --topic invoices -- pytest test_orders.py":
-    "test/embedded/pytest.slow.test.ts",
+  "npm install --global ../holdfast/holdfast-0.1.0.tgz": "it changes the machine",
+  "pytest -n 2 test_orders.py": "test/embedded/pytest.slow.test.ts",
   "import json": "test/embedded/pytest.slow.test.ts",
   "npm run site": "test/browser/site.test.ts",
   "npm run site -- --into path/of/the/site": "test/browser/site.test.ts",
