@@ -8,8 +8,7 @@ const PAGE = join(root, "docs", "guide", "embedded-api.md");
 
 const INTRODUCTION = `# Embedded API
 
-Start Kafka clusters from a program or a test, break them, and wait for events. The [recipes](recipes.md) show it at work. \`node scripts/embedded-api.mjs\` writes this
-page from the types.
+Start Kafka clusters from a program or a test, break them, and wait for events. The [recipes](recipes.md) show it at work.
 
 \`\`\`js
 import { Holdfast } from "holdfast";
@@ -28,6 +27,8 @@ await cluster.stop();
 | \`holdfast/protocol\` | Kafka's messages: schemas, encoders and decoders |
 | \`holdfast/sim\` | the simulator that runs brokers under seeded faults |
 
+Timeouts exclude the time during which your process is blocked, suspended or waiting for a core.
+
 \`import\` and \`require\` both work. All functions throw a [\`HoldfastError\`](#errors). Clusters, namespaces and faults have \`Symbol.asyncDispose\`, so
 \`await using cluster = await Holdfast.start()\` stops the cluster at the end of the block (Node 24, or TypeScript).
 `;
@@ -39,7 +40,8 @@ const SHARED =
  * Sections of the page. Each section lists types and functions of one module, in the order given.
  */
 const SECTIONS = [
-  { title: "Clusters", module: "holdfast", names: ["Holdfast", "WhyQuestion"] },
+  { title: "Clusters", module: "holdfast", names: ["Holdfast"] },
+  { title: "Clusters in other programs", module: "connected-cluster", names: ["ConnectedCluster", "ConnectOptions"] },
   { title: "Options", module: "options", names: ["ClusterOptions", "TopicSpec"] },
   { title: "Security", module: "../cluster/cluster-security", names: ["ClientSettings"] },
   { title: "Users and rights", module: "secure-options", names: ["SecureOptions", "AclSpec", "AclOperation"] },
@@ -76,6 +78,7 @@ const SECTIONS = [
       OffsetEvent: "Additional fields of events at an offset",
     },
   },
+  { title: "Questions", module: "cluster-client", names: ["WhyQuestion"] },
   { title: "Explanations", module: "../admin/reports", names: ["Explanation"] },
   {
     title: "Records",

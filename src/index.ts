@@ -7,6 +7,8 @@ export type { ClientSettings } from "./cluster/cluster-security.js";
 export type { Corruption, CorruptionSpec, Damage } from "./cluster/corruption.js";
 export type { PowerLoss } from "./cluster/power-losses.js";
 export type { BrokerHandle } from "./embedded/broker-handle.js";
+export type { WhyQuestion } from "./embedded/cluster-client.js";
+export type { ConnectedCluster, ConnectOptions } from "./embedded/connected-cluster.js";
 export { HoldfastError, type HoldfastErrorCode } from "./embedded/error.js";
 export type {
   AdminEvent,
@@ -35,7 +37,7 @@ export type {
   ResetFault,
   SlowDiskFault,
 } from "./embedded/faults.js";
-export { Holdfast, type WhyQuestion } from "./embedded/holdfast.js";
+export { Holdfast } from "./embedded/holdfast.js";
 export type { Login, LoginOptions, LoginProblem } from "./embedded/logins.js";
 export { Namespace } from "./embedded/namespace.js";
 export type { ClusterOptions, TopicSpec } from "./embedded/options.js";

@@ -4,6 +4,8 @@ import type { ReadinessOptions } from "../admin/readiness.js";
 import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.js";
 
 const SETTINGS_SOURCE = "The settings of the secured cluster";
+/** Time allowed for a login on a broker that has just responded, in ms. A starved machine needs seconds. */
+const LOGIN_TIMEOUT_MS = 30_000;
 
 /**
  * Waits until all brokers are ready, and then logs in with the brokers' credentials to create the
@@ -14,15 +16,18 @@ export async function createClusterUser(
   addresses: readonly Address[],
   watch: ReadinessOptions,
 ): Promise<ClientRuntime> {
-  const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }] = await Promise.all([
-    import("../admin/readiness.js"),
-    import("../admin/client-security.js"),
-    import("../admin/users.js"),
-    import("../admin/broker-link.js"),
-  ]);
-  const asBroker = securedRuntime(new Map(Object.entries(brokerSettings(security))), SETTINGS_SOURCE);
+  const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }, { awakeRuntime }] = await Promise.all(
+    [
+      import("../admin/readiness.js"),
+      import("../admin/client-security.js"),
+      import("../admin/users.js"),
+      import("../admin/broker-link.js"),
+      import("./awake-runtime.js"),
+    ],
+  );
+  const asBroker = awakeRuntime(securedRuntime(new Map(Object.entries(brokerSettings(security))), SETTINGS_SOURCE));
   if ((await waitForBrokers(addresses, { ...watch, runtime: asBroker })) === null) {
-    const link = await BrokerLink.open(addresses[0], undefined, undefined, asBroker);
+    const link = await BrokerLink.open(addresses[0], LOGIN_TIMEOUT_MS, undefined, asBroker);
     try {
       await setPassword(link, security.username, security.password, CLIENT_MECHANISM);
     } finally {

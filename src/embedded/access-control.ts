@@ -5,9 +5,10 @@ import { securedRuntime } from "../admin/client-security.js";
 import { Failure } from "../admin/failure.js";
 import { pause, waitForBrokers } from "../admin/readiness.js";
 import { setPassword } from "../admin/users.js";
+import { awakeRuntime } from "../cluster/awake-runtime.js";
 import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/cluster-security.js";
 import type { ClusterPlan } from "../cluster/plan.js";
-import { wallMs } from "../runtime/time/real-time.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
 import { formatValue, HoldfastError } from "./error.js";
 
 const POLL_MS = 5;
@@ -39,11 +40,14 @@ export class AccessControl {
     // Brokers apply changes in order, so a login with the last mechanism proves that both work.
     for (const mechanism of ["SCRAM-SHA-256", CLIENT_MECHANISM]) await setPassword(link, username, password, mechanism);
     const settings = javaSettings({ ...(security as ClusterSecurity), username, password });
-    const runtime = securedRuntime(new Map(Object.entries(settings)), `The settings of ${username}`);
+    const runtime = awakeRuntime(securedRuntime(new Map(Object.entries(settings)), `The settings of ${username}`));
     const addresses = brokers.map(({ port }) => ({ host, port }));
-    const watch = { runtime, deadline: wallMs() + this.timeoutMs, check: async () => undefined };
-    const reason = await waitForBrokers(addresses, watch);
-    if (reason !== null) throw this.notReadyError(`The user ${username}`, reason);
+    // Each call makes one attempt, because its own deadline would include stalls.
+    for (const deadline = awakeMs() + this.timeoutMs; ; await pause(POLL_MS)) {
+      const reason = await waitForBrokers(addresses, { runtime, deadline: 0, check: async () => undefined });
+      if (reason === null) return;
+      if (awakeMs() > deadline) throw this.notReadyError(`The user ${username}`, reason);
+    }
   }
 
   async createAcl(acl: Acl): Promise<void> {
@@ -60,14 +64,14 @@ export class AccessControl {
   }
 
   private async waitForAcl(acl: Acl, exists: boolean): Promise<void> {
-    const deadline = wallMs() + this.timeoutMs;
+    const deadline = awakeMs() + this.timeoutMs;
     for (;;) {
       const reasons = await Promise.all(
         this.views.runningBrokers().map((id) => this.aclPendingReason(id, acl, exists)),
       );
       const reason = reasons.find((each) => each !== null);
       if (reason === undefined) return;
-      if (wallMs() > deadline) throw this.notReadyError("The change of the ACL", reason);
+      if (awakeMs() > deadline) throw this.notReadyError("The change of the ACL", reason);
       await pause(POLL_MS);
     }
   }

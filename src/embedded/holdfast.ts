@@ -1,9 +1,10 @@
 import { Admin } from "../admin/admin.js";
 import { BrokerViews } from "../admin/broker-views.js";
+import type { ClientRuntime } from "../admin/client-runtime.js";
 import { Failure } from "../admin/failure.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
-import { createTopic } from "../admin/topics.js";
+import { awakeRuntime } from "../cluster/awake-runtime.js";
 import { type ClientSettings, clientSettings } from "../cluster/cluster-security.js";
 import type { Corruption, CorruptionSpec } from "../cluster/corruption.js";
 import type { InProcessCluster } from "../cluster/in-process/in-process-cluster.js";
@@ -12,10 +13,13 @@ import type { PowerLoss } from "../cluster/power-losses.js";
 import type { RunningBroker, RunningCluster } from "../cluster/running-cluster.js";
 import { TaskQueue } from "../cluster/task-queue.js";
 import { nodeVersionProblem } from "../runtime/node-version.js";
-import { performance } from "../runtime/time/real-time.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
 import type { AccessControl } from "./access-control.js";
 import type { BrokerHandle } from "./broker-handle.js";
+import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
+import { type ConnectedCluster, type ConnectOptions, connect } from "./connected-cluster.js";
 import { resolveCorruption } from "./corruption.js";
+import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { asHoldfastError, formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
 import { EventIterable, EventLog, type HoldfastEvent } from "./events.js";
 import { createFaultHandle, type Fault, type FaultSpec, resolveFault, toClusterFaults } from "./faults.js";
@@ -28,43 +32,19 @@ import {
   invalidValue,
   type ResolvedOptions,
   resolveOptions,
-  resolveTopic,
   withSnapshot,
 } from "./options.js";
-import {
-  type CaughtUpGroup,
-  type CaughtUpMatch,
-  type NewRecord,
-  type ProducedRecord,
-  type ProduceOptions,
-  produceRecords,
-  type RecordMatch,
-  type RecordsOptions,
-  readRecords,
-  type TopicRecord,
-  waitForCaughtUp,
-  waitForRecord,
-} from "./records.js";
+import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
 import { type AclSpec, type ResolvedSecureOptions, resolveAcl, resolveSecureOptions } from "./secure-options.js";
 import { readSnapshot, type Snapshot, unwrapSnapshot, usersOf, wrapSnapshot } from "./snapshot.js";
 import { type AdvanceSpec, requireInProcess, resolveAdvance } from "./time.js";
-import { type StateName, Wait, type WaitMatches, type WaitName, type WaitResults } from "./wait.js";
+import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
 
-const WAIT_TIMEOUT_MS = 15_000;
 /** Time that brokers may need to learn about a new topic, in ms. */
 const NEW_TOPIC_TIMEOUT_MS = 2_000;
 const POLL_MS = 5;
 
 type LocalOrInProcessCluster = LocalCluster | InProcessCluster;
-
-/** Arguments of `Holdfast.why`: a consumer group and a record that the group has not received. */
-export interface WhyQuestion {
-  readonly topic: string;
-  /** Partition of the record. Default: 0. */
-  readonly partition?: number;
-  readonly offset: number;
-  readonly group: string;
-}
 
 /** A running console. */
 export interface ConsoleHandle {
@@ -91,11 +71,15 @@ export class Holdfast implements AsyncDisposable {
   /** Factory for client settings; null if the cluster is not secured. */
   readonly #logins: Logins | null;
   readonly #log: EventLog;
+  readonly #runtime: ClientRuntime;
   readonly #views: BrokerViews;
+  readonly #client: ClusterClient;
   readonly #console: ConsoleHandle | null;
   /** Keeps restores in the order of their calls, even if one has to read a file first. */
   readonly #restores = new TaskQueue();
   #admin: Promise<Admin> | null = null;
+  /** The value of `#admin`; null while it is connecting. */
+  #currentAdmin: Admin | null = null;
   #stopping: Promise<void> | null = null;
 
   /**
@@ -176,7 +160,22 @@ export class Holdfast implements AsyncDisposable {
     this.#options = options;
     this.#log = new EventLog(cluster);
     const isUp = (id: number): boolean => cluster.broker(id).state === "running";
-    this.#views = new BrokerViews({ host, brokers, isUp, runtime: cluster.runtime });
+    this.#runtime = awakeRuntime(cluster.runtime);
+    this.#views = new BrokerViews({ host, brokers, isUp, runtime: this.#runtime });
+    this.#client = new ClusterClient({
+      size: brokers.length,
+      views: this.#views,
+      events: this.#log,
+      admin: async () => {
+        // A client that connected during a restore could still see the old data.
+        await this.#restores.run(async () => this.#requireRunning());
+        return this.#connectedAdmin();
+      },
+      isCurrent: (admin) => admin === this.#currentAdmin,
+      isKnownToRun: () => this.#isMajorityRunning(),
+      requireOpen: () => this.#requireRunning(),
+      waitUntilInSync: (topic, timeoutMs) => this.#waitUntilInSync(topic, timeoutMs),
+    });
     this.#console = console;
     this.#handles = new Map(cluster.brokers.map((each) => [each.plan.id, new Holdfast.#Handle(this, each)]));
   }
@@ -196,7 +195,8 @@ export class Holdfast implements AsyncDisposable {
       console = resolved.consolePort === null ? null : await startConsole(running, resolved.consolePort);
       const cluster = new Holdfast(running, resolved, secure, console);
       try {
-        await Promise.all(resolved.topics.map((topic) => cluster.#createInSync(topic, true, resolved.readyTimeoutMs)));
+        const { topics, readyTimeoutMs } = resolved;
+        await Promise.all(topics.map((topic) => cluster.#client.createInSync(topic, true, readyTimeoutMs)));
         if (secure !== null) await cluster.#createUsersAndAcls(secure);
       } catch (error) {
         cluster.#views.close();
@@ -209,6 +209,14 @@ export class Holdfast implements AsyncDisposable {
       await running.stopNow();
       throw asHoldfastError(error);
     }
+  }
+
+  /**
+   * Connects to a cluster that another program runs: the global setup, `holdfast exec`, `holdfast
+   * up`, or Apache Kafka. A string argument is shorthand for the `bootstrapServers` option.
+   */
+  static connect(options: string | ConnectOptions = {}): Promise<ConnectedCluster> {
+    return connect(options);
   }
 
   /**
@@ -231,7 +239,7 @@ export class Holdfast implements AsyncDisposable {
     const { leader } = await this.waitFor("leader", match, NEW_TOPIC_TIMEOUT_MS).catch(async (error: unknown) => {
       if (!(error instanceof HoldfastError) || error.code !== "TIMEOUT") throw error;
       await this.#requireTopic(topic);
-      return this.waitFor("leader", match);
+      return this.waitFor("leader", match, WAIT_TIMEOUT_MS);
     });
     return this.broker(leader);
   }
@@ -240,9 +248,7 @@ export class Holdfast implements AsyncDisposable {
    * Creates a topic. Resolves once all replicas are in sync and all brokers know about the topic.
    */
   async createTopic(topic: string | TopicSpec): Promise<void> {
-    this.#requireRunning();
-    const spec = resolveTopic("The topic", topic, this.#handles.size, "INVALID_ARGUMENT");
-    await this.#createInSync(spec, false, WAIT_TIMEOUT_MS);
+    await this.#client.createTopic(topic);
   }
 
   /**
@@ -255,14 +261,12 @@ export class Holdfast implements AsyncDisposable {
     records: readonly (string | NewRecord)[],
     options: ProduceOptions = {},
   ): Promise<readonly ProducedRecord[]> {
-    const { transaction } = checkOptionNames(options, "transaction");
-    return this.#run(async () => produceRecords(await this.#connectedAdmin(), topic, records, { transaction }));
+    return this.#client.produce(topic, records, options);
   }
 
   /** Returns the records of a topic, ordered by partition and offset. */
   records(topic: string, options: RecordsOptions = {}): Promise<readonly TopicRecord[]> {
-    const named = checkOptionNames(options, "partition", "from", "isolation");
-    return this.#run(async () => readRecords(await this.#connectedAdmin(), topic, named));
+    return this.#client.records(topic, options);
   }
 
   /**
@@ -270,14 +274,7 @@ export class Holdfast implements AsyncDisposable {
    * current state gives no explanation.
    */
   why(question: WhyQuestion): Promise<Explanation> {
-    const { topic, partition = 0, offset, group } = checkOptionNames(question, "topic", "partition", "offset", "group");
-    return this.#run(async () => {
-      const [{ why }, { recordPorts }] = await Promise.all([
-        import("../admin/why.js"),
-        import("../admin/record-ports.js"),
-      ]);
-      return why(await this.#connectedAdmin(), await recordPorts(), { topic, partition, offset, group });
-    });
+    return this.#client.why(question);
   }
 
   /**
@@ -315,12 +312,7 @@ export class Holdfast implements AsyncDisposable {
    */
   async namespace(prefix?: string): Promise<Namespace> {
     this.#requireRunning();
-    const host = {
-      size: this.#handles.size,
-      admin: () => this.#connectedAdmin(),
-      waitUntilInSync: (topic: string) => this.#waitUntilInSync(topic, WAIT_TIMEOUT_MS),
-    };
-    return new Namespace(host, prefix);
+    return new Namespace(this.#client, prefix);
   }
 
   /**
@@ -370,6 +362,21 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
+   * Ends all faults, resumes paused brokers and starts those that are down. Resolves when all
+   * brokers are serving clients and all replicas are in sync. Damaged or deleted data is not restored.
+   */
+  async healAll(): Promise<void> {
+    await this.#run(async () => {
+      const { brokers, faults } = this.#cluster;
+      await faults.heal(null);
+      await Promise.all(brokers.map(async (broker) => (broker.isUp ? broker.resume() : broker.start())));
+      await Promise.all(brokers.map((broker) => this.#waitUntilServing(broker, "after healing")));
+      const { topics } = await this.#client.retry((admin) => admin.metadata(null));
+      for (const { name } of topics) await this.#waitUntilInSync(name ?? "", this.#options.readyTimeoutMs);
+    });
+  }
+
+  /**
    * Returns the time on the brokers' clocks, in ms since 1970, including the time that `advance`
    * skipped.
    */
@@ -414,31 +421,11 @@ export class Holdfast implements AsyncDisposable {
 
   /**
    * Waits until a condition is true, and resolves immediately if it already is. Rejects with the
-   * code TIMEOUT after `timeoutMs` (default: 15,000); the message describes the last state.
+   * code TIMEOUT after `timeoutMs`; the message describes the last state. Default: 15,000, but in a
+   * test of Vitest at most 80% of the test's timeout.
    */
-  async waitFor<N extends WaitName>(
-    event: N,
-    match: WaitMatches[N],
-    timeoutMs = WAIT_TIMEOUT_MS,
-  ): Promise<WaitResults[N]> {
-    this.#requireRunning();
-    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
-      throw invalidValue("`timeoutMs`", timeoutMs, "a number of milliseconds", "INVALID_ARGUMENT");
-    }
-    const isStopped = (): boolean => this.#stopping !== null;
-    if (event === "record" || event === "caught-up") {
-      const admin = await withHoldfastErrors(() => this.#connectedAdmin());
-      const { topic } = match as RecordMatch;
-      if (event === "record" && (typeof topic !== "string" || topic === ""))
-        throw invalidValue("The match's `topic`", topic, "a name", "INVALID_ARGUMENT");
-      const waiting: Promise<TopicRecord | CaughtUpGroup> =
-        event === "record"
-          ? waitForRecord(admin, match as RecordMatch, timeoutMs, isStopped)
-          : waitForCaughtUp(admin, match as CaughtUpMatch, timeoutMs, isStopped);
-      return (await withHoldfastErrors(() => waiting)) as WaitResults[N];
-    }
-    const wait = new Wait(event as StateName, match as WaitMatches[StateName], this.#log, this.#views);
-    return (await wait.run(timeoutMs)) as WaitResults[N];
+  waitFor<N extends WaitName>(event: N, match: WaitMatches[N], timeoutMs?: number): Promise<WaitResults[N]> {
+    return this.#client.waitFor(event, match, timeoutMs);
   }
 
   /**
@@ -498,14 +485,18 @@ export class Holdfast implements AsyncDisposable {
   }
 
   async #restart(broker: RunningBroker): Promise<void> {
+    await this.#cluster.restart(broker.plan.id);
+    await this.#waitUntilServing(broker, "after its restart");
+  }
+
+  async #waitUntilServing(broker: RunningBroker, when: string): Promise<void> {
     const { id } = broker.plan;
-    await this.#cluster.restart(id);
-    const deadline = performance.now() + this.#options.readyTimeoutMs;
+    const deadline = awakeMs() + this.#options.readyTimeoutMs;
     for (;;) {
       const reason = await this.#whyNotServing(id);
       if (reason === null) return;
-      if (performance.now() > deadline || broker.state !== "running") {
-        throw new HoldfastError("NOT_READY", `Broker ${id} is not ready after its restart: ${reason}.`);
+      if (awakeMs() > deadline || broker.state !== "running") {
+        throw new HoldfastError("NOT_READY", `Broker ${id} is not ready ${when}: ${reason}.`);
       }
       await pause(POLL_MS);
     }
@@ -526,8 +517,9 @@ export class Holdfast implements AsyncDisposable {
 
   async #createUsersAndAcls({ users, acls }: ResolvedSecureOptions): Promise<void> {
     const access = await this.#accessControl(this.#options.readyTimeoutMs);
-    await Promise.all([...users].map(([name, password]) => access.createUser(name, password)));
-    await Promise.all(acls.map((acl) => access.createAcl(acl)));
+    const retry = (work: () => Promise<void>) => this.#client.retry(work, this.#options.readyTimeoutMs);
+    await Promise.all([...users].map(([name, password]) => retry(() => access.createUser(name, password))));
+    await Promise.all(acls.map((acl) => retry(() => access.createAcl(acl))));
   }
 
   async #accessControl(timeoutMs: number): Promise<AccessControl> {
@@ -540,16 +532,8 @@ export class Holdfast implements AsyncDisposable {
     throw new HoldfastError("UNSUPPORTED", `\`${method}()\` requires a secured cluster. Pass \`secure\` to \`start\`.`);
   }
 
-  async #createInSync(topic: ReturnType<typeof resolveTopic>, ifNotExists: boolean, timeoutMs: number): Promise<void> {
-    await withHoldfastErrors(
-      async () => createTopic(await this.#connectedAdmin(), topic, topic.configs, ifNotExists),
-      "INVALID_ARGUMENT",
-    );
-    await this.#waitUntilInSync(topic.name, timeoutMs);
-  }
-
   async #waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
+    const deadline = awakeMs() + timeoutMs;
     for (;;) {
       const reason = await this.#views.whyNotInSync(topic).catch((error: unknown) => {
         // Running brokers may be silent because the machine is busy.
@@ -557,7 +541,7 @@ export class Holdfast implements AsyncDisposable {
         throw asHoldfastError(error);
       });
       if (reason === null) return;
-      if (performance.now() > deadline) {
+      if (awakeMs() > deadline) {
         throw new HoldfastError("NOT_READY", `The topic ${topic} was not in sync within ${timeoutMs} ms: ${reason}.`);
       }
       await pause(POLL_MS);
@@ -579,14 +563,26 @@ export class Holdfast implements AsyncDisposable {
   }
 
   #connectedAdmin(): Promise<Admin> {
+    if (this.#admin !== null) return this.#admin;
     const isRunning = (): boolean => this.#isMajorityRunning();
-    this.#admin ??= Admin.connect(this.bootstrapServers, undefined, undefined, this.#cluster.runtime, isRunning).catch(
+    const connecting: Promise<Admin> = Admin.connect(
+      this.bootstrapServers,
+      undefined,
+      undefined,
+      this.#runtime,
+      isRunning,
+    ).then(
+      (admin) => {
+        if (this.#admin === connecting) this.#currentAdmin = admin;
+        return admin;
+      },
       (error: unknown) => {
-        this.#admin = null;
+        if (this.#admin === connecting) this.#admin = null;
         throw error;
       },
     );
-    return this.#admin;
+    this.#admin = connecting;
+    return connecting;
   }
 
   #isMajorityRunning(): boolean {
@@ -596,6 +592,7 @@ export class Holdfast implements AsyncDisposable {
   async #closeAdmin(): Promise<void> {
     const admin = this.#admin;
     this.#admin = null;
+    this.#currentAdmin = null;
     if (admin !== null) (await admin.catch(() => null))?.close();
   }
 

@@ -4,64 +4,77 @@ import type { BrokerLink } from "../admin/broker-link.js";
 import { isDeleted, waitOnEveryBroker } from "../admin/every-broker.js";
 import { listGroups, requestDeletion } from "../admin/groups.js";
 import { pause } from "../admin/readiness.js";
-import { createTopic, deleteTopics } from "../admin/topics.js";
+import type { Explanation } from "../admin/reports.js";
+import { deleteTopics } from "../admin/topics.js";
 import { ErrorCode, errorName } from "../core/protocol/errors.js";
-import { wallMs } from "../runtime/time/real-time.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
+import type { ClusterClient, WhyQuestion } from "./cluster-client.js";
 import { formatValue, HoldfastError, withHoldfastErrors } from "./error.js";
-import { resolveTopic, type TopicSpec } from "./options.js";
+import { isPlainObject, type TopicSpec } from "./options.js";
+import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
+import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
 
 const RESET_TIMEOUT_MS = 15_000;
 const POLL_MS = 10;
 
-/** The part of a cluster that a namespace uses. */
-export interface NamespaceHost {
-  /** Number of brokers. */
-  readonly size: number;
-  admin(): Promise<Admin>;
-  waitUntilInSync(topic: string): Promise<void>;
-}
-
 /**
  * Topics and groups with a common prefix, so that test files can share a cluster without affecting
- * each other.
+ * each other. The methods accept names with or without the prefix.
  */
 export class Namespace implements AsyncDisposable {
   /** Prefix of all names in this namespace. */
   readonly prefix: string;
-  private readonly host: NamespaceHost;
+  private readonly client: ClusterClient;
 
   /** Do not call this constructor directly. Use `Holdfast.namespace` instead. */
-  constructor(host: NamespaceHost, prefix: string | undefined) {
+  constructor(client: ClusterClient, prefix: string | undefined) {
     if (prefix !== undefined && (typeof prefix !== "string" || !/^[a-zA-Z0-9._-]{1,100}$/.test(prefix))) {
       throw new HoldfastError(
         "INVALID_ARGUMENT",
         `Invalid prefix: ${formatValue(prefix)}. It must consist of 1 to 100 letters, digits, ".", "_" and "-".`,
       );
     }
-    this.host = host;
+    this.client = client;
     this.prefix = `${prefix ?? "test"}-${randomBytes(4).toString("hex")}-`;
   }
 
   /** Returns the full name of a topic, even if the topic does not exist. */
   topic(name: string): string {
-    return this.prefix + name;
+    return this.fullName(name);
   }
 
   /** Returns the full name of a group. */
   group(name: string): string {
-    return this.prefix + name;
+    return this.fullName(name);
   }
 
   /** Creates a topic. Resolves with its full name once all its replicas are in sync. */
-  async createTopic(topic: string | TopicSpec): Promise<string> {
-    const spec = resolveTopic("The topic", topic, this.host.size, "INVALID_ARGUMENT");
-    const full = { ...spec, name: this.topic(spec.name) };
-    await withHoldfastErrors(
-      async () => createTopic(await this.host.admin(), full, spec.configs, false),
-      "INVALID_ARGUMENT",
-    );
-    await this.host.waitUntilInSync(full.name);
-    return full.name;
+  createTopic(topic: string | TopicSpec): Promise<string> {
+    return this.client.createTopic(topic, (name) => this.fullName(name));
+  }
+
+  /** Like `Holdfast.produce`, for a topic of this namespace. */
+  produce(
+    topic: string,
+    records: readonly (string | NewRecord)[],
+    options: ProduceOptions = {},
+  ): Promise<readonly ProducedRecord[]> {
+    return this.client.produce(this.fullName(topic), records, options);
+  }
+
+  /** Like `Holdfast.records`, for a topic of this namespace. */
+  records(topic: string, options: RecordsOptions = {}): Promise<readonly TopicRecord[]> {
+    return this.client.records(this.fullName(topic), options);
+  }
+
+  /** Like `Holdfast.waitFor`, for the topics and groups of this namespace. */
+  waitFor<N extends WaitName>(event: N, match: WaitMatches[N], timeoutMs?: number): Promise<WaitResults[N]> {
+    return this.client.waitFor(event, this.withFullNames(match), timeoutMs);
+  }
+
+  /** Like `Holdfast.why`, for a topic and a group of this namespace. */
+  why(question: WhyQuestion): Promise<Explanation> {
+    return this.client.why(this.withFullNames(question));
   }
 
   /**
@@ -70,14 +83,26 @@ export class Namespace implements AsyncDisposable {
    */
   async reset(): Promise<void> {
     await withHoldfastErrors(async () => {
-      const admin = await this.host.admin();
-      await this.deleteGroups(admin);
-      await this.deleteTopics(admin);
+      await this.client.retry((admin) => this.deleteGroups(admin));
+      await this.client.retry((admin) => this.deleteTopics(admin));
     });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.reset();
+  }
+
+  /** Adds the prefix to a name that lacks it. Invalid names stay unchanged, so that they are reported as given. */
+  private fullName(name: string): string {
+    return typeof name !== "string" || name === "" || name.startsWith(this.prefix) ? name : this.prefix + name;
+  }
+
+  private withFullNames<T>(fields: T): T {
+    if (!isPlainObject(fields)) return fields;
+    const entries = Object.entries(fields).map(([field, value]) => {
+      return [field, field === "topic" || field === "group" ? this.fullName(value as string) : value];
+    });
+    return Object.fromEntries(entries) as T;
   }
 
   private async deleteTopics(admin: Admin): Promise<void> {
@@ -103,7 +128,7 @@ export class Namespace implements AsyncDisposable {
    * closed may not have left yet.
    */
   private async deleteGroupsAt(link: BrokerLink, names: readonly string[]): Promise<void> {
-    const deadline = wallMs() + RESET_TIMEOUT_MS;
+    const deadline = awakeMs() + RESET_TIMEOUT_MS;
     let left = names;
     while (left.length > 0) {
       const results = [...(await requestDeletion(link, left))];
@@ -114,7 +139,7 @@ export class Namespace implements AsyncDisposable {
         throw new HoldfastError("FAILED", text);
       }
       if (left.length === 0) return;
-      if (wallMs() > deadline) {
+      if (awakeMs() > deadline) {
         throw new HoldfastError("TIMEOUT", `The groups ${left.join(", ")} still have members. Close their consumers.`);
       }
       await pause(POLL_MS);

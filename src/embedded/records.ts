@@ -1,22 +1,13 @@
 import type { Admin } from "../admin/admin.js";
-import { Failure } from "../admin/failure.js";
 import type { Isolation } from "../admin/isolation.js";
-import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
-import { LATEST, offsetsAt } from "../admin/partition-offsets.js";
 import { partitionForKey } from "../admin/partitioner.js";
 import { ProducerTransaction } from "../admin/producer-transaction.js";
-import { pause } from "../admin/readiness.js";
 import { recordPorts } from "../admin/record-ports.js";
 import { type ReadRecord, RecordReader } from "../admin/record-reader.js";
 import { RecordSender } from "../admin/record-sender.js";
 import { describeTopics } from "../admin/topics.js";
-import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
-import { performance } from "../runtime/time/real-time.js";
-import { formatValue, HoldfastError } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
-
-const POLL_MS = 25;
 
 /** A record to produce. If its value is an object, the object is written as JSON. */
 export interface NewRecord {
@@ -46,6 +37,10 @@ export interface TopicRecord {
   text(): string | null;
   /** Returns the value parsed as JSON. */
   json<T = unknown>(): T;
+  /** Returns the key as a string, or null if there is none. */
+  keyText(): string | null;
+  /** Returns the value of a header as a string, or null if the header is missing or has no value. */
+  headerText(name: string): string | null;
 }
 
 export interface ProduceOptions {
@@ -65,11 +60,14 @@ export interface RecordsOptions {
   readonly isolation?: Isolation;
 }
 
-/** Condition "record": a record exists for which `where` returns true (default: any record). */
+/**
+ * Condition "record": a record exists for which `where` returns true (default: any record). `where`
+ * may be async, and is called for one record at a time.
+ */
 export interface RecordMatch {
   readonly topic: string;
   readonly partition?: number;
-  readonly where?: (record: TopicRecord) => boolean;
+  readonly where?: (record: TopicRecord) => boolean | PromiseLike<boolean>;
 }
 
 /**
@@ -181,146 +179,19 @@ export async function readRecords(admin: Admin, topic: string, options: RecordsO
   return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset);
 }
 
-/** Time allowed for the first fetch of `waitForRecord` if its timeout is shorter, in ms. */
-const FIRST_FETCH_MS = 5_000;
-
-/**
- * Waits for a matching record. The topic need not exist yet. Fetches at least once, so that even a
- * short timeout finds a record that is already there.
- */
-export async function waitForRecord(
-  admin: Admin,
-  match: RecordMatch,
-  timeoutMs: number,
-  isStopped: () => boolean,
-): Promise<TopicRecord> {
-  const { topic, partition, where = () => true } = match;
-  const partitions = partition === undefined ? null : [partition];
-  const deadline = performance.now() + timeoutMs;
-  const firstFetchDeadline = Math.max(deadline, performance.now() + FIRST_FETCH_MS);
-  const isOver = (limit: number): boolean => isStopped() || performance.now() >= limit;
-  const ports = await recordPorts();
-  let seen = 0;
-  let last = "";
-  do {
-    const options = {
-      partitions,
-      fromBeginning: true,
-      follow: true,
-      stop: (): boolean => isOver(reader.hasFetched ? deadline : firstFetchDeadline),
-      isolation: "read_committed" as const,
-    };
-    const reader = new RecordReader(admin, topic, ports, options);
-    let found: TopicRecord | null = null;
-    seen = 0;
-    try {
-      await reader.read((record) => {
-        seen++;
-        const each = topicRecord(record);
-        if (!where(each)) return true;
-        found = each;
-        return false;
-      });
-    } catch (error) {
-      // The topic may not exist yet, so try again.
-      if (!(error instanceof Failure)) throw error;
-      last = ` ${error.message}`;
-      await pause(POLL_MS);
-    }
-    if (found !== null) return found;
-  } while (!isOver(deadline));
-  if (isStopped()) throw new HoldfastError("STOPPED", "The cluster was stopped.");
-  throw new HoldfastError(
-    "TIMEOUT",
-    `No matching record arrived in ${topic} within ${timeoutMs} ms; ${seen} other${seen === 1 ? "" : "s"} did.${last}`,
-  );
-}
-
-/** Waits until the group has consumed all visible records that existed at the time of the call. */
-export async function waitForCaughtUp(
-  admin: Admin,
-  { group, topic }: CaughtUpMatch,
-  timeoutMs: number,
-  isStopped: () => boolean,
-): Promise<CaughtUpGroup> {
-  const deadline = performance.now() + timeoutMs;
-  const ends = new Map<string, TopicPartition & { readonly end: number }>();
-  const known = new Set<string>();
-  let last = "the group has committed nothing";
-  while (!isStopped()) {
-    const found = await describeIfExists(admin, group);
-    const committed = (found?.committed ?? []).map((each) => ({
-      topic: each.topic,
-      partition: each.partition,
-      offset: each.committed,
-    }));
-    const read = [...committed, ...(found?.members ?? []).flatMap(({ partitions }) => partitions)];
-    const topics = topic === undefined ? [...new Set(read.map((each) => each.topic))] : [topic];
-    for (const name of topics.filter((each) => !known.has(each))) {
-      // Members keep the partitions of a deleted topic until their next rebalance.
-      if (topic === undefined && !(await topicExists(admin, name))) continue;
-      for (const each of await fetchEndOffsets(admin, name)) ends.set(nameOf(each), each);
-      known.add(name);
-    }
-    if (found !== null && committed.length > 0) {
-      const left = await findFirstUnread(admin, committed, [...ends.values()]);
-      if (left !== null) last = `it has not committed ${left}`;
-      else if (topic === undefined && isRebalancing(found)) last = "it is rebalancing, so its topics are not known";
-      else return { group, offsets: committed.filter((each) => known.has(each.topic)) };
-    }
-    if (performance.now() >= deadline) break;
-    await pause(POLL_MS);
-  }
-  if (isStopped()) throw new HoldfastError("STOPPED", "The cluster was stopped.");
-  throw new HoldfastError(
-    "TIMEOUT",
-    `The group ${formatValue(group)} did not catch up within ${timeoutMs} ms: ${last}.`,
-  );
-}
-
-async function fetchEndOffsets(admin: Admin, topic: string) {
-  const [{ partitions }] = await describeTopics(admin, [topic]);
-  const produced = partitions.map(({ partition }) => ({ topic, partition }));
-  const ends = await offsetsAt(admin, produced, LATEST, "read_committed");
-  return produced.map((each) => ({ ...each, end: ends.get(nameOf(each)) ?? 0 }));
-}
-
-/**
- * Returns the first record that the group has not committed yet, as `topic-partition@offset`.
- * Offsets without a record, such as transaction markers, do not count.
- */
-async function findFirstUnread(
-  admin: Admin,
-  committed: CaughtUpGroup["offsets"],
-  ends: readonly (TopicPartition & { readonly end: number })[],
-): Promise<string | null> {
-  for (const { topic, partition, end } of ends) {
-    const from = committed.find((each) => each.topic === topic && each.partition === partition)?.offset ?? 0;
-    if (from >= end) continue;
-    const reader = new RecordReader(admin, topic, await recordPorts(), {
-      ...{ partitions: [partition], fromBeginning: true, from: new Map([[partition, from]]) },
-      ...{ to: new Map([[partition, end]]), follow: false, isolation: "read_committed" as const },
-    });
-    let first: string | null = null;
-    await reader.read((record) => {
-      if (record.offset < end) first = `${topic}-${partition}@${record.offset}`;
-      return false;
-    });
-    if (first !== null) return first;
-  }
-  return null;
-}
-
-function topicRecord({ topic, partition, offset, timestamp, key, value, headers }: ReadRecord): TopicRecord {
-  // The buffer of a fetched record is reused, so copy the record's bytes.
-  const own = value === null ? null : value.slice();
-  const text = (): string | null => (own === null ? null : new TextDecoder().decode(own));
+/** Converts a fetched record. Copies its bytes, because their buffer is reused. */
+export function topicRecord({ topic, partition, offset, timestamp, ...fetched }: ReadRecord): TopicRecord {
+  const [key, value] = [fetched.key?.slice() ?? null, fetched.value?.slice() ?? null];
+  const headers = Object.fromEntries(fetched.headers.map((each) => [toText(each.key), each.value?.slice() ?? null]));
   return {
-    ...{ topic, partition, offset, timestamp, key: key === null ? null : key.slice(), value: own },
-    headers: Object.fromEntries(
-      headers.map((each) => [new TextDecoder().decode(each.key), each.value === null ? null : each.value.slice()]),
-    ),
-    text,
-    json: <T>(): T => JSON.parse(text() ?? "null") as T,
+    ...{ topic, partition, offset, timestamp, key, value, headers },
+    text: () => toText(value),
+    json: <T>(): T => JSON.parse(toText(value) ?? "null") as T,
+    keyText: () => toText(key),
+    headerText: (name) => (Object.hasOwn(headers, name) ? toText(headers[name]) : null),
   };
+}
+
+function toText(bytes: Uint8Array | null): string | null {
+  return bytes === null ? null : new TextDecoder().decode(bytes);
 }

@@ -10,6 +10,12 @@ import { formatProperties, parseProperties } from "../core/config/properties.js"
 import { HoldfastError } from "./error.js";
 
 /**
+ * Environment variable that contains the addresses of the shared cluster, for test files in other
+ * processes.
+ */
+export const BROKERS_VARIABLE = "KAFKA_BROKERS";
+
+/**
  * Environment variable with the path of the shared cluster's client properties file. `holdfast
  * exec --secure` sets it too, and all commands read it.
  */

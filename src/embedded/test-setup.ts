@@ -1,17 +1,8 @@
-import { Admin } from "../admin/admin.js";
-import type { ClientRuntime } from "../admin/client-runtime.js";
-import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
-import { HoldfastError, withHoldfastErrors } from "./error.js";
+import { HoldfastError } from "./error.js";
 import { Holdfast } from "./holdfast.js";
-import { Namespace } from "./namespace.js";
-import { type ClusterOptions, checkOptionNames, invalidValue, isPlainObject } from "./options.js";
-import { type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
-
-/**
- * Environment variable that contains the addresses of the shared cluster, for test files in other
- * processes.
- */
-export const BROKERS_VARIABLE = "KAFKA_BROKERS";
+import type { Namespace } from "./namespace.js";
+import { type ClusterOptions, checkOptionNames, isPlainObject } from "./options.js";
+import { BROKERS_VARIABLE, type ClientFile, CONFIG_VARIABLE, writeClientFile } from "./shared-login.js";
 
 /** Options of a namespace on the shared cluster. */
 export interface NamespaceOptions {
@@ -81,35 +72,11 @@ export async function openNamespace(
   const { prefix, commandConfig }: NamespaceOptions = isPlainObject(options)
     ? checkOptionNames(options as NamespaceOptions, "prefix", "commandConfig")
     : { prefix: options as string | undefined };
-  const runtime = await withHoldfastErrors(() => runtimeFor(commandConfig));
-  const admin = await withHoldfastErrors(() => Admin.connect(bootstrapServers, undefined, undefined, runtime));
-  const { brokers } = await withHoldfastErrors(() => admin.metadata([]));
-  const host = {
-    size: brokers.length,
-    admin: async () => admin,
-    waitUntilInSync: (topic: string) => withHoldfastErrors(() => waitUntilInSync(admin, topic)),
-  };
-  const namespace = new Namespace(host, prefix);
-  return { namespace, close: async () => admin.close() };
-}
-
-/**
- * Returns a client runtime configured from a client properties file, or undefined if no file is
- * given.
- */
-async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
-  if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {
-    throw invalidValue("The option `commandConfig`", commandConfig, "the path of a client properties file");
+  const cluster = await Holdfast.connect({ bootstrapServers, commandConfig });
+  try {
+    return { namespace: await cluster.namespace(prefix), close: () => cluster.close() };
+  } catch (error) {
+    await cluster.close();
+    throw error;
   }
-  const path = commandConfig ?? process.env[CONFIG_VARIABLE];
-  if (!path) return undefined;
-  const { runtimeFromFile } = await import("../admin/client-security.js");
-  return runtimeFromFile(path);
-}
-
-const IN_SYNC_TIMEOUT_MS = 15_000;
-
-async function waitUntilInSync(admin: Admin, topic: string): Promise<void> {
-  const left = await waitOnEveryBroker(admin, [topic], isInSync, IN_SYNC_TIMEOUT_MS);
-  if (left.length > 0) throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
 }

@@ -5,7 +5,9 @@ import { findCoordinator } from "../admin/groups.js";
 import { LATEST, listOffsets } from "../admin/partition-offsets.js";
 import { counted } from "../core/base/text.js";
 import { ErrorCode } from "../core/protocol/errors.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
 import { clearTimeout, performance, setTimeout } from "../runtime/time/real-time.js";
+import type { ClusterAccess } from "./cluster-client.js";
 import { formatValue, HoldfastError } from "./error.js";
 import type { EventLog, GroupEvent, HighWatermarkEvent, HoldfastEvent, IsrEvent, LeaderEvent } from "./events.js";
 import { invalidValue, isPlainObject } from "./options.js";
@@ -78,21 +80,46 @@ export type WaitName = keyof WaitMatches;
  */
 export type StateName = Exclude<WaitName, "record" | "caught-up">;
 
+/** The queries that a wait sends to the brokers. */
+export type WaitViews = Pick<BrokerViews, "any" | "link" | "partition">;
+/** The part of `EventLog` that a wait uses. */
+export type WaitEvents = Pick<EventLog, "subscribe" | "listen" | "newestSeq">;
+
 const POLL_MS = 25;
 const RESPONSE_TIMEOUT_MS = 2_000;
-const FIELDS: Readonly<Record<StateName, readonly string[]>> = {
+/** Fields of each condition. The first one is required. */
+const FIELDS: Readonly<Record<WaitName, readonly string[]>> = {
   isr: ["topic", "partition", "isr"],
   leader: ["topic", "partition", "leader", "not"],
   hw: ["topic", "partition", "hw"],
   group: ["group", "state", "members"],
+  record: ["topic", "partition", "where"],
+  "caught-up": ["group", "topic"],
 };
 
-const REQUIRED_FIELDS = new Set(["topic", "group", "hw"]);
+/** Throws a `HoldfastError` unless `name` is a condition and `match` is valid for it. */
+export function checkMatch(name: WaitName, match: unknown): void {
+  if (!Object.hasOwn(FIELDS, name)) {
+    const names = Object.keys(FIELDS).map(formatValue).join(", ");
+    throw invalidValue("The event", name, `one of ${names}`, "INVALID_ARGUMENT");
+  }
+  if (!isPlainObject(match)) throw invalidValue("The match", match, "an object", "INVALID_ARGUMENT");
+  const fields = FIELDS[name];
+  for (const field of Object.keys(match)) {
+    if (fields.includes(field)) continue;
+    const text = `Unknown field \`${field}\` of waitFor("${name}"). Its fields are ${fields.join(", ")}.`;
+    throw new HoldfastError("INVALID_ARGUMENT", text);
+  }
+  for (const field of fields) {
+    const isRequired = field === fields[0] || field === "hw";
+    if (isRequired || match[field] !== undefined) checkField(field, match[field], `The match's \`${field}\``);
+  }
+}
 
-function checkField(field: string, value: unknown): void {
-  if (value === undefined && !REQUIRED_FIELDS.has(field)) return;
+/** Throws a `HoldfastError` about `subject` unless `value` is valid for the field. */
+export function checkField(field: string, value: unknown, subject: string): void {
   const [isValid, allowed] = FIELD_CHECKS[field];
-  if (!isValid(value)) throw invalidValue(`The match's \`${field}\``, value, allowed, "INVALID_ARGUMENT");
+  if (!isValid(value)) throw invalidValue(subject, value, allowed, "INVALID_ARGUMENT");
 }
 
 const isText = (value: unknown): boolean => typeof value === "string" && value !== "";
@@ -107,6 +134,8 @@ const FIELD_CHECKS: Readonly<Record<string, readonly [isValid: (value: unknown) 
   leader: [isCount, "a broker id"],
   not: [isCount, "a broker id"],
   hw: [isCount, "an offset"],
+  offset: [isCount, "an offset"],
+  where: [(value) => typeof value === "function", "a function"],
   state: [isText, 'the name of a state, such as "Stable"'],
   members: [isCount, "a number of members"],
 };
@@ -123,33 +152,15 @@ interface EventStamp {
 export class Wait<N extends StateName> {
   private readonly name: N;
   private readonly match: WaitMatches[N];
-  private readonly log: EventLog;
-  private readonly views: BrokerViews;
+  private readonly access: ClusterAccess;
   /** Description of the last observed state, for the timeout message. */
   private lastState: string;
   private replicas: number;
 
-  constructor(name: N, match: WaitMatches[N], log: EventLog, views: BrokerViews) {
-    const fields = FIELDS[name];
-    if (fields === undefined) {
-      throw invalidValue(
-        "The event",
-        name,
-        'one of "isr", "leader", "hw", "group", "record", "caught-up"',
-        "INVALID_ARGUMENT",
-      );
-    }
-    if (!isPlainObject(match)) throw invalidValue("The match", match, "an object", "INVALID_ARGUMENT");
-    for (const field of Object.keys(match)) {
-      if (fields.includes(field)) continue;
-      const text = `Unknown field \`${field}\` of waitFor("${name}"). Its fields are ${fields.join(", ")}.`;
-      throw new HoldfastError("INVALID_ARGUMENT", text);
-    }
-    for (const field of fields) checkField(field, (match as Readonly<Record<string, unknown>>)[field]);
+  constructor(name: N, match: WaitMatches[N], access: ClusterAccess) {
     this.name = name;
     this.match = match;
-    this.log = log;
-    this.views = views;
+    this.access = access;
     this.lastState = "no events or responses so far";
     this.replicas = 0;
   }
@@ -159,11 +170,12 @@ export class Wait<N extends StateName> {
    * STOPPED if the cluster is stopped.
    */
   async run(timeoutMs: number): Promise<WaitResults[N]> {
-    const deadline = performance.now() + timeoutMs;
-    await this.log.subscribe();
+    const deadline = awakeMs() + timeoutMs;
+    const { events } = this.access;
+    await events?.subscribe();
     let matched: HoldfastEvent | null = null;
     let wake: () => void = () => {};
-    const unsubscribe = this.log.listen((event) => {
+    const unsubscribe = events?.listen((event) => {
       if (matched === null && event !== null && this.isMatch(event)) matched = event;
       if (matched !== null || event === null) wake();
     });
@@ -172,8 +184,8 @@ export class Wait<N extends StateName> {
         const found: HoldfastEvent | null = matched ?? (await this.queryState());
         if (found !== null) return found as unknown as WaitResults[N];
         if (matched !== null) continue;
-        if (this.log.closed) throw new HoldfastError("STOPPED", "The cluster was stopped.");
-        const left = deadline - performance.now();
+        this.access.requireOpen();
+        const left = deadline - awakeMs();
         if (left <= 0) {
           const text = `The condition ${this.name} ${formatValue(this.match)} was not met within ${timeoutMs} ms: ${this.lastState}.`;
           throw new HoldfastError("TIMEOUT", text);
@@ -187,7 +199,7 @@ export class Wait<N extends StateName> {
         });
       }
     } finally {
-      unsubscribe();
+      unsubscribe?.();
     }
   }
 
@@ -219,7 +231,7 @@ export class Wait<N extends StateName> {
    * or no broker responds.
    */
   private async queryState(): Promise<HoldfastEvent | null> {
-    const stamp = { seq: this.log.newestSeq, tNs: Math.round(performance.now() * 1e6) };
+    const stamp = { seq: this.access.events?.newestSeq ?? 0, tNs: Math.round(performance.now() * 1e6) };
     try {
       if ("group" in this.match) return await this.queryGroup(this.match, stamp);
       return await this.queryPartition(stamp);
@@ -232,7 +244,7 @@ export class Wait<N extends StateName> {
 
   private async queryPartition(stamp: EventStamp): Promise<HoldfastEvent | null> {
     const { topic, partition = 0 } = this.match as IsrMatch;
-    const found = await this.views.partition(topic, partition);
+    const found = await this.access.views.partition(topic, partition);
     if (found === null) {
       this.lastState = `${topic}-${partition} does not exist`;
       return null;
@@ -248,7 +260,7 @@ export class Wait<N extends StateName> {
       return this.isMatchingLeader(leader) ? { kind: "leader", broker: leader, ...common } : null;
     }
     if (leader < 0) return null;
-    const link = await this.views.link(leader);
+    const link = await this.access.views.link(leader);
     const place = { topic, partition };
     const [{ offset, errorCode }] = (
       await listOffsets(link, [place], LATEST, { timeoutMs: RESPONSE_TIMEOUT_MS })
@@ -260,9 +272,9 @@ export class Wait<N extends StateName> {
   }
 
   private async queryGroup({ group, state, members }: GroupMatch, stamp: EventStamp): Promise<GroupEvent | null> {
-    const coordinator = await findCoordinator(await this.views.any(), group);
+    const coordinator = await findCoordinator(await this.access.views.any(), group);
     if (coordinator.errorCode !== ErrorCode.NONE) return null;
-    const { errorCode, found } = await fetchMembers(await this.views.link(coordinator.nodeId), group);
+    const { errorCode, found } = await fetchMembers(await this.access.views.link(coordinator.nodeId), group);
     if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return null;
     const now = { group, state: found?.state ?? "Dead", members: found?.members.length ?? 0 };
     this.lastState = `the group is ${now.state} and has ${counted(now.members, "member")}`;

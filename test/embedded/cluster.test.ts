@@ -91,3 +91,15 @@ test("the console of an in-process cluster receives events and can inject and he
     assert.equal((await story()).processes[1].state, state, verb);
   }
 });
+
+test("`healAll` ends every kind of fault, and resolves when all replicas are in sync", async () => {
+  await using cluster = await Holdfast.start({ topics: ["orders:1:3"] });
+  await cluster.fault({ type: "error", api: "Produce", error: "TOPIC_AUTHORIZATION_FAILED" });
+  await cluster.broker(1).wipe();
+  await cluster.waitFor("isr", { topic: "orders", isr: [2, 3] });
+  await cluster.partition([1], [2, 3]);
+  await cluster.broker(2).pause();
+  await cluster.healAll();
+  assert.equal((await cluster.waitFor("isr", { topic: "orders" }, 0)).isr.length, 3);
+  await produce(kafkaJs(cluster.bootstrapServers), "orders", ["healed"]);
+});

@@ -6,7 +6,6 @@ import { shrink } from "./combinations/shrink.js";
 /** Methods that no step of combinations.slow.test.ts has to call, with the reason. */
 const LEFT_OUT: Readonly<Record<string, string>> = {
   leader: "it only reads",
-  why: "it only reads",
   events: "it only reads",
   topic: "it only builds a name",
   group: "it only builds a name",
@@ -14,7 +13,9 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 
 test("every method of the embedded API takes part in the generated combinations", () => {
   const steps = filesBelow("test/embedded/combinations", /\.ts$/).map(read).join("\n");
-  const api = ["holdfast", "broker-handle", "namespace"].map((name) => read(`src/embedded/${name}.ts`)).join("\n");
+  const api = ["holdfast", "connected-cluster", "broker-handle", "namespace"]
+    .map((name) => read(`src/embedded/${name}.ts`))
+    .join("\n");
   const methods = Array.from(api.matchAll(/\*\/\n {2}(?:async )?(\w+)[(<]/g), ([, name]) => name);
   assert.ok(methods.includes("restore") && methods.includes("kill"));
   assert.deepEqual(

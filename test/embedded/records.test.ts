@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Holdfast } from "../../src/index.js";
+import { Holdfast, type TopicRecord } from "../../src/index.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
 let cluster: Holdfast;
@@ -26,6 +26,10 @@ test("records can be produced and read without a client", async () => {
   const found = await cluster.records("orders");
   assert.equal(found.length, 3);
   const alice = found.find(({ key }) => key !== null && Buffer.from(key).toString() === "alice");
+  assert.deepEqual(
+    [alice?.keyText(), found[0].keyText(), ...["source", "other", "toString"].map((name) => alice?.headerText(name))],
+    ["alice", null, "shop", null, null],
+  );
   assert.deepEqual(alice?.json(), { total: 7 });
   assert.equal(alice?.timestamp, 1_767_225_600_000);
   assert.equal(Buffer.from(alice?.headers.source ?? []).toString(), "shop");
@@ -58,6 +62,64 @@ test("`waitFor` resolves with the matching record, even if the topic is created 
   await assert.rejects(cluster.waitFor("record", { topic: "invoices", where: () => false }, 50), {
     code: "TIMEOUT",
     message: /No matching record arrived in invoices within 50 ms; 2 others did/,
+  });
+});
+
+test("`waitFor` awaits an async `where` for each record in order", async () => {
+  await cluster.createTopic("decoded");
+  await cluster.produce("decoded", ["a", "b"]);
+  const tested: (string | null)[] = [];
+  const where = async (record: TopicRecord): Promise<boolean> => {
+    if (tested.push(record.text()) === 2) await cluster.produce("decoded", ["c", "d"]);
+    return record.offset >= 2;
+  };
+  assert.equal((await cluster.waitFor("record", { topic: "decoded", where })).text(), "c");
+  assert.deepEqual(tested, ["a", "b", "c"]);
+  await assert.rejects(cluster.waitFor("record", { topic: "decoded", where: async () => false }, 1), /4 others did/);
+  const failing = () => Promise.reject(new Error("unknown schema"));
+  await assert.rejects(cluster.waitFor("record", { topic: "decoded", where: failing }), /unknown schema/);
+});
+
+test("`waitFor` rejects a misspelt or invalid `where`, instead of matching any record", async () => {
+  for (const [field, message] of [
+    [{ were: () => false }, /Unknown field `were`/],
+    [{ where: "tea" }, /`where` is "tea", but must be a function/],
+  ] as const)
+    await assert.rejects(cluster.waitFor("record", { topic: "orders", ...field } as never), { message });
+});
+
+test("a namespace on a connected cluster writes, reads, waits and explains under its own names", async () => {
+  await using connected = await Holdfast.connect(cluster.bootstrapServers);
+  assert.equal(connected.clusterId, cluster.clusterId);
+  await using namespace = await connected.namespace();
+  const topic = await namespace.createTopic("orders");
+  await namespace.produce("orders", ["short name"]);
+  await namespace.produce(topic, ["full name"]);
+  const texts = (records: readonly TopicRecord[]) => records.map((record) => record.text());
+  assert.deepEqual(texts(await namespace.records("orders")), ["short name", "full name"]);
+  assert.deepEqual(texts(await connected.records(topic, { from: 1 })), ["full name"]);
+  assert.equal((await namespace.waitFor("record", { topic: "orders" })).topic, topic);
+  assert.equal((await namespace.waitFor("hw", { topic: "orders", hw: 2 })).hw, 2);
+  const { detail } = await namespace.waitFor("group", { group: "billing", state: "Dead" });
+  assert.equal(detail?.["group"], namespace.group("billing"));
+  const { message } = await namespace.why({ topic: "orders", offset: 1, group: "billing" });
+  assert.ok(message.startsWith(`Group ${namespace.group("billing")} does not exist.`), message);
+});
+
+test("`connect` reports a missing or stopped cluster, and closing a connection ends its waits", async () => {
+  await assert.rejects(Holdfast.connect("nonsense"), { code: "INVALID_OPTION", message: /nonsense/ });
+  const other = await Holdfast.start({ brokers: 1 });
+  const connected = await Holdfast.connect({ bootstrapServers: other.bootstrapServers });
+  const waits = [
+    connected.waitFor("record", { topic: "never" }, 600_000),
+    connected.waitFor("leader", { topic: "never" }, 600_000),
+    connected.waitFor("caught-up", { group: "never" }, 600_000),
+  ].map((wait) => assert.rejects(wait, { code: "STOPPED" }));
+  await Promise.all([connected.close(), ...waits]);
+  await other.stop();
+  await assert.rejects(Holdfast.connect(other.bootstrapServers), {
+    code: "FAILED",
+    message: /No broker is responding/,
   });
 });
 

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClientRuntime } from "../../admin/client-runtime.js";
+import type { ClientRuntime, ScheduledCall } from "../../admin/client-runtime.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { pause, waitForBrokers } from "../../admin/readiness.js";
 import type { Loss } from "../../admin/reports.js";
@@ -10,7 +10,9 @@ import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
 import { adoptCopy } from "../../core/storage/log-directory.js";
 import { NodeDisk } from "../../runtime/disk/disk.js";
 import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
-import { clearTimeout, performance, setImmediate, setTimeout } from "../../runtime/time/real-time.js";
+import { afterAwakeMs, awakeMs } from "../../runtime/time/awake-time.js";
+import { setImmediate } from "../../runtime/time/real-time.js";
+import { awakeRuntime } from "../awake-runtime.js";
 import { ClusterFaults } from "../cluster-faults.js";
 import { createClusterUser } from "../cluster-login.js";
 import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../cluster-security.js";
@@ -219,7 +221,7 @@ export class InProcessCluster implements RunningCluster {
     const watch = { deadline: Number.POSITIVE_INFINITY, check: async () => this.requireAlive() };
     const { security = null } = this.plan;
     if (security !== null) this.runtime = await createClusterUser(security, addresses, watch);
-    await waitForBrokers(addresses, { ...watch, runtime: this.runtime });
+    await waitForBrokers(addresses, { ...watch, runtime: awakeRuntime(this.runtime) });
   }
 
   private requireAlive(): void {
@@ -273,12 +275,12 @@ export class InProcessCluster implements RunningCluster {
 
   /** Waits until `unfinished` returns null. On timeout, throws a `Failure` that begins with `problem`. */
   private async waitForWork(problem: string, timeoutMs: number, unfinished: () => string | null): Promise<void> {
-    const deadline = performance.now() + timeoutMs;
+    const deadline = awakeMs() + timeoutMs;
     for (;;) {
       this.requireNotStopped();
       const reason = unfinished();
       if (reason === null) return;
-      if (performance.now() > deadline) {
+      if (awakeMs() > deadline) {
         throw new Failure(
           `${problem} ${reason} after ${timeoutMs / 1000} s.`,
           "Check that each partition has a leader and enough in-sync replicas.",
@@ -573,13 +575,13 @@ async function pollWhile(condition: () => boolean): Promise<void> {
 
 /** Runs `work`, and rejects if it takes too long. From then on, `check` throws, so that `work` ends. */
 async function withTimeout(timeoutMs: number, what: string, work: (check: () => void) => Promise<void>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
+  let timer: ScheduledCall | undefined;
   let failure: Failure | null = null;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
+    timer = afterAwakeMs(timeoutMs, () => {
       failure = new Failure(`${what} within ${timeoutMs / 1000} s.`, "", ExitCode.notReady);
       reject(failure);
-    }, timeoutMs);
+    });
   });
   const check = (): void => {
     if (failure !== null) throw failure;
@@ -587,6 +589,6 @@ async function withTimeout(timeoutMs: number, what: string, work: (check: () => 
   try {
     await Promise.race([work(check), late]);
   } finally {
-    clearTimeout(timer);
+    timer?.cancel();
   }
 }

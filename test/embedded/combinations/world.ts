@@ -1,8 +1,9 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pause } from "../../../src/admin/readiness.js";
-import { type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.js";
+import { formatProperties } from "../../../src/core/config/properties.js";
+import { type ConnectedCluster, type Fault, Holdfast, type Namespace, type Snapshot } from "../../../src/index.js";
 import type { Libraries } from "./clients/libraries.js";
 import {
   CLIENT_KINDS,
@@ -44,6 +45,8 @@ const PROPERTIES = {
 export class World {
   readonly model: Model;
   readonly cluster: Holdfast;
+  /** A connection to the same cluster, as a test in another process has it. */
+  readonly connected: ConnectedCluster;
   readonly namespace: Namespace;
   /** The snapshots, in the order of `Model.snapshots`. */
   readonly snapshots: Snapshot[] = [];
@@ -60,9 +63,16 @@ export class World {
   private readonly folder: string;
   private isClosed = false;
 
-  private constructor(cluster: Holdfast, namespace: Namespace, libraries: Libraries, folder: string) {
+  private constructor(
+    cluster: Holdfast,
+    connected: ConnectedCluster,
+    namespace: Namespace,
+    libraries: Libraries,
+    folder: string,
+  ) {
     this.model = new Model(cluster.clientSettings !== undefined);
     this.cluster = cluster;
+    this.connected = connected;
     this.namespace = namespace;
     this.libraries = libraries;
     this.folder = folder;
@@ -77,7 +87,10 @@ export class World {
       readyTimeoutMs: READY_TIMEOUT_MS,
     });
     const folder = await mkdtemp(join(tmpdir(), "holdfast-combinations-"));
-    return new World(cluster, await cluster.namespace(), libraries, folder);
+    const commandConfig = join(folder, "client.properties");
+    await writeFile(commandConfig, formatProperties(cluster.clientSettings?.java ?? {}));
+    const connected = await Holdfast.connect({ bootstrapServers: cluster.bootstrapServers, commandConfig });
+    return new World(cluster, connected, await cluster.namespace(), libraries, folder);
   }
 
   /** Connects a client. An earlier client of the same name is closed first. */
@@ -126,6 +139,7 @@ export class World {
 
   async close(): Promise<void> {
     this.isClosed = true;
+    await this.connected.close();
     await this.cluster.stop();
     await rm(this.folder, { recursive: true, force: true });
   }

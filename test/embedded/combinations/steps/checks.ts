@@ -4,12 +4,12 @@ import { type StoredState, visibleValues } from "../model.js";
 import { TOPIC, type World } from "../world.js";
 import { onlyIf, type StepKinds } from "./step.js";
 
-export async function readValues(cluster: Holdfast): Promise<string[]> {
+export async function readValues(cluster: Pick<Holdfast, "records">): Promise<string[]> {
   return (await cluster.records(TOPIC)).map((record) => record.text() ?? "");
 }
 
 /** Waits until the topic has exactly the records of `stored`. The markers of a transaction follow its commit. */
-export function checkRecords(world: World, cluster: Holdfast, stored: StoredState): Promise<void> {
+export function checkRecords(world: World, cluster: Pick<Holdfast, "records">, stored: StoredState): Promise<void> {
   const expired = new Set(stored.records.filter(({ isExpired }) => isExpired).map(({ value }) => value));
   return world.eventually(async () => {
     const unexpired = (await readValues(cluster)).filter((value) => !expired.has(value));
@@ -35,6 +35,7 @@ export const CHECK_STEPS: StepKinds = {
     variants: ({ isServing }) => onlyIf(isServing),
     async run(world) {
       await checkRecords(world, world.cluster, world.model.stored);
+      await checkRecords(world, world.connected, world.model.stored);
       for (const name of world.model.consumers) await checkConsumer(world, name);
     },
   },

@@ -92,11 +92,12 @@ export const CLIENT_STEPS: StepKinds = {
   },
   produce: {
     weight: 3,
-    variants: ({ isServing }) => onlyIf(isServing, ["", "commit", "abort"]),
-    async run({ cluster, model }, ending) {
+    variants: ({ isServing }) => onlyIf(isServing, ["", "commit", "abort", "connected"]),
+    async run({ cluster, connected, model }, ending) {
       const values = model.write("api", ending === "abort" ? "aborted" : "committed");
       const records = values.map((value, partition) => ({ value, partition }));
-      await cluster.produce(TOPIC, records, ending === "commit" || ending === "abort" ? { transaction: ending } : {});
+      const options = ending === "commit" || ending === "abort" ? ({ transaction: ending } as const) : {};
+      await (ending === "connected" ? connected : cluster).produce(TOPIC, records, options);
     },
   },
 };

@@ -11,6 +11,8 @@ const DAMAGED_BROKER = 3;
 /** Faults that clients must get through by retrying or waiting. */
 const DISTURBANCES: Readonly<Record<string, FaultSpec>> = {
   errors: { type: "error", api: ["Produce", "Fetch"], error: "NOT_LEADER_OR_FOLLOWER", times: 2 },
+  "topic-errors": { type: "error", api: ["Produce", "Fetch"], topic: TOPIC, error: "NOT_LEADER_OR_FOLLOWER", times: 2 },
+  "topic-delays": { type: "delay", api: ["Produce", "Fetch", "OffsetCommit"], topic: TOPIC, ms: 30 },
   resets: { type: "reset", api: ["Produce", "Fetch", "EndTxn", "Heartbeat", "ConsumerGroupHeartbeat"], times: 1 },
   delays: { type: "delay", api: ["Produce", "JoinGroup", "OffsetCommit", "EndTxn"], ms: 30 },
 };
@@ -79,12 +81,16 @@ export const FAULT_STEPS: StepKinds = {
   },
   heal: {
     weight: 8,
-    variants: ({ outage, isDisturbed }) => onlyIf(outage !== null || isDisturbed),
-    async run(world) {
+    variants: ({ outage, isDisturbed }) => onlyIf(outage !== null || isDisturbed, ["", "all"]),
+    async run(world, way) {
       const { cluster, model, faults } = world;
-      for (const fault of faults.splice(0)) await fault.heal();
-      for (const id of BROKERS) if (!cluster.broker(id).isUp) await cluster.broker(id).restart();
-      await waitUntilInSync(world);
+      const active = faults.splice(0);
+      if (way === "all") await cluster.healAll();
+      else {
+        for (const fault of active) await fault.heal();
+        for (const id of BROKERS) if (!cluster.broker(id).isUp) await cluster.broker(id).restart();
+        await waitUntilInSync(world);
+      }
       model.outage = null;
       model.isDisturbed = false;
     },

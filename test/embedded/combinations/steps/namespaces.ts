@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { TopicRecord } from "../../../../src/index.js";
 import type { World } from "../world.js";
 import { listTopics } from "./logins.js";
 import { onlyIf, type StepKinds } from "./step.js";
@@ -15,14 +16,17 @@ export const NAMESPACE_STEPS: StepKinds = {
     weight: 3,
     variants: ({ outage }) => onlyIf(outage === null, ["create", "reset"]),
     async run(world, action) {
-      const { cluster, namespace, model } = world;
+      const { namespace, model } = world;
       const { stored } = model;
       if (action === "create") {
         // Names are reused after a reset or restore, and must then be free again.
-        const topic = await namespace.createTopic(`topic-${stored.namespaceTopics.length}`);
-        stored.namespaceTopics.push(topic);
-        await cluster.produce(topic, ["first"]);
-        assert.equal((await cluster.records(topic)).length, 1);
+        const topic = `topic-${stored.namespaceTopics.length}`;
+        stored.namespaceTopics.push(await namespace.createTopic(topic));
+        await namespace.produce(topic, [{ key: "first", value: null, headers: { topic } }]);
+        const where = async (record: TopicRecord) => record.keyText() === "first";
+        assert.equal((await namespace.waitFor("record", { topic, where })).headerText("topic"), topic);
+        assert.equal((await namespace.records(topic)).length, 1);
+        assert.equal((await namespace.why({ topic, offset: 0, group: "nobody" })).reason, "no-group");
       } else {
         await namespace.reset();
         stored.namespaceTopics = [];

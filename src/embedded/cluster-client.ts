@@ -1,0 +1,155 @@
+import type { Admin } from "../admin/admin.js";
+import { NoResponseFailure } from "../admin/failure.js";
+import { pause } from "../admin/readiness.js";
+import type { Explanation } from "../admin/reports.js";
+import { createTopic } from "../admin/topics.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
+import { defaultTimeoutMs, WAIT_TIMEOUT_MS } from "./default-timeout.js";
+import { withHoldfastErrors } from "./error.js";
+import { checkOptionNames, invalidValue, type ResolvedTopic, resolveTopic } from "./options.js";
+import { waitForCaughtUp, waitForRecord } from "./record-waits.js";
+import {
+  type CaughtUpMatch,
+  type NewRecord,
+  type ProducedRecord,
+  type ProduceOptions,
+  produceRecords,
+  type RecordMatch,
+  type RecordsOptions,
+  readRecords,
+  type TopicRecord,
+} from "./records.js";
+import {
+  checkField,
+  checkMatch,
+  type StateName,
+  Wait,
+  type WaitEvents,
+  type WaitMatches,
+  type WaitName,
+  type WaitResults,
+  type WaitViews,
+} from "./wait.js";
+
+const RETRY_PAUSE_MS = 25;
+
+/** Arguments of `Holdfast.why`: a consumer group and a record that the group has not received. */
+export interface WhyQuestion {
+  readonly topic: string;
+  /** Partition of the record. Default: 0. */
+  readonly partition?: number;
+  readonly offset: number;
+  readonly group: string;
+}
+
+/** The way to a cluster's brokers, which may run in this program or in another. */
+export interface ClusterAccess {
+  /** Number of brokers. */
+  readonly size: number;
+  readonly views: WaitViews;
+  /** Events of the brokers; null if this program does not receive them. */
+  readonly events: WaitEvents | null;
+  /** Returns the current client. A restore replaces it. */
+  admin(): Promise<Admin>;
+  /** Returns false once `admin` has been replaced or closed. */
+  isCurrent(admin: Admin): boolean;
+  /** Returns whether the brokers are known to run, so that silence only means a busy machine. */
+  isKnownToRun(): boolean;
+  /** Throws a `HoldfastError` if the cluster was stopped, or the connection was closed. */
+  requireOpen(): void;
+  waitUntilInSync(topic: string, timeoutMs: number): Promise<void>;
+}
+
+/**
+ * The calls that need only Kafka's protocol. `Holdfast`, `ConnectedCluster` and `Namespace` offer
+ * them, and document them.
+ */
+export class ClusterClient {
+  readonly #access: ClusterAccess;
+
+  constructor(access: ClusterAccess) {
+    this.#access = access;
+  }
+
+  /** Creates a topic under the name that `fullName` returns, and returns that name. */
+  async createTopic(topic: unknown, fullName = (name: string): string => name): Promise<string> {
+    this.#access.requireOpen();
+    const spec = resolveTopic("The topic", topic, this.#access.size, "INVALID_ARGUMENT");
+    const name = fullName(spec.name);
+    await this.createInSync({ ...spec, name }, false, WAIT_TIMEOUT_MS);
+    return name;
+  }
+
+  async createInSync(topic: ResolvedTopic, ifNotExists: boolean, timeoutMs: number): Promise<void> {
+    // An attempt without a response may have created the topic.
+    const create = (admin: Admin, isRetry: boolean) => createTopic(admin, topic, topic.configs, ifNotExists || isRetry);
+    await withHoldfastErrors(() => this.retry(create, timeoutMs), "INVALID_ARGUMENT");
+    await withHoldfastErrors(() => this.#access.waitUntilInSync(topic.name, timeoutMs));
+  }
+
+  produce(topic: string, records: readonly (string | NewRecord)[], options: ProduceOptions): Promise<ProducedRecord[]> {
+    const { transaction } = checkOptionNames(options, "transaction");
+    // The producer retries by itself. A second producer could write duplicates.
+    return this.#run(async () => {
+      checkField("topic", topic, "The topic");
+      return produceRecords(await this.#access.admin(), topic, records, { transaction });
+    });
+  }
+
+  records(topic: string, options: RecordsOptions): Promise<TopicRecord[]> {
+    const named = checkOptionNames(options, "partition", "from", "isolation");
+    return this.#run(async () => {
+      checkField("topic", topic, "The topic");
+      return this.retry((admin) => readRecords(admin, topic, named));
+    });
+  }
+
+  why(question: WhyQuestion): Promise<Explanation> {
+    const { topic, partition = 0, offset, group } = checkOptionNames(question, "topic", "partition", "offset", "group");
+    const complete = { topic, partition, offset, group };
+    return this.#run(async () => {
+      for (const [field, value] of Object.entries(complete)) checkField(field, value, `\`${field}\``);
+      const { why } = await import("../admin/why.js");
+      return this.retry(async (admin) => why(admin, await admin.runtime.recordPorts(), complete));
+    });
+  }
+
+  async waitFor<N extends WaitName>(
+    event: N,
+    match: WaitMatches[N],
+    timeoutMs = defaultTimeoutMs(),
+  ): Promise<WaitResults[N]> {
+    const access = this.#access;
+    access.requireOpen();
+    if (typeof timeoutMs !== "number" || !(timeoutMs >= 0)) {
+      throw invalidValue("`timeoutMs`", timeoutMs, "a number of milliseconds", "INVALID_ARGUMENT");
+    }
+    checkMatch(event, match);
+    const wait = (): Promise<WaitResults[WaitName]> => {
+      if (event === "record") return waitForRecord(access, match as RecordMatch, timeoutMs);
+      if (event === "caught-up") return waitForCaughtUp(access, match as CaughtUpMatch, timeoutMs);
+      return new Wait(event as StateName, match as WaitMatches[StateName], access).run(timeoutMs);
+    };
+    return (await withHoldfastErrors(wait)) as WaitResults[N];
+  }
+
+  /** Runs idempotent `work`, and repeats it for up to `timeoutMs` while running brokers do not respond. */
+  async retry<T>(work: (admin: Admin, isRetry: boolean) => Promise<T>, timeoutMs = WAIT_TIMEOUT_MS): Promise<T> {
+    const access = this.#access;
+    const deadline = awakeMs() + timeoutMs;
+    for (let isRetry = false; ; isRetry = true) {
+      access.requireOpen();
+      try {
+        return await work(await access.admin(), isRetry);
+      } catch (error) {
+        if (!(error instanceof NoResponseFailure) || !access.isKnownToRun() || awakeMs() > deadline) throw error;
+      }
+      await pause(RETRY_PAUSE_MS);
+    }
+  }
+
+  #run<T>(work: () => Promise<T>): Promise<T> {
+    this.#access.requireOpen();
+    return withHoldfastErrors(work);
+  }
+}

@@ -1,0 +1,119 @@
+import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { Explanation } from "../admin/reports.js";
+import { awakeRuntime } from "../cluster/awake-runtime.js";
+import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
+import { HoldfastError, withHoldfastErrors } from "./error.js";
+import { Namespace } from "./namespace.js";
+import { checkOptionNames, invalidValue, type TopicSpec } from "./options.js";
+import type { NewRecord, ProducedRecord, ProduceOptions, RecordsOptions, TopicRecord } from "./records.js";
+import { RemoteAccess } from "./remote-access.js";
+import { BROKERS_VARIABLE, CONFIG_VARIABLE } from "./shared-login.js";
+import type { WaitMatches, WaitName, WaitResults } from "./wait.js";
+
+/** Options of `Holdfast.connect`. */
+export interface ConnectOptions {
+  /**
+   * Addresses of the brokers, separated by commas. Default: the environment variable
+   * `KAFKA_BROKERS`, which is set by the global setup and by `holdfast exec`.
+   */
+  readonly bootstrapServers?: string;
+  /**
+   * Path of a Kafka client properties file with TLS and login settings. Default: the environment
+   * variable `HOLDFAST_COMMAND_CONFIG`.
+   */
+  readonly commandConfig?: string;
+}
+
+/**
+ * A connection to a cluster that another program runs, created by `Holdfast.connect`. Its methods
+ * work like those of `Holdfast`. Only the program that runs a cluster can break it or skip its time.
+ */
+export class ConnectedCluster implements AsyncDisposable {
+  /** Addresses for clients, separated by commas. */
+  readonly bootstrapServers: string;
+  /** The same addresses as a list. */
+  readonly brokerList: string[];
+  readonly clusterId: string;
+  readonly #access: RemoteAccess;
+  readonly #client: ClusterClient;
+
+  /** Do not call this constructor directly. Use `Holdfast.connect` instead. */
+  constructor(bootstrapServers: string, access: RemoteAccess) {
+    this.bootstrapServers = bootstrapServers;
+    this.brokerList = bootstrapServers.split(",").map((address) => address.trim());
+    this.clusterId = access.clusterId;
+    this.#access = access;
+    this.#client = new ClusterClient(access);
+  }
+
+  async createTopic(topic: string | TopicSpec): Promise<void> {
+    await this.#client.createTopic(topic);
+  }
+
+  produce(
+    topic: string,
+    records: readonly (string | NewRecord)[],
+    options: ProduceOptions = {},
+  ): Promise<readonly ProducedRecord[]> {
+    return this.#client.produce(topic, records, options);
+  }
+
+  records(topic: string, options: RecordsOptions = {}): Promise<readonly TopicRecord[]> {
+    return this.#client.records(topic, options);
+  }
+
+  /** Polls the brokers, so it can miss a state that lasts only briefly. */
+  waitFor<N extends WaitName>(event: N, match: WaitMatches[N], timeoutMs?: number): Promise<WaitResults[N]> {
+    return this.#client.waitFor(event, match, timeoutMs);
+  }
+
+  why(question: WhyQuestion): Promise<Explanation> {
+    return this.#client.why(question);
+  }
+
+  async namespace(prefix?: string): Promise<Namespace> {
+    this.#access.requireOpen();
+    return new Namespace(this.#client, prefix);
+  }
+
+  /** Closes the connection. The cluster keeps running. Further calls do nothing. */
+  async close(): Promise<void> {
+    this.#access.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+/** Implements `Holdfast.connect`. */
+export async function connect(options: string | ConnectOptions): Promise<ConnectedCluster> {
+  const { bootstrapServers = process.env[BROKERS_VARIABLE] || undefined, commandConfig }: ConnectOptions =
+    typeof options === "string"
+      ? { bootstrapServers: options }
+      : checkOptionNames(options, "bootstrapServers", "commandConfig");
+  if (bootstrapServers === undefined) {
+    const text = `No addresses were given, and ${BROKERS_VARIABLE} is not set. Pass \`bootstrapServers\`, or run the tests with Holdfast's global setup or \`holdfast exec\`.`;
+    throw new HoldfastError("INVALID_OPTION", text);
+  }
+  if (typeof bootstrapServers !== "string")
+    throw invalidValue("The option `bootstrapServers`", bootstrapServers, 'a string such as "localhost:9092"');
+  return withHoldfastErrors(async () => {
+    const runtime = awakeRuntime(await runtimeFor(commandConfig));
+    return new ConnectedCluster(bootstrapServers, await RemoteAccess.open(bootstrapServers, runtime));
+  });
+}
+
+/**
+ * Returns a client runtime configured from a client properties file, or undefined if no file is
+ * given.
+ */
+async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undefined> {
+  if (commandConfig !== undefined && (typeof commandConfig !== "string" || commandConfig === "")) {
+    throw invalidValue("The option `commandConfig`", commandConfig, "the path of a client properties file");
+  }
+  const path = commandConfig ?? process.env[CONFIG_VARIABLE];
+  if (!path) return undefined;
+  const { runtimeFromFile } = await import("../admin/client-security.js");
+  return runtimeFromFile(path);
+}

@@ -1,0 +1,213 @@
+// The conditions of `waitFor` that require reading records.
+
+import type { Admin } from "../admin/admin.js";
+import { Failure, NoResponseFailure } from "../admin/failure.js";
+import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
+import { LATEST, offsetsAt } from "../admin/partition-offsets.js";
+import { pause } from "../admin/readiness.js";
+import { recordPorts } from "../admin/record-ports.js";
+import { RecordReader } from "../admin/record-reader.js";
+import { describeTopics } from "../admin/topics.js";
+import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
+import { afterAwakeMs, awakeMs } from "../runtime/time/awake-time.js";
+import type { ClusterAccess } from "./cluster-client.js";
+import { formatValue, HoldfastError } from "./error.js";
+import { type CaughtUpGroup, type CaughtUpMatch, type RecordMatch, type TopicRecord, topicRecord } from "./records.js";
+
+const POLL_MS = 25;
+/** Time allowed for the records that already exist if the timeout is shorter, in ms. */
+const FIRST_FETCH_MS = 5_000;
+
+/**
+ * Waits for a matching record. The topic need not exist yet. Fetches at least once, so that even a
+ * short timeout finds a record that is already there.
+ */
+export async function waitForRecord(
+  access: ClusterAccess,
+  { topic, partition, where = () => true }: RecordMatch,
+  timeoutMs: number,
+): Promise<TopicRecord> {
+  const deadline = awakeMs() + timeoutMs;
+  const firstFetchDeadline = Math.max(deadline, awakeMs() + FIRST_FETCH_MS);
+  const ports = await recordPorts();
+  const search = new RecordSearch(where);
+  let from = new Map<number, number>();
+  let lastAdmin: Admin | null = null;
+  let problem = "";
+  do {
+    access.requireOpen();
+    try {
+      const admin = await access.admin();
+      // After a restore, the same offsets may hold other records.
+      if (admin !== lastAdmin) from.clear();
+      lastAdmin = admin;
+      if (from.size === 0) search.rejected = 0;
+      const reader: RecordReader = new RecordReader(admin, topic, ports, {
+        ...{ partitions: partition === undefined ? null : [partition], fromBeginning: true, from, follow: true },
+        isolation: "read_committed",
+        stop: () =>
+          search.isPending ||
+          !access.isCurrent(admin) ||
+          awakeMs() >= (reader.hasFetched ? deadline : firstFetchDeadline),
+      });
+      await reader.read((record) => search.offer(topicRecord(record)));
+      from = reader.nextOffsets();
+      problem = "";
+    } catch (error) {
+      // The topic may not exist yet, so try again.
+      if (!(error instanceof Failure)) throw error;
+      from = new Map();
+      problem = ` ${error.message}`;
+      await pause(POLL_MS);
+    }
+    const found = await search.settle(firstFetchDeadline);
+    if (found !== null) return found;
+    if (search.isPending) problem = " `where` has not settled for the next one.";
+  } while (awakeMs() < deadline);
+  access.requireOpen();
+  const { rejected } = search;
+  throw new HoldfastError(
+    "TIMEOUT",
+    `No matching record arrived in ${topic} within ${timeoutMs} ms; ${rejected} other${rejected === 1 ? "" : "s"} did.${problem}`,
+  );
+}
+
+/** Tests records in order with a function that may be async. */
+class RecordSearch {
+  /** Number of records that did not match. */
+  rejected = 0;
+  private readonly where: NonNullable<RecordMatch["where"]>;
+  private found: TopicRecord | null = null;
+  /** The tests that have not settled, chained in order; null if there are none. */
+  private pending: Promise<void> | null = null;
+
+  constructor(where: NonNullable<RecordMatch["where"]>) {
+    this.where = where;
+  }
+
+  get isPending(): boolean {
+    return this.pending !== null;
+  }
+
+  /** Tests a record now, or after the pending tests. Returns whether more records are wanted. */
+  offer(record: TopicRecord): boolean {
+    this.pending =
+      this.pending === null ? this.test(record) : this.pending.then(async () => void (await this.test(record)));
+    // `settle` reports a rejection, but only after the reader has stopped.
+    this.pending?.catch(() => undefined);
+    return this.found === null;
+  }
+
+  /** Waits for the pending tests until `deadline`. Returns the first match, or null if there is none. */
+  async settle(deadline: number): Promise<TopicRecord | null> {
+    const { pending } = this;
+    if (pending === null) return this.found;
+    await new Promise<void>((resolve, reject) => {
+      const timer = afterAwakeMs(deadline - awakeMs(), resolve);
+      const onSettled = (): void => {
+        this.pending = null;
+        resolve();
+      };
+      pending.then(onSettled, reject).finally(() => timer.cancel());
+    });
+    return this.found;
+  }
+
+  /** Tests a record. Returns a promise if the result is not known yet. */
+  private test(record: TopicRecord): Promise<void> | null {
+    if (this.found !== null) return null;
+    const note = (isMatch: unknown): void => {
+      if (isMatch) this.found = record;
+      else this.rejected++;
+    };
+    const result = this.where(record);
+    if (typeof (result as PromiseLike<boolean> | null)?.then === "function") return Promise.resolve(result).then(note);
+    note(result);
+    return null;
+  }
+}
+
+type PartitionEnd = TopicPartition & { readonly end: number };
+
+/** Waits until the group has consumed all visible records that existed at the time of the call. */
+export async function waitForCaughtUp(
+  access: ClusterAccess,
+  match: CaughtUpMatch,
+  timeoutMs: number,
+): Promise<CaughtUpGroup> {
+  const deadline = awakeMs() + timeoutMs;
+  const endsByTopic = new Map<string, readonly PartitionEnd[]>();
+  for (; ; await pause(POLL_MS)) {
+    access.requireOpen();
+    const result = await checkCaughtUp(await access.admin(), match, endsByTopic).catch((error: unknown) => {
+      access.requireOpen();
+      if (!(error instanceof NoResponseFailure)) throw error;
+      return error.message.replace(/\.$/, "");
+    });
+    if (typeof result !== "string") return result;
+    if (awakeMs() >= deadline) {
+      const text = `The group ${formatValue(match.group)} did not catch up within ${timeoutMs} ms: ${result}.`;
+      throw new HoldfastError("TIMEOUT", text);
+    }
+  }
+}
+
+/**
+ * Returns the group's offsets if it has caught up, and otherwise the reason. Adds the end offsets of
+ * newly seen topics to `endsByTopic`.
+ */
+async function checkCaughtUp(
+  admin: Admin,
+  { group, topic }: CaughtUpMatch,
+  endsByTopic: Map<string, readonly PartitionEnd[]>,
+): Promise<CaughtUpGroup | string> {
+  const found = await describeIfExists(admin, group);
+  const committed = (found?.committed ?? []).map(({ topic, partition, committed: offset }) => {
+    return { topic, partition, offset };
+  });
+  const read = [...committed, ...(found?.members ?? []).flatMap(({ partitions }) => partitions)];
+  const topics = topic === undefined ? [...new Set(read.map((each) => each.topic))] : [topic];
+  for (const name of topics.filter((each) => !endsByTopic.has(each))) {
+    // Members keep the partitions of a deleted topic until their next rebalance.
+    if (topic === undefined && !(await topicExists(admin, name))) continue;
+    endsByTopic.set(name, await fetchEndOffsets(admin, name));
+  }
+  if (found === null || committed.length === 0) return "the group has committed nothing";
+  const left = await findFirstUnread(admin, committed, [...endsByTopic.values()].flat());
+  if (left !== null) return `it has not committed ${left}`;
+  if (topic === undefined && isRebalancing(found)) return "it is rebalancing, so its topics are not known";
+  return { group, offsets: committed.filter((each) => endsByTopic.has(each.topic)) };
+}
+
+async function fetchEndOffsets(admin: Admin, topic: string): Promise<PartitionEnd[]> {
+  const [{ partitions }] = await describeTopics(admin, [topic]);
+  const produced = partitions.map(({ partition }) => ({ topic, partition }));
+  const ends = await offsetsAt(admin, produced, LATEST, "read_committed");
+  return produced.map((each) => ({ ...each, end: ends.get(nameOf(each)) ?? 0 }));
+}
+
+/**
+ * Returns the first record that the group has not committed yet, as `topic-partition@offset`.
+ * Offsets without a record, such as transaction markers, do not count.
+ */
+async function findFirstUnread(
+  admin: Admin,
+  committed: CaughtUpGroup["offsets"],
+  ends: readonly PartitionEnd[],
+): Promise<string | null> {
+  for (const { topic, partition, end } of ends) {
+    const from = committed.find((each) => each.topic === topic && each.partition === partition)?.offset ?? 0;
+    if (from >= end) continue;
+    const reader = new RecordReader(admin, topic, await recordPorts(), {
+      ...{ partitions: [partition], fromBeginning: true, from: new Map([[partition, from]]) },
+      ...{ to: new Map([[partition, end]]), follow: false, isolation: "read_committed" as const },
+    });
+    let first: string | null = null;
+    await reader.read((record) => {
+      if (record.offset < end) first = `${topic}-${partition}@${record.offset}`;
+      return false;
+    });
+    if (first !== null) return first;
+  }
+  return null;
+}

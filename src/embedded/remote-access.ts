@@ -1,0 +1,84 @@
+import { Admin } from "../admin/admin.js";
+import type { ClientRuntime } from "../admin/client-runtime.js";
+import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
+import { NoResponseFailure } from "../admin/failure.js";
+import { awakeMs } from "../runtime/time/awake-time.js";
+import type { ClusterAccess } from "./cluster-client.js";
+import { WAIT_TIMEOUT_MS } from "./default-timeout.js";
+import { HoldfastError } from "./error.js";
+import type { WaitViews } from "./wait.js";
+
+/** The way to a cluster that another program runs. */
+export class RemoteAccess implements ClusterAccess {
+  readonly size: number;
+  readonly clusterId: string;
+  readonly views: WaitViews;
+  readonly events = null;
+  readonly #admin: Admin;
+  readonly #state: { isOpen: boolean };
+
+  private constructor(admin: Admin, state: { isOpen: boolean }, size: number, clusterId: string) {
+    this.size = size;
+    this.clusterId = clusterId;
+    this.views = viewsThrough(admin);
+    this.#admin = admin;
+    this.#state = state;
+  }
+
+  /** Connects to the cluster. Waits for silent brokers, but not for ones that refuse the connection or the login. */
+  static async open(bootstrapServers: string, runtime: ClientRuntime): Promise<RemoteAccess> {
+    const state = { isOpen: false };
+    for (const deadline = awakeMs() + WAIT_TIMEOUT_MS; ; ) {
+      let admin: Admin | undefined;
+      try {
+        admin = await Admin.connect(bootstrapServers, undefined, undefined, runtime, () => state.isOpen);
+        const { brokers, clusterId } = await admin.metadata([]);
+        state.isOpen = true;
+        return new RemoteAccess(admin, state, brokers.length, clusterId ?? "");
+      } catch (error) {
+        admin?.close();
+        const isSilent = error instanceof NoResponseFailure && / within \d+ ms/.test(error.message);
+        if (!isSilent || awakeMs() > deadline) throw error;
+      }
+    }
+  }
+
+  async admin(): Promise<Admin> {
+    return this.#admin;
+  }
+
+  isCurrent(): boolean {
+    return this.#state.isOpen;
+  }
+
+  isKnownToRun(): boolean {
+    return this.#state.isOpen;
+  }
+
+  requireOpen(): void {
+    if (!this.#state.isOpen) throw new HoldfastError("STOPPED", "The connection to the cluster was closed.");
+  }
+
+  async waitUntilInSync(topic: string, timeoutMs: number): Promise<void> {
+    const left = await waitOnEveryBroker(this.#admin, [topic], isInSync, timeoutMs);
+    if (left.length > 0) throw new HoldfastError("NOT_READY", `Timed out waiting for topic ${topic} to be in sync.`);
+  }
+
+  close(): void {
+    this.#state.isOpen = false;
+    this.#admin.close();
+  }
+}
+
+function viewsThrough(admin: Admin): WaitViews {
+  return {
+    any: () => admin.any(),
+    link: (id) => admin.broker(id),
+    async partition(topic, partition) {
+      const [{ partitions }] = (await admin.metadata([topic])).topics;
+      const found = partitions.find(({ partitionIndex }) => partitionIndex === partition);
+      if (found === undefined) return null;
+      return { leader: found.leaderId, epoch: found.leaderEpoch, isr: found.isrNodes, replicas: found.replicaNodes };
+    },
+  };
+}
