@@ -83,6 +83,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   broker: "1",
   other: "2",
   damage: "flip-bit",
+  error: "NOT_COORDINATOR",
   resource: "topic/orders",
   "name=value": "retention.ms=1",
   name: "retention.ms",
@@ -101,6 +102,9 @@ const MANDATORY_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   why: ["--group", "billing"],
   "recover quorum": ["--from", "1"],
   "fault slow-disk": ["--ms", "5"],
+  "fault error": ["--api", "Fetch"],
+  "fault delay": ["--ms", "5", "--api", "Fetch"],
+  "fault reset": ["--api", "Fetch"],
 };
 
 async function commandLines(): Promise<CommandLine[]> {
@@ -235,6 +239,8 @@ const VALID_VALUES: Readonly<Record<string, string>> = {
   "--broker": "1",
   "--max-events": "5",
   "--ms": "5",
+  "--api": "Fetch",
+  "--times": "2",
   "--send": "hello",
   "--schema-registry": "http://localhost:8081",
   "--connect": "http://localhost:8083",
@@ -320,6 +326,8 @@ const INVALID_VALUES: Readonly<Record<string, readonly string[] | string>> = {
   "--broker": NUMBERS,
   "--max-events": [...NUMBERS, "0"],
   "--ms": ["", "x", "-1", "1e9"],
+  "--api": NAMES,
+  "--times": [...NUMBERS, "0"],
   "serve --config": [""],
   "serve --set": ["", "x", "=1"],
   "format --config": [""],

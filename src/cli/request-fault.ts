@@ -46,7 +46,7 @@ function addOptions(command: Command): Command {
       nonEmpty("--api")(names).split(","),
     )
     .option("--topic <name>", "only requests for this topic", (name) => topicName(nonEmpty("--topic")(name)))
-    .option("--client-id <id>", "only requests of this client")
+    .option("--client-id <id>", "only requests of this client", nonEmpty("--client-id"))
     .option("--broker <id>", "only requests to this broker", wholeNumber("--broker", 0, 2 ** 31 - 1))
     .option("--times <number>", "only this many requests per broker and API", wholeNumber("--times", 1, 2 ** 31 - 1));
   for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
