@@ -18,7 +18,7 @@ function read(...lines: string[]) {
 test("clusters are listed in file order, each with its own properties", async () => {
   const [production, staging] = await read(
     "production.bootstrap.servers=kafka-1:9092,kafka-2:9092",
-    "production.read.only=true",
+    "production.read.only=TRUE",
     "staging.bootstrap.servers=localhost:9092",
     "staging.schema.registry.url=http://a:b,c@localhost:8081, http://localhost:8082",
     "staging.bearer.auth.token=abc",

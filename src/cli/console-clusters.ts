@@ -79,7 +79,7 @@ async function parseCluster(
   const http = properties.get("http.listeners");
   if (http !== undefined) parseBootstrapServers(http, `${path}: ${name}.http.listeners`);
   const readOnly = properties.get("read.only") ?? "false";
-  if (readOnly !== "true" && readOnly !== "false")
+  if (!/^(true|false)$/i.test(readOnly))
     throw invalidFile(path, `${name}.read.only must be true or false, not "${readOnly}"`);
   const parseUrl = <T>(property: string, parse: (text: string) => T | null): T | undefined => {
     const value = properties.get(property);
@@ -94,7 +94,7 @@ async function parseCluster(
   return {
     name,
     bootstrapServers,
-    readOnly: readOnly === "true",
+    readOnly: readOnly.toLowerCase() === "true",
     schemaRegistry: registryUrls && registryAccess(registryUrls, properties, source),
     connect: parseUrl("connect.url", httpUrl),
     http: http === undefined ? [] : await brokerListeners({ http }),

@@ -25,7 +25,7 @@ const CARRIAGE_RETURN = 13;
  * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
  * first row with several non-empty cells is the header, provided that the next row has the same
  * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
- * `Failure` if the separator is ambiguous.
+ * `Failure` if the separator is ambiguous, or if the title may be the name of a single column.
  */
 export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: string | null): CsvLayout | null {
   const end = isLastChunk
@@ -42,11 +42,19 @@ export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: str
   const found = chooseTable(candidates);
   if (found === null) return null;
   const { header } = found;
+  const headerLine = header.line + (named === "" ? 0 : 1);
+  const isSpaced = header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" "));
+  // In prose, a space follows commas and semicolons. A header without rows is just as unlikely.
+  if (givenSeparator === null && found.followsTitle && (isSpaced || !found.hasRows))
+    throw new Failure(
+      `line ${headerLine} is either a header below a title, or a value that contains ${separatorName(found.separator)} in a single column.`,
+      `For a header, use --separator '${found.separator === "\t" ? "\\t" : found.separator}'. For a single column, use a --separator that the file does not contain.`,
+    );
   return {
     separator: found.separator,
     headerOffset: named.length + header.at,
-    headerLine: header.line + (named === "" ? 0 : 1),
-    isSpaced: header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" ")),
+    headerLine,
+    isSpaced,
   };
 }
 
@@ -65,6 +73,9 @@ interface Table {
   readonly first: Row | null;
   /** Whether the row after the header has the same number of cells. */
   readonly fits: boolean;
+  readonly hasRows: boolean;
+  /** Whether the row directly above the header consists of one cell, which is not empty. */
+  readonly followsTitle: boolean;
   /** Whether more rows could change this result. */
   readonly isOpen: boolean;
   /** Number of the last line that was read. */
@@ -75,9 +86,12 @@ function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean)
   const filled = rows.filter(({ cells }) => countFilled(cells) > 0);
   const at = filled.findIndex(({ cells }) => countFilled(cells) > 1);
   const [header = null, nextRow] = at < 0 ? [] : filled.slice(at);
+  const above = header === null ? [] : (rows[rows.indexOf(header) - 1]?.cells ?? []);
   return {
     separator,
     header,
+    hasRows: nextRow !== undefined,
+    followsTitle: above.length === 1 && countFilled(above) === 1,
     first: filled[0] ?? null,
     fits: header !== null && (nextRow === undefined || nextRow.cells.length === header.cells.length),
     isOpen: nextRow === undefined && !isLastChunk && rows.length < MAX_ROWS,
@@ -85,7 +99,7 @@ function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean)
   };
 }
 
-function chooseTable(tables: readonly Table[]): { readonly separator: string; readonly header: Row } | null {
+function chooseTable(tables: readonly Table[]): (Table & { readonly header: Row }) | null {
   const lineOf = ({ header }: Table): number => header?.line ?? Number.POSITIVE_INFINITY;
   const fitting = tables.filter(({ fits }) => fits);
   // If no separator fits, the row after the header has the wrong number of cells. The error is
@@ -93,18 +107,18 @@ function chooseTable(tables: readonly Table[]): { readonly separator: string; re
   const [best, second] = (fitting.length > 0 ? fitting : tables).toSorted((a, b) => lineOf(a) - lineOf(b));
   if (best.isOpen || tables.some(({ isOpen, lastLine }) => isOpen && lastLine <= lineOf(best))) return null;
   const { separator, header, first } = best;
-  if (header === null) return first === null ? null : { separator, header: first };
+  if (header === null) return first === null ? null : { ...best, header: first };
   if (second !== undefined && lineOf(second) === header.line)
     throw new Failure(
       `line ${header.line} can be split at ${separatorName(separator)} or at ${separatorName(second.separator)}.`,
       "Use --separator to choose one.",
     );
-  return { separator, header };
+  return { ...best, header };
 }
 
 /**
- * Returns up to `MAX_ROWS` complete rows. Ignores misplaced quotation marks, because they are
- * reported when the table is read.
+ * Returns up to `MAX_ROWS` complete rows. Ignores text after closing quotation marks, because it
+ * is reported when the table is read.
  */
 function firstRows(lines: Buffer, separator: string): Row[] {
   const rows: Row[] = [];

@@ -79,7 +79,7 @@ test("fields keep the column order, and the key comes from the chosen column", a
   );
   const numbers = await read("id;v\n7;x\nseven;y\n", { keyColumn: "id", keyFormat: "int" });
   assert.deepEqual(numbers.records, [["\0\0\0\x07", { id: "7", v: "x" }]]);
-  assert.match(numbers.error, /line 3: key "seven": --key-format int requires a whole number of 32 bits/);
+  assert.match(numbers.error, /line 3: key "seven": --key-format int requires a 32-bit integer/);
 });
 
 test("a title, blank lines, empty columns and empty rows are ignored", async () => {
@@ -125,6 +125,25 @@ test("semicolons are detected despite commas in prices, but an ambiguous separat
   assert.deepEqual((await read(ambiguous, { separator: ";" })).rows, [{ "last, first": "Müller, Anna", city: "Köln" }]);
 });
 
+test("any table is read back, even if cells with inner quotation marks are not quoted", async () => {
+  const random = new SeededRandom(42);
+  const pick = <T>(choices: readonly T[]): T => choices[random.below(choices.length)];
+  const pieces = ['"', '"', "a", "ü", " ", ",", ";", "\t", "\n", "\r\n", "{", "5"];
+  for (let round = 0; round < 200; round++) {
+    const [separator, lineEnd] = [pick([",", ";", "\t", "|"]), pick(["\n", "\r\n", "\r"])];
+    const text = (): string => Array.from({ length: random.below(5) }, () => pick(pieces)).join("");
+    const rows = Array.from({ length: 1 + random.below(4) }, (_, at) => ({ id: String(at), a: text(), b: text() }));
+    const cell = (value: string): string =>
+      /^"|[\r\n]/.test(value) || value.includes(separator) || random.below(4) === 0
+        ? `"${value.replaceAll('"', '""')}"`
+        : value;
+    const lines = [["id", "a", "b"], ...rows.map((row) => Object.values(row).map(cell))];
+    const file = lines.map((cells) => cells.join(separator) + lineEnd).join("");
+    const found = await read(cut(Buffer.from(file), random, 20));
+    assert.deepEqual([found.rows, found.error], [rows, ""], JSON.stringify(file));
+  }
+});
+
 test("an error includes its line number, and the preceding rows are still returned", async () => {
   const wrong: readonly (readonly [text: string, sent: number, error: RegExp, given?: Given])[] = [
     ['t\n\nid,name\n1,"a\nb"\n2,x,y\n', 1, /^line 6: this row has 3 cells, but the header in line 3 has 2: 2,x,y$/],
@@ -136,7 +155,9 @@ test("an error includes its line number, and the preceding rows are still return
     ["17,3.5\n18,4\n", 0, /^line 1: this line should be the header, but no name in it contains a letter/],
     ["id,name\n1,a\n", 0, /^line 1: --key city: no such column/, { keyColumn: "city" }],
     ["id,name\n1,a\n,b\n", 1, /^line 3: the key is missing, because column id is empty/, { keyColumn: "id" }],
-    ['id,name\n1,a\n2,5" pipe\n', 1, /^line 3: a quotation mark appears inside a value/],
+    ["note\nlikes tea; not coffee\npays late; often\n", 0, /^line 2 is either a header below a title, or a value/],
+    ["tags\nnew\nold\nred;blue\n", 0, /^line 4 is either a header below a title, or a value/],
+    ['id,name\n1,a\n2,"b\n3,"c\n', 1, /^line 3: a closing quotation mark must be followed by/],
     ['id,name\n1,a\n2,"5" pipe"\n', 1, /^line 3: a closing quotation mark must be followed by/],
     ['id,name\n1,a\n2,"b\n3,c\n', 1, /^line 3: a quotation mark in this row is never closed/],
     [

@@ -1,4 +1,4 @@
-import { type CsvError, type Parser, parse } from "csv-parse";
+import { CsvError, type Parser, parse } from "csv-parse";
 import { Failure } from "../admin/failure.js";
 import { type CsvLayout, countLines, LINE_ENDS, separatorName } from "./csv-layout.js";
 
@@ -26,7 +26,12 @@ export class CsvTable {
       ltrim: layout.isSpaced,
       max_record_size: maxBytes,
       relax_column_count: true,
-      on_record: (cells: string[]) => {
+      // As in spreadsheets, a quotation mark inside an unquoted cell is data.
+      relax_quotes: true,
+      raw: true,
+      on_record: (row: unknown) => {
+        const { record: cells, raw } = row as { record: string[]; raw: string };
+        if (cells.some((cell) => hasTextAfterQuotes(cell, raw))) throw new CsvError("CSV_INVALID_CLOSING_QUOTE", "");
         this.rows.push({ cells, line: this.line });
         this.line += countLines(cells);
         // Do not pass the row to the stream, because the stream drops pending rows if an error
@@ -74,13 +79,16 @@ export class CsvTable {
           `line ${line}: a closing quotation mark must be followed by ${separatorName(layout.separator)} or the end of the row.`,
           advice,
         );
-      case "INVALID_OPENING_QUOTE":
-        return new Failure(
-          `line ${line}: a quotation mark appears inside a value that does not start with one.`,
-          advice,
-        );
       default:
         throw error;
     }
   }
+}
+
+/**
+ * Returns whether a cell continues after its closing quotation mark. `relax_quotes` accepts such a
+ * cell and keeps its opening mark, although a missing mark may have joined several cells or rows.
+ */
+function hasTextAfterQuotes(cell: string, rawRow: string): boolean {
+  return cell.startsWith('"') && !rawRow.includes(`"${cell.replaceAll('"', '""')}"`);
 }

@@ -18,7 +18,7 @@ export function keyBytes(text: Uint8Array, format: KeyFormat): Uint8Array {
   const word = new TextDecoder().decode(text);
   const value = /^-?\d+$/.test(word) ? BigInt(word) : null;
   if (value === null || BigInt.asIntN(bits, value) !== value)
-    throw new Failure(`key ${JSON.stringify(word)}: --key-format ${format} requires a whole number of ${bits} bits.`);
+    throw new Failure(`key ${JSON.stringify(word)}: --key-format ${format} requires a ${bits}-bit integer.`);
   const view = new DataView(new ArrayBuffer(bits / 8));
   if (format === "int") view.setInt32(0, Number(value));
   else view.setBigInt64(0, value);

@@ -79,9 +79,9 @@ export function define(): Command {
     .addHelpText(
       "after",
       `
-Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF. UTF-16 becomes UTF-8. Blank lines at the end are ignored.
-JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\` and the
-console's export write them. Keys, values and headers that are not strings become JSON text.
+Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF, or all with CR. UTF-16 becomes UTF-8. Blank lines at the end are ignored.
+JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\`, \`kcat -J\`
+and the console's export write them. Keys, values and headers that are not strings become JSON text.
 CSV: each row becomes a JSON object with the names from the header, and all its values are strings. Separator, encoding, and a title above the
 header are recognized.
 --json prints {"topic","partition","offset","records"} for each batch. With --acks 0, offset is null.

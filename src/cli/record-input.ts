@@ -1,5 +1,6 @@
 import { Failure } from "../admin/failure.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
+import { withLineFeeds } from "./carriage-returns.js";
 import { type InputFormat, toUtf8 } from "./input-encoding.js";
 import { type LineLimits, linesOf } from "./input-lines.js";
 import { jsonValuesOf } from "./json-values.js";
@@ -29,7 +30,10 @@ export async function* recordsOf(
   const { form, format, limits } = options;
   const text = toUtf8(input, options);
   if (form === "text")
-    yield* recordsOfParts(withoutLastBlanks(linesOf(text, limits), format), (line) => parseLineRecord(line, format));
+    yield* recordsOfParts(
+      withoutLastBlanks(linesOf(withLineFeeds(text, limits.maxBytes, options.onNote), limits), format),
+      (line) => parseLineRecord(line, format),
+    );
   else if (form === "json") yield* recordsOfJson(text, options);
   else {
     const { recordsOfCsv } = await import("./csv-records.js");

@@ -24,6 +24,26 @@ test("produce accepts the output of consume --json and of the console's export",
   assert.throws(() => read(shown('{"text":"beg","hex":null,"cut":true}')), /value was truncated/);
 });
 
+test("produce accepts the output of kcat -J, but no other object with a payload", () => {
+  const saved = (rest: string) => `{"topic":"t","partition":0,"offset":4,"tstype":"create","ts":7,"broker":1,${rest}}`;
+  const ignored = nothingIgnored();
+  const { key, value, timestamp, headers } = read(
+    saved('"headers":["a","1","a",null],"key":"k","payload":"tea"'),
+    ignored,
+  );
+  assert.deepEqual([text(key), text(value), timestamp, ignored], ["k", "tea", 7, nothingIgnored()]);
+  assert.deepEqual(
+    headers?.map((each) => [text(each.key), text(each.value)]),
+    [
+      ["a", "1"],
+      ["a", null],
+    ],
+  );
+  assert.equal(read(saved('"key":"k","payload":null')).value, null);
+  assert.throws(() => read(saved('"headers":["a"],"payload":"x"')), /must alternate names and values/);
+  assert.throws(() => read('{"schema":{},"payload":{"id":1}}'), /"value" is missing/);
+});
+
 test("non-string keys, values and headers become JSON text that preserves numbers exactly", () => {
   const typed = read(
     '{ "key": 12345678901234567890, "value": { "b" : 1.10, "2":[ 1E+2, "a  \\" b" ], "1": {} },\n "headers": {"n": 1.0, "o": {"x": [ ]}, "none": null, "t": "x"} }',

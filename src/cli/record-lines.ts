@@ -37,13 +37,14 @@ const FIELDS: ReadonlySet<string> = new Set([
 
 /**
  * Converts a JSON object to a record. The object may come from `consume --json`, from the console's
- * export, or from a user. A key, value or header that is not a string becomes JSON text, with its
+ * export, from `kcat -J` or from a user. A key, value or header that is not a string becomes JSON text, with its
  * numbers exactly as written. Topic, partition and offset are ignored. Throws a `Failure` if the
  * record is invalid.
  */
 export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): RecordInput {
   const text = decodeText(bytes);
   const found = parseJson(text);
+  if (isKcatEnvelope(found)) return parseKcatRecord(found, text);
   if (typeof found !== "object" || found === null || Array.isArray(found) || !("value" in found))
     throw new Failure(
       'invalid record, because "value" is missing. `consume --json` shows the format.',
@@ -61,6 +62,37 @@ export function parseJsonRecord(bytes: Uint8Array, ignored: IgnoredInput): Recor
     headers: parseHeaders(headers, originalText("headers")),
     ...(hasTime ? { timestamp: timestamp as number } : {}),
   };
+}
+
+/** Returns whether `kcat -J` wrote this value. Other formats also have a `payload`, but no offset. */
+function isKcatEnvelope(found: unknown): found is Record<string, unknown> {
+  const object: object = Object(found);
+  return !("value" in object) && ["payload", "partition", "offset"].every((name) => name in object);
+}
+
+function parseKcatRecord(
+  { key = null, payload, headers = null, ts }: Record<string, unknown>,
+  text: string,
+): RecordInput {
+  const originalText = (name: string) => () => parseMembers(text).get(name) as string;
+  return {
+    key: fieldBytes("key", key, originalText("key")),
+    value: fieldBytes("payload", payload, originalText("payload")),
+    headers: Array.isArray(headers) ? parseKcatHeaders(headers) : parseHeaders(headers, originalText("headers")),
+    ...(Number.isSafeInteger(ts) && (ts as number) >= 0 ? { timestamp: ts as number } : {}),
+  };
+}
+
+/** Parses a list in which names and values alternate. */
+function parseKcatHeaders(words: readonly unknown[]): NonNullable<RecordInput["headers"]> {
+  const headers: { key: Uint8Array; value: Uint8Array | null }[] = [];
+  for (let at = 0; at < words.length; at += 2) {
+    const [name, value] = [words[at], words[at + 1]];
+    if (typeof name !== "string" || (typeof value !== "string" && value !== null))
+      throw new Failure('"headers" must alternate names and values, as `kcat -J` writes them.');
+    headers.push({ key: Buffer.from(name), value: value === null ? null : Buffer.from(value) });
+  }
+  return headers;
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });

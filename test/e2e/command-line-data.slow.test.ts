@@ -421,5 +421,5 @@ test("`produce` serializes numeric keys like Java, and `consume --last` finds th
     await cli.out("produce", "numbered", "--partition", partition, `to ${partition}`);
   assert.equal(await cli.out("consume", "numbered", "--last", "2"), "to 0\nto 1\n");
   const wrong = await cli.run(["produce", "numbered", "--key-separator", ":", "--key-format", "int"], "4294967296:x\n");
-  assert.match(wrong.stderr, /key "4294967296": --key-format int requires a whole number of 32 bits/);
+  assert.match(wrong.stderr, /key "4294967296": --key-format int requires a 32-bit integer/);
 });
