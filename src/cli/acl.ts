@@ -22,7 +22,7 @@ export function define(): Command {
   addResourceOptions(acl.command("list").alias("describe").description("list all entries, or those that match")).action(
     list,
   );
-  addResourceOptions(acl.command("create").alias("alter").description("add an entry to the access control lists"))
+  addResourceOptions(acl.command("create").alias("alter").description("add an ACL"))
     .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
     .action(create);
   addResourceOptions(acl.command("delete").description("delete the entries that match"))

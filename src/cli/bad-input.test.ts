@@ -179,7 +179,7 @@ test("every command rejects an option that lacks its value or is given twice", a
       assert.ok(value !== undefined, `${line.path} ${flag}: this test lacks a valid value`);
       await assertRejected(
         withOption(bare, flag, value, flag, value),
-        `${flag} is given twice, as ${value} and as ${value}.`,
+        `${flag} was specified twice (${value}, ${value}).`,
       );
     }
   }
@@ -544,12 +544,12 @@ test("rejected commands leave no files or open handles behind", async () => {
 test("repeated and contradictory values are rejected", async () => {
   await assertRejected(
     ["topic", "create", "orders:2", "--partitions", "3"],
-    '--partitions 3 contradicts the 2 in "orders:2"',
+    '--partitions 3 conflicts with "orders:2"',
   );
   await assertRejected(
     ["topic", "create", "orders:2:3", "--replication-factor", "1"],
     "--replication-factor 1",
-    "contradicts the 3",
+    'conflicts with "orders:2:3"',
   );
   await assertRejected(
     ["topic", "create", "orders", "--config", "retention.ms=1", "--config", "retention.ms=2"],

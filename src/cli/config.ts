@@ -7,8 +7,6 @@ import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js
 const RESOURCES = `
 Resources with configs: topic/NAME, broker/ID, broker (the defaults of all brokers), group/NAME, broker-logger/ID, client-metrics/NAME.`;
 
-const SECRET_NAME = /(\.password|sasl\.jaas\.config|ssl\.keystore\.key)$/;
-
 export function define(): Command {
   const config = new Command("config").description("read and change configs of topics, brokers and groups");
   addCommonOptions(config.command("list").description("list the resources that have configs")).action(list);
@@ -114,13 +112,17 @@ export async function alterResource(
   deleted: readonly string[],
   options: CommonOptions,
 ): Promise<void> {
-  const { alterConfigs } = await import("../admin/configs.js");
+  const [{ alterConfigs }, { unknownListenerWarnings }] = await Promise.all([
+    import("../admin/configs.js"),
+    import("../admin/unknown-listeners.js"),
+  ]);
   const changes = await configChanges(words, deleted);
   if (changes.length === 0) throw new Failure("Nothing to alter.", "Use NAME=VALUE, or --delete NAME.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
-    const { print, printJson } = await import("./output.js");
+    const { note, print, printJson } = await import("./output.js");
     await alterConfigs(admin, resource, changes);
-    const changed = changes.map(withoutSecret);
+    for (const warning of await unknownListenerWarnings(admin, resource, changes)) note(warning);
+    const changed = resource.type === "broker" ? await withoutSecrets(changes) : changes;
     if (options.json) printJson({ type: resource.type, name: resource.name, changed });
     else print(changesText(resource, changed));
   });
@@ -144,8 +146,17 @@ export async function configChanges(words: readonly string[], deleted: readonly 
   return changes;
 }
 
-function withoutSecret({ name, value }: ConfigChange): ConfigChange {
-  return { name, value: value !== null && SECRET_NAME.test(name) ? "[hidden]" : value };
+/** Hides secret values. As for a broker, an unknown config is secret, because it may be a plugin's password. */
+async function withoutSecrets(changes: readonly ConfigChange[]): Promise<ConfigChange[]> {
+  const [{ brokerDefinitions, dynamicOnlyDefinitions }, { baseConfigName }] = await Promise.all([
+    import("../core/config/catalogue.js"),
+    import("../core/config/synonyms.js"),
+  ]);
+  return changes.map(({ name, value }) => {
+    const base = baseConfigName(name) ?? name;
+    const isSecret = (brokerDefinitions.get(base) ?? dynamicOnlyDefinitions.get(base))?.isSensitive ?? true;
+    return { name, value: value !== null && isSecret ? "[hidden]" : value };
+  });
 }
 
 export function changesText(resource: Resource, changes: readonly ConfigChange[]): string {

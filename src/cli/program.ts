@@ -107,7 +107,7 @@ function rejectRepeatedOptions(command: Command): void {
     let before: string | null = null;
     command.on(`option:${option.name()}`, (value: string) => {
       if (before !== null)
-        throw new Failure(`${option.long} is given twice, as ${before} and as ${value}.`, "", ExitCode.usage);
+        throw new Failure(`${option.long} was specified twice (${before}, ${value}).`, "", ExitCode.usage);
       before = value;
     });
   }

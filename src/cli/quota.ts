@@ -21,7 +21,7 @@ The name '*' sets the default, which applies to each client without a quota of i
 export function define(): Command {
   const quota = new Command("quota").description("limit how much clients may use");
   addCommonOptions(quota.command("list").alias("describe").description("list all quotas")).action(list);
-  addClientOptions(quota.command("set").alias("create").alias("alter").description("set quotas of a client"))
+  addClientOptions(quota.command("set").alias("create").alias("alter").description("set a client's quotas"))
     .argument("<name=value...>", "the quotas", each(assignment("")))
     .addHelpText(
       "after",
@@ -31,7 +31,7 @@ Examples:
   holdfast quota set --user '*' request_percentage=50`,
     )
     .action(set);
-  addClientOptions(quota.command("delete").description("delete quotas of a client"))
+  addClientOptions(quota.command("delete").description("delete a client's quotas"))
     .argument("<name...>", "the quotas to delete", each(nonEmptyName("quota")))
     .addHelpText("after", `${NAMES}\n\nExample:\n  holdfast quota delete --client-id billing producer_byte_rate`)
     .action(remove);
