@@ -1,8 +1,10 @@
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName } from "../core/protocol/errors.js";
+import { ErrorCode } from "../core/protocol/errors.js";
 import { OPERATIONS } from "./acl-operations.js";
 import type { Admin } from "./admin.js";
+import { errorFailure } from "./error-failure.js";
 import { ExitCode, Failure } from "./failure.js";
+import { onCluster } from "./rights.js";
 
 // Protocol codes of the resource types, keyed by the names that Apache Kafka's tools use.
 const RESOURCE_TYPES = {
@@ -43,7 +45,7 @@ export async function describeAcls(admin: Pick<Admin, "any">, filter: Acl): Prom
     operation,
     permissionType: permission,
   });
-  throwIfRejected(response.errorCode, response.errorMessage, "Cannot list the ACLs");
+  throwIfRejected(response.errorCode, response.errorMessage, "Cannot list the ACLs", "describe");
   return response.resources.flatMap((resource) => resource.acls.map((acl) => toAcl({ ...resource, ...acl })));
 }
 
@@ -63,7 +65,7 @@ export async function createAcl(admin: Admin, acl: Acl): Promise<void> {
       },
     ],
   });
-  throwIfRejected(results[0].errorCode, results[0].errorMessage, "Could not create the ACL");
+  throwIfRejected(results[0].errorCode, results[0].errorMessage, "Could not create the ACL", "alter");
 }
 
 /** Deletes the matching entries and returns them. */
@@ -84,17 +86,18 @@ export async function deleteAcls(admin: Admin, filter: Acl): Promise<Acl[]> {
     ],
   });
   const [{ errorCode, errorMessage: text, matchingAcls }] = filterResults;
-  throwIfRejected(errorCode, text, "No ACL was deleted");
+  throwIfRejected(errorCode, text, "No ACL was deleted", "alter");
   return matchingAcls.map(toAcl);
 }
 
-function throwIfRejected(errorCode: number, text: string | null, what: string): void {
+function throwIfRejected(errorCode: number, text: string | null, what: string, needs: "describe" | "alter"): void {
   if (errorCode === ErrorCode.NONE) return;
-  const advice =
-    errorCode === ErrorCode.SECURITY_DISABLED
-      ? "Set `authorizer.class.name` on all brokers and controllers to use access control lists."
-      : "";
-  throw new Failure(`${what}: ${text || errorMessage(errorCode)} (${errorName(errorCode)})`, advice);
+  const failure = errorFailure(errorCode, text, what, onCluster(needs));
+  if (errorCode !== ErrorCode.SECURITY_DISABLED) throw failure;
+  throw new Failure(
+    failure.message,
+    "Set `authorizer.class.name` on all brokers and controllers to use access control lists.",
+  );
 }
 
 function withCodes(acl: Acl) {

@@ -1,5 +1,5 @@
 import { type Api, Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName } from "../core/protocol/errors.js";
+import { ErrorCode } from "../core/protocol/errors.js";
 import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
 import type { DescribeQuorumResponse } from "../core/protocol/messages/55-describe-quorum.js";
 import type { Input } from "../core/protocol/schema.js";
@@ -7,8 +7,10 @@ import { parseBootstrapServers } from "./addresses.js";
 import { type Address, BrokerLink, type ResponseOf } from "./broker-link.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
 import { unreachableFailure } from "./connection-advice.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure, NoResponseFailure } from "./failure.js";
 import { newestMetadata } from "./metadata-views.js";
+import type { Right } from "./rights.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 /**
@@ -116,23 +118,21 @@ export class Admin {
 
   /**
    * Like `any`, but avoids brokers that cannot reach the controller. Such a broker would accept a
-   * request that only the controller can handle, but never respond. Throws a `Failure` if there is
-   * no controller for several seconds.
+   * request that only the controller can handle, but never respond. With ZooKeeper, returns the
+   * controller itself, because brokers do not forward requests. Throws a `Failure` if there is no
+   * controller for several seconds.
    */
   async anyWithController(): Promise<BrokerLink> {
-    const link = await this.any();
-    if (link.versionOf(Apis.DescribeQuorum) === null) return link;
     for (const startMs = this.runtime.wallMs(); ; await this.runtime.pause(RETRY_PAUSE_MS)) {
-      const responses = await describeQuorum(this);
-      // The controller decides on the request, so a refusal also shows that there is one.
-      const found =
-        quorumViews(responses)[0] ??
-        responses.find(({ response }) => response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
-      if (found !== undefined) return found.link;
+      const { hasQuorum, id, link } = await findController(this);
+      if (link !== null) return link;
+      if (id !== null) return this.broker(id);
       if (this.runtime.wallMs() >= startMs + CONTROLLER_ELECTION_MS && !this.mayRetry(startMs))
         throw new Failure(
-          "There is no controller: a majority of the voters is not reachable.",
-          "Start the missing brokers. If `holdfast up` runs the cluster, use `holdfast fault heal all`.",
+          `There is no controller: ${hasQuorum ? "a majority of the voters" : "ZooKeeper"} is not reachable.`,
+          hasQuorum
+            ? "Start the missing brokers. If `holdfast up` runs the cluster, use `holdfast fault heal all`."
+            : "",
         );
     }
   }
@@ -267,12 +267,38 @@ export interface QuorumView {
 
 const QUORUM_TIMEOUT_MS = 3_000;
 
-/**
- * Returns the controller quorum's state as reported by each broker that can reach the quorum
- * leader, highest epoch first. The list is empty if there is no leader.
- */
-export async function fetchQuorumViews(admin: Admin): Promise<QuorumView[]> {
-  return quorumViews(await describeQuorum(admin));
+/** What a client can find out about the active controller. */
+export interface ControllerView {
+  /** Whether the cluster uses KRaft rather than ZooKeeper. */
+  readonly hasQuorum: boolean;
+  readonly exists: boolean;
+  /** Whether this user may not describe the quorum. */
+  readonly isDenied: boolean;
+  /** Id of the controller; null if there is none or `isDenied` is true. */
+  readonly id: number | null;
+  /** State of the quorum with the highest leader epoch; null if it is unknown or has no leader. */
+  readonly quorum: QuorumView["partition"] | null;
+  /** Connection to a broker that can forward requests to the controller; null if there is none. */
+  readonly link: BrokerLink | null;
+}
+
+export async function findController(admin: Admin): Promise<ControllerView> {
+  if ((await admin.any()).versionOf(Apis.DescribeQuorum) === null) {
+    // Only with ZooKeeper does the metadata name the controller. With KRaft, it names any broker.
+    const { controllerId } = await admin.metadata([]);
+    const id = controllerId < 0 ? null : controllerId;
+    return { hasQuorum: false, exists: id !== null, isDenied: false, id, quorum: null, link: null };
+  }
+  const responses = await describeQuorum(admin);
+  const [view] = quorumViews(responses);
+  if (view !== undefined) {
+    const { link, partition: quorum } = view;
+    return { hasQuorum: true, exists: true, isDenied: false, id: quorum.leaderId, quorum, link };
+  }
+  // The controller decides on the request, so a denial also shows that there is one.
+  const link = responses.find(({ response }) => response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED)?.link;
+  const isDenied = link !== undefined;
+  return { hasQuorum: true, exists: isDenied, isDenied, id: null, quorum: null, link: link ?? null };
 }
 
 function quorumViews(responses: readonly BrokerResponse<DescribeQuorumResponse>[]): QuorumView[] {
@@ -305,8 +331,12 @@ export async function connectToBroker(admin: Admin, id: number): Promise<BrokerL
   return admin.broker(id);
 }
 
-/** Throws a `Failure` whose message begins with `what` if `errorCode` indicates an error. */
-export function throwIfError(errorCode: number, message: string | null | undefined, what: string): void {
-  if (errorCode === ErrorCode.NONE) return;
-  throw new Failure(`${what}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`);
+/** Throws the result of `errorFailure` if `errorCode` indicates an error. */
+export function throwIfError(
+  errorCode: number,
+  message: string | null | undefined,
+  what: string,
+  ...needs: readonly Right[]
+): void {
+  if (errorCode !== ErrorCode.NONE) throw errorFailure(errorCode, message, what, ...needs);
 }

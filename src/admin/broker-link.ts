@@ -2,9 +2,11 @@ import { type SentRequest, Session, type SessionOwner } from "../core/client/ses
 import type { NetworkError } from "../core/ports/index.js";
 import { type Api, Apis } from "../core/protocol/apis.js";
 import type { Input, Value } from "../core/protocol/schema.js";
-import type { ClientRuntime } from "./client-runtime.js";
-import { Failure, NoResponseFailure } from "./failure.js";
+import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
+import { type Failure, NoResponseFailure } from "./failure.js";
+import { unsupportedApi } from "./kafka-releases.js";
 import { THIS_PROCESS } from "./this-process.js";
+import { MAX_TIMER_MS, Throttle } from "./throttle.js";
 
 export interface Address {
   readonly host: string;
@@ -29,10 +31,16 @@ const MAX_RESPONSE_BYTES = 128 * 1024 * 1024;
 const CLIENT_ID = "holdfast-cli";
 /** Time without a response after which a broker is suspected to be down, in ms. */
 const MAX_SILENCE_MS = 6_000;
+/** Longest time that a request waits because requests of another API exceed a quota, in ms. */
+const MAX_SHARED_THROTTLE_MS = 1_000;
+const SECOND_CONNECTION_TIMEOUT_MS = 5_000;
 
 /**
  * A connection to one broker. Requests return promises. API versions are negotiated once. The link
  * never reconnects, because its owner decides how to handle a lost connection.
+ *
+ * While the broker throttles one API for long, other APIs use a second connection. Otherwise, a
+ * consumer over its quota would miss its heartbeats.
  */
 export class BrokerLink implements SessionOwner<PendingRequest> {
   readonly address: Address;
@@ -45,6 +53,9 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   endCode: string | null = null;
   private readonly runtime: ClientRuntime;
   private readonly session: Session<PendingRequest>;
+  private readonly clientId: string;
+  private readonly throttle: Throttle;
+  private second: BrokerLink | null = null;
   private closeReason: Failure | null = null;
   /** Number of requests whose callers are still waiting for a response. */
   private awaitedCount = 0;
@@ -58,6 +69,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
   constructor(address: Address, timeoutMs: number, clientId = CLIENT_ID, runtime = THIS_PROCESS) {
     this.runtime = runtime;
     this.address = address;
+    this.clientId = clientId;
+    this.throttle = new Throttle(runtime, this.name);
     const peer = { ...address, clientId, maxResponseBytes: MAX_RESPONSE_BYTES };
     this.session = new Session<PendingRequest>(runtime.network, peer, this);
     this.opened = this.open(timeoutMs);
@@ -83,6 +96,11 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     return this;
   }
 
+  /** Address of the broker, for messages. */
+  get name(): string {
+    return `${this.address.host}:${this.address.port}`;
+  }
+
   get isOpen(): boolean {
     return this.closeReason === null;
   }
@@ -95,7 +113,7 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
 
   /**
    * Sends a request using the highest version that both sides support, but at most `maxVersion`.
-   * Rejects if no response data arrives for `timeoutMs`.
+   * Rejects if no response data arrives for `timeoutMs`, not counting throttle time.
    */
   call<A extends Api>(
     api: A,
@@ -103,7 +121,10 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     timeoutMs = 30_000,
     maxVersion = 99,
   ): Promise<ResponseOf<A>> {
-    return this.send(api, Math.min(this.requireVersion(api), maxVersion), request, timeoutMs);
+    const version = Math.min(this.requireVersion(api), maxVersion);
+    if (this.isOpen && this.throttle.api !== api && this.throttle.remainingMs() > MAX_SHARED_THROTTLE_MS)
+      return this.secondLink().then((link) => link.call(api, request, timeoutMs, maxVersion));
+    return this.send(api, version, request, timeoutMs);
   }
 
   /** Sends a request that gets no response, such as a Produce with acks=0. */
@@ -113,8 +134,37 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.session.write(api, version, request);
   }
 
-  close(): void {
-    this.fail("the connection was closed");
+  /**
+   * Resolves when the broker has read the one-way requests of `api`. No response reports their
+   * throttle time, so a broker that responds on a second connection counts as throttling. Rejects if
+   * the broker is silent on both connections for `timeoutMs`.
+   */
+  async waitUntilRead(api: Api, timeoutMs: number): Promise<void> {
+    const probe = async (): Promise<void> => {
+      const link = await this.secondLink(timeoutMs / 2);
+      await link.call(Apis.ApiVersions, {}, timeoutMs / 2, 0);
+      if (isRead) return;
+      this.runtime.onThrottle?.({ broker: this.name, api: api.name, ms: null });
+      timer = probeLater();
+    };
+    // Closing the link rejects the request below.
+    const probeLater = (): ScheduledCall =>
+      this.runtime.later(timeoutMs / 2, () =>
+        probe().catch(() => isRead || this.close(`no response within ${timeoutMs} ms`)),
+      );
+    let isRead = false;
+    let timer = probeLater();
+    try {
+      // The broker processes a connection's requests in order.
+      await this.send(Apis.ApiVersions, 0, {}, MAX_TIMER_MS);
+    } finally {
+      isRead = true;
+      timer.cancel();
+    }
+  }
+
+  close(reason = "the connection was closed"): void {
+    this.fail(reason);
     this.session.close();
   }
 
@@ -122,6 +172,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
 
   onResponse(_session: Session<PendingRequest>, request: PendingRequest, body: unknown): void {
     this.silentSinceMs = null;
+    const { throttleTimeMs = 0 } = body as { readonly throttleTimeMs?: number };
+    if (throttleTimeMs > 0) this.throttle.start(request.api, throttleTimeMs, this.session.pending.size > 0);
     request.resolve(body);
   }
 
@@ -136,13 +188,30 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     this.fail(error?.message.trim() ?? "the connection was closed");
   }
 
-  private requireVersion(api: Api): number {
+  /** Like `versionOf`, but throws an `UnsupportedFailure` if there is no common version. */
+  requireVersion(api: Api): number {
     const version = this.versionOf(api);
     if (version !== null) return version;
-    throw new Failure(`The broker at ${this.address.host}:${this.address.port} does not support ${api.name}.`);
+    throw unsupportedApi(this.name, api);
+  }
+
+  private secondLink(timeoutMs = SECOND_CONNECTION_TIMEOUT_MS): Promise<BrokerLink> {
+    if (this.second?.isOpen !== true)
+      this.second = new BrokerLink(this.address, timeoutMs, this.clientId, this.runtime);
+    return this.second.opened;
   }
 
   private send<A extends Api>(
+    api: A,
+    version: number,
+    body: Input<A["request"]>,
+    timeoutMs: number,
+  ): Promise<ResponseOf<A>> {
+    if (!this.isOpen || !this.throttle.isHolding) return this.sendNow(api, version, body, timeoutMs);
+    return this.throttle.ended().then(() => this.sendNow(api, version, body, timeoutMs));
+  }
+
+  private sendNow<A extends Api>(
     api: A,
     version: number,
     body: Input<A["request"]>,
@@ -158,7 +227,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
         // connection slow.
         const isArriving = this.session.partialBytes > 0 && this.session.partialBytes !== partialBytes;
         partialBytes = this.session.partialBytes;
-        if (isArriving) timer = this.runtime.later(timeoutMs, onTimeout);
+        const extraMs = isArriving ? timeoutMs : this.throttle.remainingMs(timeoutMs);
+        if (extraMs > 0) timer = this.runtime.later(extraMs, onTimeout);
         else this.timeOut(api, timeoutMs, reject);
       };
       let timer = this.runtime.later(timeoutMs, onTimeout);
@@ -193,6 +263,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     if (this.closeReason !== null) return;
     this.closeReason = noResponseFailure(this.address, reason);
     for (const waiting of this.session.pending.values()) waiting.reject(this.closeReason);
+    this.throttle.release();
+    this.second?.close();
   }
 }
 

@@ -22,6 +22,17 @@ export interface ClientRuntime {
   pause(ms: number): Promise<void>;
   /** Returns a random integer from 0 to `bound` − 1. */
   below(bound: number): number;
+  /** Called when a request has to wait because the client exceeds a quota. */
+  onThrottle?(throttling: Throttling): void;
+}
+
+export interface Throttling {
+  /** Address of the broker. */
+  readonly broker: string;
+  /** Name of the API whose requests exceed the quota. */
+  readonly api: string;
+  /** Time to wait, in ms; null if the broker does not report it. */
+  readonly ms: number | null;
 }
 
 export interface ScheduledCall {

@@ -1,5 +1,4 @@
-import { Apis } from "../core/protocol/apis.js";
-import { type Admin, fetchQuorumViews } from "./admin.js";
+import { type Admin, findController } from "./admin.js";
 
 /**
  * Returns the brokers' current time, including skipped time, in ms since 1970. The value is the
@@ -7,8 +6,7 @@ import { type Admin, fetchQuorumViews } from "./admin.js";
  * no controller or the client is not authorized to describe the quorum.
  */
 export async function clusterTimeMs(admin: Admin): Promise<number> {
-  const hasQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
-  const quorum = hasQuorum ? (await fetchQuorumViews(admin)).at(0)?.partition : undefined;
+  const { quorum } = await findController(admin);
   const leader = quorum?.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId);
   return leader !== undefined && leader.lastCaughtUpTimestamp > 0
     ? leader.lastCaughtUpTimestamp

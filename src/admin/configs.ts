@@ -1,9 +1,11 @@
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName } from "../core/protocol/errors.js";
-import { type Admin, connectToBroker } from "./admin.js";
+import { ErrorCode } from "../core/protocol/errors.js";
+import { type Admin, connectToBroker, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { ExitCode, Failure } from "./failure.js";
+import { UnsupportedFailure } from "./kafka-releases.js";
 import type { ConfigEntry } from "./reports.js";
+import { onCluster, onGroup, onTopic } from "./rights.js";
 
 /** Protocol codes of the resource types that have configs. */
 const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;
@@ -79,6 +81,7 @@ export async function configEntries(
   isExplained = false,
 ): Promise<ConfigEntry[]> {
   const link = await linkFor(admin, resource);
+  requireResourceType(link, resource);
   const { type, name: resourceName } = resource;
   const configurationKeys = names === null ? null : [...names];
   const request = {
@@ -88,7 +91,7 @@ export async function configEntries(
   };
   const { results } = await link.call(Apis.DescribeConfigs, request, RESPONSE_TIMEOUT_MS);
   const [{ errorCode, errorMessage: text, configs }] = results;
-  throwIfRejected(resource, errorCode, text);
+  throwIfRejected(resource, "describe-configs", errorCode, text);
   return configs
     .map((each) => ({
       name: each.name,
@@ -116,6 +119,7 @@ export async function alterConfigs(
 ): Promise<void> {
   const isForOneBroker = BROKER_TYPES.has(resource.type) && resource.name !== "";
   const link = isForOneBroker ? await linkFor(admin, resource) : await admin.anyWithController();
+  requireResourceType(link, resource);
   const { responses } = await link.call(Apis.IncrementalAlterConfigs, {
     resources: [
       {
@@ -126,7 +130,7 @@ export async function alterConfigs(
     ],
     validateOnly,
   });
-  throwIfRejected(resource, responses[0].errorCode, responses[0].errorMessage);
+  throwIfRejected(resource, "alter-configs", responses[0].errorCode, responses[0].errorMessage);
 }
 
 /**
@@ -135,15 +139,39 @@ export async function alterConfigs(
  */
 export async function listConfigResources(admin: Admin): Promise<Resource[]> {
   const link = await admin.any();
+  const version = link.versionOf(Apis.ListConfigResources);
+  if (version === null) return resourcesInMetadata(admin);
   const types = Object.entries(RESOURCE_TYPES) as [ResourceType, number][];
-  const { errorCode, configResources } = await link.call(Apis.ListConfigResources, {
-    resourceTypes: types.map(([, number]) => number),
-  });
-  if (errorCode !== ErrorCode.NONE) throw new Failure(`${errorMessage(errorCode)} (${errorName(errorCode)})`);
-  return configResources.flatMap(({ resourceType, resourceName }) => {
+  // Version 0 lists only client metrics subscriptions.
+  const request = version === 0 ? {} : { resourceTypes: types.map(([, number]) => number) };
+  const { errorCode, configResources } = await link.call(Apis.ListConfigResources, request);
+  throwIfError(errorCode, null, "Could not list the resources", onCluster("describe-configs"));
+  const listed = configResources.flatMap(({ resourceType, resourceName }) => {
     const known = types.find(([, number]) => number === resourceType);
     return known === undefined ? [] : [{ type: known[0], name: resourceName }];
   });
+  return version === 0 ? [...listed, ...(await resourcesInMetadata(admin))] : listed;
+}
+
+async function resourcesInMetadata(admin: Admin): Promise<Resource[]> {
+  const { brokers, topics } = await admin.metadata(null);
+  return [
+    ...(["broker-logger", "broker"] as const).flatMap((type) =>
+      brokers.map(({ nodeId }) => ({ type, name: String(nodeId) })),
+    ),
+    ...topics.map(({ name }) => ({ type: "topic" as const, name: name ?? "" })),
+  ];
+}
+
+/** First version of Metadata in the release that added the configs of groups. */
+const METADATA_WITH_GROUP_CONFIGS = 13;
+
+/** Throws if the broker is too old for this type of resource, because its own error would not say so. */
+function requireResourceType(link: BrokerLink, { type }: Resource): void {
+  if (type === "group" && (link.versionOf(Apis.Metadata) ?? 0) < METADATA_WITH_GROUP_CONFIGS)
+    throw new UnsupportedFailure(link.name, "configs of groups", "4.0");
+  if (type === "client-metrics" && link.versionOf(Apis.ListConfigResources) === null)
+    throw new UnsupportedFailure(link.name, "client metrics subscriptions", "3.7 with KRaft");
 }
 
 /**
@@ -155,10 +183,23 @@ async function linkFor(admin: Admin, resource: Resource): Promise<BrokerLink> {
   return connectToBroker(admin, Number(resource.name));
 }
 
-function throwIfRejected(resource: Resource, errorCode: number, text: string | null): void {
+function throwIfRejected(
+  resource: Resource,
+  operation: "describe-configs" | "alter-configs",
+  errorCode: number,
+  text: string | null,
+): void {
   if (errorCode === ErrorCode.NONE) return;
   if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     throw new Failure(`Topic ${resource.name} does not exist.`, "`holdfast topic list` shows all topics.");
   const what = resource.name === "" ? "all brokers" : `${resource.type} ${resource.name}`;
-  throw new Failure(`Configs of ${what}: ${text || errorMessage(errorCode)} (${errorName(errorCode)})`);
+  const { name } = resource;
+  throwIfError(
+    errorCode,
+    text,
+    `Configs of ${what}`,
+    onTopic(operation, name),
+    onGroup(operation, name),
+    onCluster(operation),
+  );
 }

@@ -4,6 +4,7 @@ import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 import type { RecordDeletion } from "./reports.js";
+import { onTopic } from "./rights.js";
 import { describeTopics } from "./topics.js";
 
 const RESPONSE_TIMEOUT_MS = 30_000;
@@ -78,6 +79,11 @@ export async function deleteRecords(admin: Admin, deletions: readonly RecordDele
     );
     for (const { name, partitions } of response.topics)
       for (const { partitionIndex, errorCode } of partitions)
-        throwIfError(errorCode, null, `Could not delete records from ${name}-${partitionIndex}`);
+        throwIfError(
+          errorCode,
+          null,
+          `Could not delete records from ${name}-${partitionIndex}`,
+          onTopic("delete", name),
+        );
   }
 }

@@ -6,6 +6,7 @@ import { Failure } from "./failure.js";
 import { retry } from "./groups.js";
 import { fetchEvidence, type PartitionEvidence } from "./replica-evidence.js";
 import type { ElectionKind, ElectionPlan, PartitionReport } from "./reports.js";
+import { onCluster } from "./rights.js";
 import { describeTopics } from "./topics.js";
 import { uncleanElection } from "./unclean-election.js";
 
@@ -74,7 +75,7 @@ export async function electLeaders(
   for (const deadline = admin.runtime.wallMs() + admin.retryLimitMs; ; await admin.runtime.pause(RETRY_PAUSE_MS)) {
     const link = await admin.anyWithController();
     const { errorCode, replicaElectionResults } = await link.call(Apis.ElectLeaders, request, ELECTION_TIMEOUT_MS);
-    throwIfError(errorCode, null, `The ${kind} election`);
+    throwIfError(errorCode, null, `The ${kind} election`, onCluster("alter"));
     const failed = replicaElectionResults.flatMap(({ topic, partitionResult }) =>
       partitionResult
         .filter(({ errorCode: code }) => code !== ErrorCode.NONE && code !== ErrorCode.ELECTION_NOT_NEEDED)
@@ -85,7 +86,12 @@ export async function electLeaders(
     const mayBecomeEligible = failed.every((each) => each.errorCode === ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE);
     if (mayBecomeEligible && admin.runtime.wallMs() < deadline) continue;
     const [{ topic, partitionId, errorCode: code, errorMessage: text }] = failed;
-    throwIfError(code, text ?? errorMessage(code), `The ${kind} election for ${topic}-${partitionId} failed`);
+    throwIfError(
+      code,
+      text ?? errorMessage(code),
+      `The ${kind} election for ${topic}-${partitionId} failed`,
+      onCluster("alter"),
+    );
   }
   return Promise.all(places.map((place) => fetchLeader(admin, place)));
 }

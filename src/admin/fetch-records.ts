@@ -13,6 +13,7 @@ import { DamagedBatchFailure } from "./damaged-batch.js";
 import { Failure } from "./failure.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
 import type { RecordPorts } from "./record-sender.js";
+import { onTopic } from "./rights.js";
 
 /**
  * Last version of Fetch that identifies topics by name. From version 11 on, followers also serve
@@ -70,12 +71,10 @@ export async function callFetch(
   timeoutMs: number,
   version: number,
 ): Promise<ResponseOf<typeof Apis.Fetch>> {
-  // The broker reads the next request only after the throttle time.
-  for (let throttleTimeMs = 0; ; ) {
-    const response = await link.call(Apis.Fetch, request, Math.min(timeoutMs + throttleTimeMs, 2 ** 31 - 1), version);
+  for (;;) {
+    const response = await link.call(Apis.Fetch, request, timeoutMs, version);
     if (response.responses.length > 0 || response.throttleTimeMs <= 0 || response.errorCode !== ErrorCode.NONE)
       return response;
-    throttleTimeMs = response.throttleTimeMs;
   }
 }
 
@@ -109,7 +108,7 @@ export async function fetchFrom(
     ],
   };
   const response = await callFetch(link, request, timeoutMs, isById ? NEWEST_FETCH : LAST_FETCH_WITH_NAMES);
-  throwIfError(response.errorCode, null, `Fetch of ${topic}`);
+  throwIfError(response.errorCode, null, `Fetch of ${topic}`, onTopic("read", topic));
   return (response.responses[0]?.partitions ?? []).map(({ partitionIndex, ...fetched }) => ({
     partition: partitionIndex,
     errorCode: fetched.errorCode,
@@ -134,7 +133,12 @@ export async function fetchPartition(
   const [found] = await fetchFrom(link, topic, [{ partition, offset, bytes }], { bytes, waitMs, isolation });
   if (found === undefined) throw new Failure(`Broker ${broker} returned nothing for ${topic}-${partition}.`);
   if (found.errorCode === ErrorCode.CORRUPT_MESSAGE) throw new DamagedBatchFailure({ topic, partition }, offset);
-  throwIfError(found.errorCode, null, `Broker ${broker} did not return ${topic}-${partition}@${offset}`);
+  throwIfError(
+    found.errorCode,
+    null,
+    `Broker ${broker} did not return ${topic}-${partition}@${offset}`,
+    onTopic("read", topic),
+  );
   return found;
 }
 

@@ -124,7 +124,9 @@ export async function fetchMembers(
     if (link.versionOf(api) === null) continue;
     const { errorCode, found } = await describe(link, group);
     if (errorCode === ErrorCode.NONE) return { errorCode, found };
-    if (errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) return { errorCode, found: null };
+    // Apache Kafka offers the requests of group types that are disabled, but rejects them.
+    const isOtherType = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION;
+    if (!isOtherType) return { errorCode, found: null };
   }
   return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
 }

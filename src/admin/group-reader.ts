@@ -8,9 +8,10 @@ import {
 } from "../core/client/consumer-protocol.js";
 import { type MemberRecovery, memberRecovery } from "../core/client/member-recovery.js";
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
+import { ErrorCode, isRetriable } from "../core/protocol/errors.js";
 import type { Admin } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure, NoResponseFailure } from "./failure.js";
 import { committedOffsets, coordinatorOf } from "./groups.js";
 import type { Isolation } from "./isolation.js";
@@ -18,6 +19,7 @@ import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
 import { type ReadOptions, type ReadRecord, RecordReader, requireTopic } from "./record-reader.js";
 import type { RecordPorts } from "./record-sender.js";
+import { DeniedFailure, deniedRight, needing, onGroup, onTopic, type Right } from "./rights.js";
 
 export interface GroupReadOptions {
   /** Whether to start at the oldest record in partitions without a committed offset. */
@@ -100,7 +102,7 @@ export class GroupReader {
    */
   async read(onRecord: (record: ReadRecord) => boolean): Promise<void> {
     try {
-      await this.readUntilStopped(onRecord);
+      await needing(this.rights, () => this.readUntilStopped(onRecord));
       if (!this.hasCrashed) await this.leave();
     } catch (error) {
       // `simulateCrash` was called while a request was pending, so the error is expected.
@@ -316,7 +318,9 @@ export class GroupReader {
       if ((isExcluded || (await this.hasNewPartitions())) && generation === this.generation) this.needsJoin = true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      // The coordinator is not responding. The next heartbeat finds the new coordinator, which
+      // Rejoining reports the denial to the caller.
+      if (error instanceof DeniedFailure) this.needsJoin = true;
+      // Otherwise, the coordinator is not responding. The next heartbeat finds the new coordinator, which
       // reports whether the session has expired.
     }
   }
@@ -354,7 +358,7 @@ export class GroupReader {
         if (errorCode === ErrorCode.NONE) return;
         if (isOverdue) throw this.groupFailure(errorCode);
       } catch (error) {
-        if (isOverdue || !(error instanceof Failure)) throw error;
+        if (isOverdue || !(error instanceof Failure) || error instanceof DeniedFailure) throw error;
       }
       await this.admin.runtime.pause(RETRY_PAUSE_MS);
     }
@@ -380,6 +384,7 @@ export class GroupReader {
       const sent = partitions.find((each) => each.partitionIndex === partitionIndex);
       if (errorCode === ErrorCode.NONE) committed.set(partitionIndex, sent?.committedOffset ?? -1);
       else if (errorCode === ErrorCode.REBALANCE_IN_PROGRESS || isRetriable(errorCode)) retriableCode = errorCode;
+      else if (deniedRight(errorCode, this.rights) !== undefined) throw this.groupFailure(errorCode);
       // The generation has changed. The partition's next owner will read these records again.
       else this.needsJoin = true;
     }
@@ -414,7 +419,11 @@ export class GroupReader {
   }
 
   private groupFailure(errorCode: number): Failure {
-    return new Failure(`Group ${this.group}: ${errorMessage(errorCode)} (${errorName(errorCode)})`);
+    return errorFailure(errorCode, null, `Group ${this.group}`, ...this.rights);
+  }
+
+  private get rights(): Right[] {
+    return [onGroup("read", this.group), onTopic("read", this.topic)];
   }
 }
 

@@ -9,6 +9,7 @@ import { findLastRebalance, type GroupBatch, parseGroupChange } from "./group-lo
 import type { RebalanceReport } from "./group-rebalance-report.js";
 import { logOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
+import { onTopic } from "./rights.js";
 
 /**
  * Maximum total size of the batches to search, in bytes. Most batches contain only committed
@@ -63,7 +64,7 @@ interface GroupLog extends TopicPartition {
 async function locateGroupLog(admin: Admin, group: string): Promise<GroupLog> {
   const { topic } = GROUP_COORDINATOR;
   const [{ errorCode, partitions }] = (await admin.metadata([topic])).topics;
-  throwIfError(errorCode, null, `Topic ${topic}`);
+  throwIfError(errorCode, null, `Topic ${topic}`, onTopic("read", topic));
   const place = { topic, partition: GROUP_COORDINATOR.partitionOf(group, partitions.length) };
   const leader = partitions.find(({ partitionIndex }) => partitionIndex === place.partition)?.leaderId ?? -1;
   const offsets = leader < 0 ? undefined : (await logOffsets(admin, [{ ...place, leader }])).get(nameOf(place));

@@ -1,11 +1,13 @@
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
+import { ErrorCode, isRetriable } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { type CommittedOffsets, fetchCommitted } from "./committed-offsets.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure, NoResponseFailure } from "./failure.js";
 import { EARLIEST, LATEST, offsetsAt } from "./partition-offsets.js";
+import { DeniedFailure, onGroup, onTopic, onTransactionalId, type Right } from "./rights.js";
 
 export interface GroupListing {
   readonly group: string;
@@ -152,7 +154,13 @@ export async function commitOffsets(admin: Admin, group: string, resets: readonl
     for (const { partitionIndex, errorCode } of topic.partitions) {
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP)
         throw groupNotEmptyFailure(group);
-      throwIfError(errorCode, null, `Group ${group}, ${topic.name}-${partitionIndex}`);
+      throwIfError(
+        errorCode,
+        null,
+        `Group ${group}, ${topic.name}-${partitionIndex}`,
+        onGroup("read", group),
+        onTopic("read", topic.name),
+      );
     }
   }
 }
@@ -172,7 +180,7 @@ export async function deleteGroup(admin: Admin, group: string): Promise<void> {
   if (errorCode === ErrorCode.NON_EMPTY_GROUP)
     throw new Failure(`Group ${group} has active members, so it cannot be deleted.`, STOP_ADVICE);
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw groupNotFound(group);
-  throwIfError(errorCode, null, `Could not delete group ${group}`);
+  throwIfError(errorCode, null, `Could not delete group ${group}`, onGroup("delete", group));
 }
 
 /** Deletes groups at their coordinator. Returns Kafka's error code for each. */
@@ -200,9 +208,9 @@ export async function deleteOffsets(
     const result = await link.call(Apis.OffsetDelete, request);
     return { errorCode: result.errorCode, result };
   });
-  throwIfError(response.errorCode, null, `Group ${group}`);
+  throwIfError(response.errorCode, null, `Group ${group}`, onGroup("delete", group));
   for (const { partitionIndex, errorCode } of response.topics[0]?.partitions ?? [])
-    throwIfError(errorCode, null, `Group ${group}, ${topic}-${partitionIndex}`);
+    throwIfError(errorCode, null, `Group ${group}, ${topic}-${partitionIndex}`, onTopic("read", topic));
   return wanted.map(({ partition }) => partition);
 }
 
@@ -219,15 +227,20 @@ export async function coordinatorOf(
   name: string,
   kind: CoordinatorType = "group",
 ): Promise<{ id: number; link: BrokerLink }> {
-  return retry(admin, `The coordinator of ${kind} ${name}`, async () => {
-    const link = await admin.any();
-    const found = await findCoordinator(link, name, kind);
-    if (found.errorCode !== ErrorCode.NONE) return { errorCode: found.errorCode, result: null as never };
-    await admin.metadata([]);
-    return treatSilenceAsUnavailable(async () => {
-      return { errorCode: ErrorCode.NONE, result: { id: found.nodeId, link: await admin.broker(found.nodeId) } };
-    });
-  });
+  return retry(
+    admin,
+    `The coordinator of ${kind} ${name}`,
+    async () => {
+      const link = await admin.any();
+      const found = await findCoordinator(link, name, kind);
+      if (found.errorCode !== ErrorCode.NONE) return { errorCode: found.errorCode, result: null as never };
+      await admin.metadata([]);
+      return treatSilenceAsUnavailable(async () => {
+        return { errorCode: ErrorCode.NONE, result: { id: found.nodeId, link: await admin.broker(found.nodeId) } };
+      });
+    },
+    kind === "group" ? onGroup("describe", name) : onTransactionalId("describe", name),
+  );
 }
 
 /** Queries one broker for the coordinator of a group or transactional id. */
@@ -279,10 +292,16 @@ export function callCoordinator<R>(
   group: string,
   send: (link: BrokerLink, id: number) => Promise<{ errorCode: number; result: R }>,
 ): Promise<R> {
-  return retry(admin, `Group ${group}`, async () => {
-    const { id, link } = await coordinatorOf(admin, group);
-    return treatSilenceAsUnavailable(() => send(link, id));
-  });
+  return retry(
+    admin,
+    `Group ${group}`,
+    async () => {
+      const { id, link } = await coordinatorOf(admin, group);
+      return treatSilenceAsUnavailable(() => send(link, id));
+    },
+    onGroup("describe", group),
+    onTopic("describe", null),
+  );
 }
 
 interface CoordinatorReply<R> {
@@ -303,11 +322,15 @@ async function treatSilenceAsUnavailable<R>(send: () => Promise<CoordinatorReply
   }
 }
 
-/** Retries `send` as long as it returns a temporary error. Throws a `Failure` for other errors. */
+/**
+ * Retries `send` as long as it returns a temporary error. Throws a `Failure` for other errors.
+ * `needs` lists the rights that the request requires.
+ */
 export async function retry<R>(
   admin: Admin,
   what: string,
   send: () => Promise<{ errorCode: number; result: R }>,
+  ...needs: readonly Right[]
 ): Promise<R> {
   const deadline = admin.runtime.wallMs() + admin.retryLimitMs;
   for (;;) {
@@ -315,7 +338,7 @@ export async function retry<R>(
     if (errorCode === ErrorCode.NONE) return result;
     if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw new Failure(`${what} does not exist.`, LIST_ADVICE);
     if (!isRetriable(errorCode) || admin.runtime.wallMs() > deadline)
-      throw new Failure(`${what}: ${errorMessage(errorCode)} (${errorName(errorCode)})`);
+      throw errorFailure(errorCode, null, what, ...needs);
     await admin.runtime.pause(RETRY_PAUSE_MS);
   }
 }
@@ -333,6 +356,8 @@ async function expandTopics(
   const { topics: described } = await admin.metadata(topics.map(({ topic }) => topic));
   return topics.flatMap(({ topic, partitions }) => {
     const found = described.find(({ name }) => name === topic);
+    if (found?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      throw new DeniedFailure(`Topic ${topic}`, onTopic("describe", topic));
     if (found === undefined || found.errorCode !== ErrorCode.NONE)
       throw new Failure(`Topic ${topic} does not exist.`, "`holdfast topic list` shows all topics.");
     const existing = found.partitions.map(({ partitionIndex }) => partitionIndex).sort((a, b) => a - b);

@@ -1,5 +1,8 @@
 import { Apis } from "../core/protocol/apis.js";
+import { ErrorCode } from "../core/protocol/errors.js";
+import { throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
+import { onCluster } from "./rights.js";
 
 const TIMEOUT_MS = 3_000;
 
@@ -22,9 +25,17 @@ export interface LogDirectory {
   }[];
 }
 
-/** Returns the log directories of a broker, with all logs in them. */
+/** Returns the log directories of a broker, with all logs in them. Throws a `DeniedFailure` if they are hidden. */
 export async function describeLogDirectories(link: BrokerLink): Promise<LogDirectory[]> {
-  const { results } = await link.call(Apis.DescribeLogDirs, { topics: null }, TIMEOUT_MS);
+  const { errorCode: error, results } = await link.call(Apis.DescribeLogDirs, { topics: null }, TIMEOUT_MS);
+  // Before version 3, the only sign of a denial is that the broker seems to have no directory.
+  const isDenied = error === ErrorCode.NONE && results.length === 0;
+  throwIfError(
+    isDenied ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED : error,
+    null,
+    "Could not describe the log directories",
+    onCluster("describe"),
+  );
   return results.map(({ logDir: path, errorCode, totalBytes, usableBytes, topics }) => {
     const logs = topics.flatMap(({ name: topic, partitions }) =>
       partitions.map((each) => ({

@@ -1,10 +1,12 @@
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protocol/errors.js";
+import { ErrorCode, errorMessage, isRetriable } from "../core/protocol/errors.js";
 import type { Admin } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure } from "./failure.js";
 import { type Isolation, isolationLevel } from "./isolation.js";
+import { DeniedFailure, onTopic } from "./rights.js";
 
 /** Special timestamps in ListOffsets requests. */
 export const EARLIEST = -2;
@@ -38,17 +40,18 @@ export async function offsetsAt(
     if (problem !== "") await admin.runtime.pause(RETRY_PAUSE_MS);
     problem = "no leader is responding.";
     for (const [leader, wanted] of await groupByLeader(admin, remaining)) {
+      let listed: Awaited<ReturnType<typeof listOffsets>>;
       try {
-        const link = await admin.broker(leader);
-        for (const [name, result] of await listOffsets(link, wanted, timestamp, { isolation })) {
-          const { errorCode, offset } = result;
-          if (errorCode === ErrorCode.NONE) found.set(name, offset);
-          else if (isRetriable(errorCode)) problem = errorMessage(errorCode);
-          else throw new Error(`${name}: ${errorMessage(errorCode)} (${errorName(errorCode)})`);
-        }
+        listed = await listOffsets(await admin.broker(leader), wanted, timestamp, { isolation });
       } catch (error) {
-        if (!(error instanceof Failure)) throw new Failure((error as Error).message);
+        if (!(error instanceof Failure)) throw error;
         problem = error.message;
+        continue;
+      }
+      for (const [name, { errorCode, offset }] of listed) {
+        if (errorCode === ErrorCode.NONE) found.set(name, offset);
+        else if (isRetriable(errorCode)) problem = errorMessage(errorCode);
+        else throw errorFailure(errorCode, null, name, onTopic("describe", name.slice(0, name.lastIndexOf("-"))));
       }
     }
   }
@@ -160,6 +163,8 @@ async function groupByLeader(
     const topic = topics.find(({ name }) => name === each.topic);
     if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw new Failure(`Topic ${each.topic} does not exist.`, "`holdfast topic list` shows all topics.");
+    if (topic.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+      throw new DeniedFailure(`Topic ${each.topic}`, onTopic("describe", each.topic));
     const found = topic.partitions.find(({ partitionIndex }) => partitionIndex === each.partition);
     if (found === undefined && topic.errorCode === ErrorCode.NONE)
       throw new Failure(

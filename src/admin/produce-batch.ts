@@ -4,6 +4,7 @@ import { ErrorCode, errorMessage, errorName, isRetriable } from "../core/protoco
 import type { Admin } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { Failure } from "./failure.js";
+import { DeniedFailure, onTopic } from "./rights.js";
 
 /** Last version of Produce that identifies topics by name. */
 const LAST_PRODUCE_WITH_NAMES = 12;
@@ -21,10 +22,14 @@ export interface ProducerIdentity {
 }
 
 /**
- * Returns a producer id for an idempotent producer. Retries temporary errors until `deadline`, in
- * ms since 1970.
+ * Returns a producer id for an idempotent producer that writes to `topic`. Retries temporary errors
+ * until `deadline`, in ms since 1970.
  */
-export async function initProducerId(admin: Admin, deadline: number): Promise<ProducerIdentity> {
+export async function initProducerId(
+  admin: Admin,
+  deadline: number,
+  topic: string | null = null,
+): Promise<ProducerIdentity> {
   for (;;) {
     let problem: string;
     try {
@@ -36,10 +41,13 @@ export async function initProducerId(admin: Admin, deadline: number): Promise<Pr
         RESPONSE_TIMEOUT_MS,
       );
       if (errorCode === ErrorCode.NONE) return { producerId, producerEpoch };
+      // Write on any topic allows the request, as does IdempotentWrite on the cluster.
+      if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+        throw new DeniedFailure("Cannot get a producer id", onTopic("write", topic), errorCode);
       problem = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
       if (!isRetriable(errorCode)) deadline = 0;
     } catch (error) {
-      if (!(error instanceof Failure)) throw error;
+      if (!(error instanceof Failure) || error instanceof DeniedFailure) throw error;
       problem = error.message;
     }
     if (admin.runtime.wallMs() >= deadline)
@@ -84,9 +92,7 @@ export async function produceUnacknowledged(
   batch: Uint8Array,
 ): Promise<void> {
   link.sendOneWay(Apis.Produce, produceRequest(topic, partition, batch, 0), LAST_PRODUCE_WITH_NAMES);
-  // The broker processes requests on a connection in order, so the response to this request shows
-  // that the batch was read.
-  await link.call(Apis.ApiVersions, {}, ACK_TIMEOUT_MS, 0);
+  await link.waitUntilRead(Apis.Produce, ACK_TIMEOUT_MS);
 }
 
 /** Returns the reason why a batch was rejected, including Kafka's message and error name. */

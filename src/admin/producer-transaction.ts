@@ -5,6 +5,7 @@ import type { BrokerLink } from "./broker-link.js";
 import { Failure } from "./failure.js";
 import { findCoordinator } from "./groups.js";
 import type { ProducerIdentity } from "./produce-batch.js";
+import { DeniedFailure, deniedRight, onTopic, onTransactionalId, type Right } from "./rights.js";
 import { maxTransactionTimeoutMs } from "./transactions.js";
 
 const RESPONSE_TIMEOUT_MS = 4_000;
@@ -62,14 +63,19 @@ export class ProducerTransaction {
     };
     // If the response is lost, the coordinator may still have added the partitions.
     for (const partition of newPartitions) this.added.add(`${topic}-${partition}`);
-    await this.sendUntilDone(`extended to ${topic}`, async (link) => {
-      const response = await link.call(Apis.AddPartitionsToTxn, request, RESPONSE_TIMEOUT_MS, ADD_PARTITIONS_VERSION);
-      const codes = response.resultsByTopicV3AndBelow.flatMap(({ resultsByPartition }) =>
-        resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
-      );
-      const isCause = (code: number): boolean => code !== ErrorCode.NONE && code !== ErrorCode.OPERATION_NOT_ATTEMPTED;
-      return codes.find(isCause) ?? ErrorCode.NONE;
-    });
+    await this.sendUntilDone(
+      `extended to ${topic}`,
+      async (link) => {
+        const response = await link.call(Apis.AddPartitionsToTxn, request, RESPONSE_TIMEOUT_MS, ADD_PARTITIONS_VERSION);
+        const codes = response.resultsByTopicV3AndBelow.flatMap(({ resultsByPartition }) =>
+          resultsByPartition.map(({ partitionErrorCode }) => partitionErrorCode),
+        );
+        const isCause = (code: number): boolean =>
+          code !== ErrorCode.NONE && code !== ErrorCode.OPERATION_NOT_ATTEMPTED;
+        return codes.find(isCause) ?? ErrorCode.NONE;
+      },
+      onTopic("write", topic),
+    );
   }
 
   /** Commits or aborts the transaction. Resolves when the coordinator has confirmed the outcome. */
@@ -82,7 +88,11 @@ export class ProducerTransaction {
   }
 
   /** Sends an idempotent request to the current coordinator until it succeeds. */
-  private async sendUntilDone(action: string, call: (link: BrokerLink) => Promise<number>): Promise<void> {
+  private async sendUntilDone(
+    action: string,
+    call: (link: BrokerLink) => Promise<number>,
+    ...needs: readonly Right[]
+  ): Promise<void> {
     const { transactionalId } = this;
     const deadline = this.admin.runtime.wallMs() + RETRY_LIMIT_MS;
     let isOutcomeKnown = true;
@@ -98,10 +108,13 @@ export class ProducerTransaction {
         const errorCode =
           coordinatorError === ErrorCode.NONE ? await call(await this.admin.broker(nodeId)) : coordinatorError;
         if (errorCode === ErrorCode.NONE) return;
+        const missing = deniedRight(errorCode, [onTransactionalId("write", transactionalId), ...needs]);
+        if (missing !== undefined && isOutcomeKnown)
+          throw new DeniedFailure(`Transaction ${transactionalId} was not ${action}`, missing);
         reason = `${errorMessage(errorCode)} (${errorName(errorCode)})`;
         isTemporary = isRetriable(errorCode);
       } catch (error) {
-        if (!(error instanceof Failure)) throw error;
+        if (!(error instanceof Failure) || error instanceof DeniedFailure) throw error;
         reason = error.message;
         isOutcomeKnown = false;
       }

@@ -1,15 +1,15 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
-import { Failure } from "./failure.js";
 import type { QuotaChange, QuotaClient, QuotasReport } from "./reports.js";
+import { onCluster } from "./rights.js";
 
 /** Returns all quotas, sorted by client. */
 export async function describeQuotas(admin: Admin): Promise<QuotasReport> {
   const link = await admin.any();
   const isSupported = link.versionOf(Apis.AlterClientQuotas) !== null;
   const { errorCode, errorMessage, entries } = await link.call(Apis.DescribeClientQuotas, {});
-  throwIfError(errorCode, errorMessage, "Could not list quotas");
+  throwIfError(errorCode, errorMessage, "Could not list quotas", onCluster("describe-configs"));
   const quotas = (entries ?? []).map(({ entity, values }) => ({
     clients: entity.map(({ entityType, entityName }) => ({
       type: entityType as QuotaClient["type"],
@@ -27,13 +27,11 @@ export async function alterQuotas(
   limits: readonly QuotaChange[],
 ): Promise<void> {
   const link = await admin.anyWithController();
-  if (link.versionOf(Apis.AlterClientQuotas) === null)
-    throw new Failure("The cluster's brokers do not support quotas.", "Upgrade them to a newer release.");
   const entity = clients.map((each) => ({ entityType: each.type, entityName: each.name }));
   const ops = limits.map(({ name, value }) => ({ key: name, value: value ?? 0, remove: value === null }));
   const { entries } = await link.call(Apis.AlterClientQuotas, { entries: [{ entity, ops }] });
   const [{ errorCode, errorMessage } = { errorCode: ErrorCode.NONE, errorMessage: null }] = entries;
-  throwIfError(errorCode, errorMessage, "Could not change the quota");
+  throwIfError(errorCode, errorMessage, "Could not change the quota", onCluster("alter-configs"));
 }
 
 function sortKey(clients: readonly QuotaClient[]): string {

@@ -3,6 +3,7 @@ import { ErrorCode } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import { Failure } from "./failure.js";
 import type { PartitionReport, Reassignment } from "./reports.js";
+import { onCluster } from "./rights.js";
 import { describeTopics } from "./topics.js";
 
 const DECISION_TIMEOUT_MS = 30_000;
@@ -89,13 +90,23 @@ async function alter(
   const link = await admin.anyWithController();
   const request = { topics: [{ name, partitions }], timeoutMs: DECISION_TIMEOUT_MS };
   const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
-  throwIfError(response.errorCode, response.errorMessage, `Could not reassign the replicas of ${name}`);
+  throwIfError(
+    response.errorCode,
+    response.errorMessage,
+    `Could not reassign the replicas of ${name}`,
+    onCluster("alter"),
+  );
   // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
   // error.
   for (const topic of response.responses)
     for (const { partitionIndex, errorCode, errorMessage } of topic.partitions)
       if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
-        throwIfError(errorCode, errorMessage, `Could not reassign the replicas of ${name}-${partitionIndex}`);
+        throwIfError(
+          errorCode,
+          errorMessage,
+          `Could not reassign the replicas of ${name}-${partitionIndex}`,
+          onCluster("alter"),
+        );
 }
 
 /** Returns a topic's ongoing reassignments. */
@@ -111,7 +122,7 @@ export async function fetchReassignments(admin: Admin, topic: string): Promise<R
     request,
     DECISION_TIMEOUT_MS,
   );
-  throwIfError(errorCode, errorMessage, `Could not list the reassignments of ${topic}`);
+  throwIfError(errorCode, errorMessage, `Could not list the reassignments of ${topic}`, onCluster("describe"));
   return topics.flatMap((each) =>
     each.partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
       topic: each.name,

@@ -4,13 +4,15 @@ import { baseOffset, batchBytes, isControl, lastOffset, recordCount } from "../c
 import { RecordCursor } from "../core/protocol/records/cursor.js";
 import type { Admin } from "./admin.js";
 import { DamagedBatchFailure } from "./damaged-batch.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure } from "./failure.js";
-import { fetchFrom } from "./fetch-records.js";
+import { type FetchedPartition, fetchFrom } from "./fetch-records.js";
 import type { Isolation } from "./isolation.js";
 import { METADATA_REFRESH_MS } from "./metadata-refresh.js";
 import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
 import type { OffsetRange } from "./reports.js";
+import { DeniedFailure, onTopic } from "./rights.js";
 
 export interface ReadRecord {
   readonly topic: string;
@@ -84,7 +86,7 @@ const RETRY_LIMIT_MS = 60_000;
 export async function requireTopic(admin: Admin, name: string) {
   const [topic] = (await admin.metadata([name])).topics;
   if (topic.errorCode === ErrorCode.NONE) return topic;
-  throw new Failure(`Topic ${name}: ${errorMessage(topic.errorCode)} (${errorName(topic.errorCode)})`);
+  throw errorFailure(topic.errorCode, null, `Topic ${name}`, onTopic("read", name));
 }
 
 /**
@@ -200,12 +202,13 @@ export class RecordReader {
       if (this.options.stop?.() === true) return 0;
       const found = await this.tryLogBoundary(position, timestamp);
       if (found !== null && found.errorCode === ErrorCode.NONE) return found.offset;
-      if (found !== null && !isRetriable(found.errorCode))
-        throw new Failure(
-          `${this.topic}-${position.partition}: ${errorMessage(found.errorCode)} (${errorName(found.errorCode)})`,
-        );
+      if (found !== null && !isRetriable(found.errorCode)) throw this.partitionFailure(position, found.errorCode);
       await this.recover();
     }
+  }
+
+  private partitionFailure({ partition }: ReadPosition, errorCode: number): Failure {
+    return errorFailure(errorCode, null, `${this.topic}-${partition}`, onTopic("read", this.topic));
   }
 
   /**
@@ -242,32 +245,31 @@ export class RecordReader {
    * Fetches from one leader. Returns null if the caller must refresh the metadata and try again.
    */
   private async fetch(leader: number, positions: readonly ReadPosition[]): Promise<FetchedBatches[] | null> {
+    const places = positions.map(({ partition, offset }) => ({ partition, offset, bytes: PARTITION_BYTES }));
+    const { isolation } = this.options;
+    const limits = { bytes: FETCH_BYTES, waitMs: MAX_WAIT_MS, isolation, topicId: this.topicId };
+    let fetched: FetchedPartition[];
     try {
-      const link = await this.admin.broker(leader);
-      const places = positions.map(({ partition, offset }) => ({ partition, offset, bytes: PARTITION_BYTES }));
-      const { isolation } = this.options;
-      const limits = { bytes: FETCH_BYTES, waitMs: MAX_WAIT_MS, isolation, topicId: this.topicId };
-      const found: FetchedBatches[] = [];
-      for (const each of await fetchFrom(link, this.topic, places, limits)) {
-        const position = positions.find((candidate) => candidate.partition === each.partition);
-        if (position === undefined) continue;
-        if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.moveTo(position, await this.nearestOffset(position));
-        else if (each.errorCode === ErrorCode.CORRUPT_MESSAGE) {
-          throw new DamagedBatchFailure({ topic: this.topic, partition: position.partition }, position.offset);
-        } else if (each.errorCode !== ErrorCode.NONE && !isRetriable(each.errorCode)) {
-          throw new Error(
-            `${this.topic}-${position.partition}: ${errorMessage(each.errorCode)} (${errorName(each.errorCode)})`,
-          );
-        } else if (each.errorCode !== ErrorCode.NONE) {
-          this.lastError = { ...position, errorCode: each.errorCode };
-          return null;
-        } else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
-      }
-      return found;
+      fetched = await fetchFrom(await this.admin.broker(leader), this.topic, places, limits);
     } catch (error) {
-      if (error instanceof Failure && !(error instanceof DamagedBatchFailure)) return null;
-      throw error;
+      if (!(error instanceof Failure) || error instanceof DeniedFailure) throw error;
+      return null;
     }
+    const found: FetchedBatches[] = [];
+    for (const each of fetched) {
+      const position = positions.find((candidate) => candidate.partition === each.partition);
+      if (position === undefined) continue;
+      if (each.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.moveTo(position, await this.nearestOffset(position));
+      else if (each.errorCode === ErrorCode.CORRUPT_MESSAGE) {
+        throw new DamagedBatchFailure({ topic: this.topic, partition: position.partition }, position.offset);
+      } else if (each.errorCode !== ErrorCode.NONE && !isRetriable(each.errorCode)) {
+        throw this.partitionFailure(position, each.errorCode);
+      } else if (each.errorCode !== ErrorCode.NONE) {
+        this.lastError = { ...position, errorCode: each.errorCode };
+        return null;
+      } else found.push({ position, records: each.records ?? new Uint8Array(0), aborted: each.aborted });
+    }
+    return found;
   }
 
   /**

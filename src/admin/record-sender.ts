@@ -14,6 +14,7 @@ import {
   rejectionReason,
 } from "./produce-batch.js";
 import type { ProducerTransaction } from "./producer-transaction.js";
+import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "./rights.js";
 
 export interface RecordPorts {
   readonly digest: Digest;
@@ -108,7 +109,8 @@ export class RecordSender {
       onProblem?.("Still waiting for a producer id, which requires a majority of the controllers."),
     );
     try {
-      const { producerId, producerEpoch } = await (transaction?.begin() ?? initProducerId(this.admin, deadline));
+      const { producerId, producerEpoch } = await (transaction?.begin() ??
+        initProducerId(this.admin, deadline, this.topic));
       this.producerId = producerId;
       this.producerEpoch = producerEpoch;
     } finally {
@@ -230,6 +232,11 @@ export class RecordSender {
     if (result.errorCode === ErrorCode.NONE) return result.baseOffset;
     const reason = rejectionReason(result);
     if (isRetriable(result.errorCode)) return reason;
+    const missing = deniedRight(result.errorCode, [
+      onTopic("write", this.topic),
+      onTransactionalId("write", this.options.transaction?.transactionalId ?? ""),
+    ]);
+    if (missing !== undefined) throw new DeniedFailure(`${this.topic}-${partition}`, missing);
     const FailureType = TOO_LARGE.has(result.errorCode) ? TooLargeFailure : Failure;
     throw new FailureType(`${this.topic}-${partition}: ${reason}`);
   }
@@ -295,8 +302,10 @@ export class RecordSender {
           return;
         }
         problem = topic.errorCode === ErrorCode.NONE ? "a partition has no leader" : errorMessage(topic.errorCode);
+        if (topic.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw await this.deniedFailure(create);
         if (topic.errorCode !== ErrorCode.NONE && !isRetriable(topic.errorCode)) break;
       } catch (error) {
+        if (error instanceof DeniedFailure) throw error;
         problem = messageOf(error);
       }
       reportProblem(problem);
@@ -304,6 +313,14 @@ export class RecordSender {
       pauseMs = nextPauseMs(pauseMs);
     } while (this.admin.runtime.wallMs() < deadline);
     throw new Failure(`Topic ${this.topic}: ${problem}`);
+  }
+
+  /** Returns the error for denied metadata. The same error code also denies creating a topic. */
+  private async deniedFailure(wasCreating: boolean): Promise<DeniedFailure> {
+    const { admin, topic } = this;
+    if (wasCreating && (await admin.metadata([topic])).topics[0].errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      return new DeniedFailure(`Topic ${topic} does not exist and was not created`, onTopic("create", topic));
+    return new DeniedFailure(`Topic ${topic}`, onTopic("write", topic));
   }
 }
 

@@ -1,6 +1,6 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { type Admin, fetchQuorumViews, type QuorumView, throwIfError } from "./admin.js";
+import { type Admin, findController, type QuorumView, throwIfError } from "./admin.js";
 import { fetchHealth, type HealthReports, summarizeDamage } from "./broker-health.js";
 import { electLeaders } from "./elections.js";
 import { ExitCode, Failure } from "./failure.js";
@@ -8,6 +8,7 @@ import { subtractRanges } from "./offset-ranges.js";
 import { planRecovery } from "./recovery-plan.js";
 import { fetchEvidence } from "./replica-evidence.js";
 import type { OffsetRange, PartitionRecovery, RecoveryReport, VoterState } from "./reports.js";
+import { DeniedFailure, onCluster } from "./rights.js";
 import { describeTopics } from "./topics.js";
 
 export interface RecoveryScope {
@@ -22,7 +23,7 @@ const VOTER_SILENCE_MS = 3_000;
 
 /** Examines the voters, and each partition that has no leader or has a damaged replica. */
 export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise<RecoveryReport> {
-  const { brokers, controllerId } = await admin.metadata([]);
+  const { brokers } = await admin.metadata([]);
   const all = (await describeTopics(admin, scope.topics)).flatMap(({ name, partitions }) =>
     partitions.map((each) => ({ ...each, topic: name })),
   );
@@ -34,13 +35,11 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
         "",
         ExitCode.usage,
       );
-  const knowsQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
-  const [reports, [quorum]] = await Promise.all([
-    fetchHealth(admin, ids, []),
-    knowsQuorum ? fetchQuorumViews(admin) : [],
-  ]);
+  const [reports, controller] = await Promise.all([fetchHealth(admin, ids, []), findController(admin)]);
+  if (controller.isDenied) throw new DeniedFailure("Could not describe the quorum", onCluster("describe"));
   for (const [id, health] of reports)
-    if (typeof health === "number") throwIfError(health, null, `Broker ${id} did not describe its replicas`);
+    if (typeof health === "number")
+      throwIfError(health, null, `Broker ${id} did not describe its replicas`, onCluster("describe"));
   const { damaged, setAside } = summarizeDamage(reports);
   const damagedNames = new Set(damaged.map(nameOf));
   const visible = new Set(all.map(({ topic }) => topic));
@@ -54,8 +53,8 @@ export async function surveyCluster(admin: Admin, scope: RecoveryScope): Promise
   const evidence = await fetchEvidence(admin, troubled);
   return {
     reportsDamage: [...reports.values()].some((health) => typeof health !== "number"),
-    controller: knowsQuorum ? (quorum?.partition.leaderId ?? null) : controllerId,
-    voters: voterStates(reports, quorum?.partition ?? null, ids),
+    controller: controller.id,
+    voters: voterStates(reports, controller.quorum, ids),
     partitions: evidence.map((each) => planRecovery(each, scope.without)),
     setAside: setAside.filter(({ topic }) => scope.topics?.includes(topic) ?? true),
     silentBrokers: ids.filter((id) => !reports.has(id)).sort((a, b) => a - b),
@@ -144,6 +143,6 @@ async function giveUpUnreadable(admin: Admin, plan: PartitionRecovery): Promise<
     const what = `Broker ${broker} did not give up the damaged records of ${nameOf(plan)}`;
     const [result] = results.flatMap(({ partitions }) => partitions);
     if (result === undefined) throw new Failure(`${what}, because it does not support the request.`);
-    throwIfError(result.errorCode, null, what);
+    throwIfError(result.errorCode, null, what, onCluster("alter"));
   }
 }

@@ -3,8 +3,16 @@
 
 export interface ClusterStatus {
   readonly clusterId: string;
+  /** Id of the active controller; null if there is none or this user may not describe the quorum. */
   readonly controller: number | null;
+  readonly hasController: boolean;
+  /**
+   * Rights that this user lacks for a complete report, such as "Describe on the cluster". Without
+   * that one, `controller` and `quorum` are null and damage is not reported.
+   */
+  readonly missingRights: readonly string[];
   readonly brokers: readonly { id: number; host: string; port: number; leaders: number; replicas: number }[];
+  /** State of the quorum; null if it has no leader or is hidden, and with ZooKeeper. */
   readonly quorum: {
     readonly leader: number;
     readonly epoch: number;

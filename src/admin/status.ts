@@ -1,9 +1,10 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { type Admin, fetchQuorumViews } from "./admin.js";
+import { type Admin, findController, type QuorumView } from "./admin.js";
 import { type DamageSummary, fetchHealth, summarizeDamage } from "./broker-health.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
+import { onCluster, rightText } from "./rights.js";
 import { topicConfigs } from "./topic-configs.js";
 import { describeTopics } from "./topics.js";
 
@@ -24,17 +25,13 @@ export async function clusterStatus(
 ): Promise<ClusterStatus> {
   const metadata = await admin.metadata([]);
   const topics = await describeTopics(admin, null);
-  const knowsQuorum = (await admin.any()).versionOf(Apis.DescribeQuorum) !== null;
   // Without a controller, the metadata still contains brokers that are down.
   const present = metadata.brokers.filter(({ nodeId }) => !down.has(nodeId));
   const known = new Set(present.map(({ nodeId }) => nodeId));
-  const [quorum, damage] = await Promise.all([
-    knowsQuorum ? describeQuorum(admin) : null,
+  const [controller, damage] = await Promise.all([
+    findController(admin),
     fetchHealth(admin, [...known], [], HEALTH_TIMEOUT_MS).then(summarizeDamage),
   ]);
-  // The metadata also names a controller, but that broker may be down or may not be the active
-  // controller.
-  const controller = knowsQuorum || metadata.controllerId < 0 ? null : metadata.controllerId;
   const underReplicated: string[] = [];
   const offline: string[] = [];
   const missing = new Set([...down.keys(), ...(await fencedBrokers(admin))]);
@@ -69,7 +66,9 @@ export async function clusterStatus(
     underReplicated,
     underMinIsr,
     offline,
-    hasController: quorum !== null,
+    hasController: controller.exists,
+    usesZooKeeper: !controller.hasQuorum,
+    isRestricted: controller.isDenied,
     missing: new Map(missingBrokers.map(({ id, end }) => [id, end])),
     behind: sortedIds(behind).filter((id) => !missing.has(id)),
     lost,
@@ -78,9 +77,11 @@ export async function clusterStatus(
   const problems = offline.length + underReplicated.length + lost.length + damage.damaged.length + missing.size;
   const status: ClusterStatus = {
     clusterId: metadata.clusterId ?? "",
-    controller: quorum?.leader ?? controller,
+    controller: controller.id,
+    hasController: controller.exists,
+    missingRights: controller.isDenied ? [rightText(onCluster("describe"))] : [],
     brokers,
-    quorum,
+    quorum: controller.quorum && quorumReport(controller.quorum),
     topics: topics.length,
     partitions,
     underReplicated,
@@ -90,7 +91,7 @@ export async function clusterStatus(
     lost,
     ...damage,
     health,
-    healthy: problems === 0 && quorum !== null,
+    healthy: problems === 0 && controller.exists,
   };
   return withFormerNames(status, { absent: "missingBrokers" });
 }
@@ -142,22 +143,7 @@ async function fencedBrokers(admin: Admin): Promise<number[]> {
   return (fenced[0] ?? []).filter((id) => fenced.every((ids) => ids.includes(id)));
 }
 
-/**
- * Returns whether the cluster has a controller. Assumes that it does if the brokers are too old to
- * report this.
- */
-export async function hasController(admin: Admin): Promise<boolean> {
-  if ((await admin.any()).versionOf(Apis.DescribeQuorum) === null) return true;
-  return (await fetchQuorumViews(admin)).length > 0;
-}
-
-/**
- * Returns the state of the quorum with the highest leader epoch; null if there is no leader.
- */
-async function describeQuorum(admin: Admin): Promise<ClusterStatus["quorum"]> {
-  const [view] = await fetchQuorumViews(admin);
-  if (view === undefined) return null;
-  const { partition } = view;
+function quorumReport(partition: QuorumView["partition"]): ClusterStatus["quorum"] {
   const end = Math.max(...partition.currentVoters.map((voter) => voter.logEndOffset));
   return {
     leader: partition.leaderId,
@@ -178,6 +164,9 @@ interface Health {
   readonly underMinIsr: readonly string[];
   readonly offline: readonly string[];
   readonly hasController: boolean;
+  readonly usesZooKeeper?: boolean;
+  /** Whether this user lacks rights, and so may see only some of the topics. */
+  readonly isRestricted?: boolean;
   /**
    * Registered brokers that are fenced or not running, each with the reason why its process exited
    * ("" if unknown).
@@ -209,7 +198,7 @@ export function healthLine(found: Health): string {
 function currentHealthLine(found: Health): string {
   const { brokers, partitions, underReplicated, underMinIsr, offline, missing, behind } = found;
   if (!found.hasController)
-    return "No controller: a majority of the voters is not reachable. Replicated records stay readable.";
+    return `No controller: ${found.usesZooKeeper ? "ZooKeeper" : "a majority of the voters"} is not reachable. Replicated records stay readable.`;
   const why = [
     ...[...missing].map(([id, end]) => `Broker ${id} is not in the cluster${end === "" ? "" : ` (${end})`}.`),
     ...(behind.length === 0 ? [] : [`${brokersHaveText(behind)} not caught up yet.`]),
@@ -220,14 +209,17 @@ function currentHealthLine(found: Health): string {
     return `${ofAllPartitions(underMinIsr)} reject acks=all, because fewer replicas are in sync than min.insync.replicas: ${abbreviate(underMinIsr)}. ${why}`.trim();
   if (underReplicated.length > 0)
     return `${ofAllPartitions(underReplicated)} are under-replicated: ${abbreviate(underReplicated)}. ${why}`.trim();
-  const rest =
-    partitions === 0
-      ? "there are no topics yet"
-      : partitions === 1
-        ? "the only partition has its full ISR"
-        : `all ${partitions} partitions have their full ISR`;
+  const rest = inSyncText(partitions, found.isRestricted === true);
   if (missing.size > 0) return `${why} ${rest[0].toUpperCase()}${rest.slice(1)}.`;
   return `${brokers === 1 ? "The broker is" : `All ${brokers} brokers are`} up; ${rest}.`;
+}
+
+function inSyncText(partitions: number, isRestricted: boolean): string {
+  if (partitions === 0) return isRestricted ? "no topic is visible to this user" : "there are no topics yet";
+  const visible = isRestricted ? " visible to this user" : "";
+  return partitions === 1
+    ? `the only partition${visible} has its full ISR`
+    : `all ${partitions} partitions${visible} have their full ISR`;
 }
 
 function abbreviate(names: readonly string[]): string {

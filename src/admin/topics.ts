@@ -1,9 +1,11 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
+import type { BrokerLink } from "./broker-link.js";
 import { isDeleted, waitOnEveryBroker } from "./every-broker.js";
 import { Failure } from "./failure.js";
 import type { TopicReport } from "./reports.js";
+import { onTopic } from "./rights.js";
 import type { TopicSpec } from "./topic-spec.js";
 
 /**
@@ -24,7 +26,7 @@ export async function describeTopics(admin: Admin, names: readonly string[] | nu
       if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
         throw new Failure(`Topic ${topic.name} does not exist.`, "`holdfast topic list` shows all topics.");
       }
-      throwIfError(topic.errorCode, null, `Topic ${topic.name}`);
+      throwIfError(topic.errorCode, null, `Topic ${topic.name}`, onTopic("describe", topic.name));
       return {
         name: topic.name ?? "",
         topicId: topic.topicId,
@@ -47,7 +49,9 @@ export async function describeTopics(admin: Admin, names: readonly string[] | nu
 export interface CreatedTopic {
   readonly name: string;
   readonly topicId: string;
+  /** Number of partitions; −1 if the brokers chose it and this user may not describe the topic. */
   readonly partitions: number;
+  /** Number of replicas; −1 like `partitions`. */
   readonly replicationFactor: number;
   /**
    * Whether the topic was created. False if it already existed, which is only allowed with
@@ -67,7 +71,6 @@ export async function createTopic(
   ifNotExists: boolean,
   replicas: readonly (readonly number[])[] = [],
 ): Promise<CreatedTopic> {
-  const link = await admin.anyWithController();
   const request = {
     topics: [
       {
@@ -80,41 +83,41 @@ export async function createTopic(
     ],
     timeoutMs: CONTROLLER_TIMEOUT_MS,
   };
-  const { topics } = await link.call(Apis.CreateTopics, request, RESPONSE_TIMEOUT_MS);
-  const [result] = topics;
-  if (result.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && ifNotExists) {
-    const [found] = await describeTopics(admin, [topic.name]);
-    const replicationFactor = found.partitions[0]?.replicas.length ?? 0;
-    return {
-      name: found.name,
-      topicId: found.topicId,
-      partitions: found.partitions.length,
-      replicationFactor,
-      created: false,
-    };
+  const { name } = topic;
+  const [result] = await sendMutation(admin, [name], async (link) => {
+    const { throttleTimeMs, topics } = await link.call(Apis.CreateTopics, request, RESPONSE_TIMEOUT_MS);
+    return { throttleTimeMs, results: topics };
+  });
+  const { errorCode, errorMessage, topicId, numPartitions: partitions, replicationFactor } = result;
+  const created = !(errorCode === ErrorCode.TOPIC_ALREADY_EXISTS && ifNotExists);
+  if (created) throwIfError(errorCode, errorMessage, `Could not create topic ${name}`, onTopic("create", name));
+  if (created && partitions > 0) return { name, topicId, partitions, replicationFactor, created };
+  // The response omits the numbers if the topic existed or this user may not describe its configs.
+  const [found] = (await admin.metadata([name])).topics;
+  if (found.partitions.length > 0) {
+    const size = { partitions: found.partitions.length, replicationFactor: found.partitions[0].replicaNodes.length };
+    return { name, topicId: found.topicId, ...size, created };
   }
-  throwIfError(result.errorCode, result.errorMessage, `Could not create topic ${topic.name}`);
+  const requested = created ? topic : { partitions: null, replicationFactor: null };
   return {
-    name: result.name,
-    topicId: result.topicId,
-    partitions: result.numPartitions,
-    replicationFactor: result.replicationFactor,
-    created: true,
+    name,
+    topicId,
+    partitions: requested.partitions ?? -1,
+    replicationFactor: requested.replicationFactor ?? -1,
+    created,
   };
 }
 
 export async function deleteTopics(admin: Admin, names: readonly string[]): Promise<void> {
-  const link = await admin.anyWithController();
-  const byName = (link.versionOf(Apis.DeleteTopics) ?? 0) >= 6;
-  const { responses } = await link.call(
-    Apis.DeleteTopics,
-    byName
-      ? { topics: names.map((name) => ({ name })), timeoutMs: CONTROLLER_TIMEOUT_MS }
-      : { topicNames: [...names], timeoutMs: CONTROLLER_TIMEOUT_MS },
-    RESPONSE_TIMEOUT_MS,
-  );
-  for (const { name, errorCode, errorMessage } of responses)
-    throwIfError(errorCode, errorMessage, `Could not delete topic ${name}`);
+  const results = await sendMutation(admin, names, async (link, remaining) => {
+    const hasIds = (link.versionOf(Apis.DeleteTopics) ?? 0) >= 6;
+    const topics = hasIds ? { topics: remaining.map((name) => ({ name })) } : { topicNames: [...remaining] };
+    const request = { ...topics, timeoutMs: CONTROLLER_TIMEOUT_MS };
+    const { throttleTimeMs, responses } = await link.call(Apis.DeleteTopics, request, RESPONSE_TIMEOUT_MS);
+    return { throttleTimeMs, results: responses };
+  });
+  for (const { name, errorCode, errorMessage } of results)
+    throwIfError(errorCode, errorMessage, `Could not delete topic ${name}`, onTopic("delete", name));
 }
 
 const STOP_SERVING_TIMEOUT_MS = 5000;
@@ -130,12 +133,49 @@ export async function deleteTopicAndWait(admin: Admin, name: string): Promise<vo
 
 /** Adds partitions to a topic. `count` is the new total. */
 export async function addPartitions(admin: Admin, name: string, count: number): Promise<void> {
-  const link = await admin.anyWithController();
   const request = {
     topics: [{ name, count, assignments: null }],
     timeoutMs: CONTROLLER_TIMEOUT_MS,
     validateOnly: false,
   };
-  const { results } = await link.call(Apis.CreatePartitions, request, RESPONSE_TIMEOUT_MS);
-  throwIfError(results[0].errorCode, results[0].errorMessage, `Could not alter topic ${name}`);
+  const [{ errorCode, errorMessage }] = await sendMutation(admin, [name], (link) =>
+    link.call(Apis.CreatePartitions, request, RESPONSE_TIMEOUT_MS),
+  );
+  throwIfError(errorCode, errorMessage, `Could not alter topic ${name}`, onTopic("alter", name));
+}
+
+interface MutationResult {
+  readonly name: string | null;
+  readonly errorCode: number;
+}
+
+/**
+ * Sends a request that creates or deletes partitions, and returns each topic's result. Resends it
+ * for the topics that exceed `controller_mutation_rate` (KIP-599). Throws a `Failure` if the next
+ * throttle time exceeds the client's retry limit.
+ */
+async function sendMutation<R extends MutationResult>(
+  admin: Admin,
+  names: readonly string[],
+  send: (link: BrokerLink, names: readonly string[]) => Promise<{ throttleTimeMs: number; results: readonly R[] }>,
+): Promise<R[]> {
+  const isThrottled = ({ errorCode }: R): boolean => errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED;
+  const done: R[] = [];
+  let deadline = admin.runtime.wallMs() + admin.retryLimitMs;
+  for (let remaining = names; ; ) {
+    const link = await admin.anyWithController();
+    const { throttleTimeMs, results } = await send(link, remaining);
+    done.push(...results.filter((each) => !isThrottled(each)));
+    const throttled = results.filter(isThrottled).map(({ name }) => name ?? "");
+    if (throttled.length === 0) return done;
+    if (throttled.length < remaining.length) deadline = admin.runtime.wallMs() + admin.retryLimitMs;
+    remaining = throttled;
+    if (admin.runtime.wallMs() + throttleTimeMs <= deadline) continue;
+    // The broker reads nothing more from this connection until the throttle time has passed.
+    link.close();
+    throw new Failure(
+      `${remaining.join(", ")}: not changed, because this client exceeds its controller_mutation_rate (THROTTLING_QUOTA_EXCEEDED).`,
+      `Try again in ${Math.ceil(throttleTimeMs / 1000)} s.`,
+    );
+  }
 }

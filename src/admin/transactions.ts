@@ -1,12 +1,15 @@
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode, errorMessage, isRetriable } from "../core/protocol/errors.js";
+import { ErrorCode, isRetriable } from "../core/protocol/errors.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { clusterTimeMs } from "./cluster-time.js";
 import { configEntries } from "./configs.js";
+import { errorFailure } from "./error-failure.js";
 import { Failure } from "./failure.js";
-import { coordinatorOf, retry } from "./groups.js";
+import { coordinatorOf, findCoordinator, retry } from "./groups.js";
+import { DeniedFailure, onCluster, onTopic, onTransactionalId } from "./rights.js";
+import { requireTopicRight } from "./topic-rights.js";
 
 export interface TransactionListing {
   readonly transactionalId: string;
@@ -121,6 +124,9 @@ export async function abortHangingTransaction(
   admin: Admin,
   place: TopicPartition & { readonly startOffset: number },
 ): Promise<OpenTransaction> {
+  (await admin.any()).requireVersion(Apis.ListTransactions);
+  await requireTopicRight(admin, "read", place.topic);
+  await requireAllTransactionalIds(admin);
   const found = await findOpenTransaction(admin, place);
   const owner = (await findOwners(admin, [found])).get(ownerKey(found));
   if (owner !== undefined)
@@ -141,12 +147,27 @@ export async function abortHangingTransaction(
     topics: [{ name: topic, partitionIndexes: [partition] }],
     transactionVersion: 0,
   };
-  await retry(admin, `The transaction at ${formatTransactionStart(place)} was not aborted`, async () => {
-    const link = await connectToLeader(admin, place);
-    const { markers } = await link.call(Apis.WriteTxnMarkers, { markers: [marker] });
-    return { errorCode: markers[0].topics[0].partitions[0].errorCode, result: null };
-  });
+  await retry(
+    admin,
+    `The transaction at ${formatTransactionStart(place)} was not aborted`,
+    async () => {
+      const link = await connectToLeader(admin, place);
+      const { markers } = await link.call(Apis.WriteTxnMarkers, { markers: [marker] });
+      return { errorCode: markers[0].topics[0].partitions[0].errorCode, result: null };
+    },
+    onCluster("alter"),
+  );
   return found;
+}
+
+/**
+ * Throws unless this user may describe every transactional id. Coordinators omit the others from
+ * their lists, so a running transaction would seem to hang.
+ */
+async function requireAllTransactionalIds(admin: Admin): Promise<void> {
+  const { errorCode } = await findCoordinator(await admin.any(), "*", "transaction");
+  if (errorCode === ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+    throw new DeniedFailure("Cannot check that the transaction is hanging", onTransactionalId("describe", "*"));
 }
 
 export function formatTransactionStart({
@@ -175,20 +196,25 @@ async function findOpenTransaction(
 }
 
 async function connectToLeader(admin: Admin, { topic, partition }: TopicPartition): Promise<BrokerLink> {
-  return retry(admin, `${topic}-${partition}`, async () => {
-    const { topics } = await admin.metadata([topic]);
-    const [{ errorCode, partitions }] = topics;
-    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      throw new Failure(`Topic ${topic} does not exist.`, "`holdfast topic list` shows all topics.");
-    if (errorCode !== ErrorCode.NONE) return { errorCode, result: null as never };
-    const found = partitions.find(({ partitionIndex }) => partitionIndex === partition);
-    if (found === undefined)
-      throw new Failure(
-        `Topic ${topic} has no partition ${partition}; its last partition is ${partitions.length - 1}.`,
-      );
-    if (found.leaderId < 0) return { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, result: null as never };
-    return { errorCode: ErrorCode.NONE, result: await admin.broker(found.leaderId) };
-  });
+  return retry(
+    admin,
+    `${topic}-${partition}`,
+    async () => {
+      const { topics } = await admin.metadata([topic]);
+      const [{ errorCode, partitions }] = topics;
+      if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        throw new Failure(`Topic ${topic} does not exist.`, "`holdfast topic list` shows all topics.");
+      if (errorCode !== ErrorCode.NONE) return { errorCode, result: null as never };
+      const found = partitions.find(({ partitionIndex }) => partitionIndex === partition);
+      if (found === undefined)
+        throw new Failure(
+          `Topic ${topic} has no partition ${partition}; its last partition is ${partitions.length - 1}.`,
+        );
+      if (found.leaderId < 0) return { errorCode: ErrorCode.LEADER_NOT_AVAILABLE, result: null as never };
+      return { errorCode: ErrorCode.NONE, result: await admin.broker(found.leaderId) };
+    },
+    onTopic("describe", topic),
+  );
 }
 
 /**
@@ -227,7 +253,9 @@ export async function openTransactions(
         for (const { name: topic, partitions } of response.topics) {
           for (const { partitionIndex: partition, errorCode, activeProducers } of partitions) {
             if (errorCode !== ErrorCode.NONE)
-              unreportedPartitions.push(`${topic}-${partition}: ${errorMessage(errorCode)}`);
+              unreportedPartitions.push(
+                errorFailure(errorCode, null, `${topic}-${partition}`, onTopic("read", topic)).message,
+              );
             for (const each of activeProducers) {
               const { producerId, producerEpoch, coordinatorEpoch, lastTimestamp, currentTxnStartOffset } = each;
               if (currentTxnStartOffset < 0) continue;
@@ -291,7 +319,12 @@ async function describeIfKnown(admin: Admin, transactionalId: string): Promise<T
     if (description.errorCode === ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
       return { errorCode: ErrorCode.NONE, result: null };
     if (!isRetriable(description.errorCode))
-      throwIfError(description.errorCode, null, `Transaction ${transactionalId}`);
+      throwIfError(
+        description.errorCode,
+        null,
+        `Transaction ${transactionalId}`,
+        onTransactionalId("describe", transactionalId),
+      );
     const result = {
       transactionalId,
       state: description.transactionState,

@@ -1,7 +1,6 @@
 import { pbkdf2, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import { Apis } from "../core/protocol/apis.js";
-import { ErrorCode } from "../core/protocol/errors.js";
 import {
   findScramMechanism,
   MIN_ITERATIONS,
@@ -12,6 +11,7 @@ import type { Input } from "../core/protocol/schema.js";
 import { type Admin, throwIfError } from "./admin.js";
 import type { BrokerLink } from "./broker-link.js";
 import { Failure } from "./failure.js";
+import { needing, onCluster } from "./rights.js";
 
 const SALT_BYTES = 24;
 const KEY_BYTES = { sha256: 32, sha512: 64 };
@@ -25,8 +25,9 @@ export interface UserReport {
 /** Returns all users with SCRAM credentials, sorted by name. */
 export async function describeUsers(admin: Admin): Promise<UserReport[]> {
   const link = await admin.any();
-  const { errorCode, errorMessage, results } = await link.call(Apis.DescribeUserScramCredentials, { users: null });
-  throwIfError(errorCode, errorMessage, "Could not list users");
+  // Null also means all users, but Apache Kafka then sends no response if it denies the request.
+  const { errorCode, errorMessage, results } = await link.call(Apis.DescribeUserScramCredentials, { users: [] });
+  throwIfError(errorCode, errorMessage, "Could not list users", onCluster("describe"));
   return results
     .map(({ user, credentialInfos }) => ({
       user,
@@ -62,7 +63,7 @@ export async function setPassword(
 
 /** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none. */
 export async function deleteUser(admin: Admin, user: string): Promise<void> {
-  const found = (await describeUsers(admin)).find((each) => each.user === user);
+  const found = (await needing([onCluster("alter")], () => describeUsers(admin))).find((each) => each.user === user);
   if (found === undefined) throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
   const link = await admin.anyWithController();
   // A request may change each user only once, so each mechanism needs its own request.
@@ -76,6 +77,8 @@ type Changes = Input<(typeof Apis.AlterUserScramCredentials)["request"]>;
 
 async function alter(link: BrokerLink, user: string, changes: Changes, action: string): Promise<void> {
   const { results } = await link.call(Apis.AlterUserScramCredentials, changes);
-  const [{ errorCode, errorMessage } = { errorCode: ErrorCode.NONE, errorMessage: null }] = results;
-  throwIfError(errorCode, errorMessage, `The password for user ${user} could not be ${action}`);
+  const what = `The password for user ${user} could not be ${action}`;
+  if (results.length === 0)
+    throw new Failure(`${what}, probably because this user lacks Alter on the cluster (the response has no result).`);
+  throwIfError(results[0].errorCode, results[0].errorMessage, what, onCluster("alter"));
 }

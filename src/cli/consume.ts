@@ -3,6 +3,7 @@ import type { Admin } from "../admin/admin.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { ISOLATIONS, type Isolation } from "../admin/isolation.js";
 import type { ReadOptions, ReadRecord } from "../admin/record-reader.js";
+import { onTopic } from "../admin/rights.js";
 import { ASSIGNORS, type Assignor } from "../core/client/assignors.js";
 import { GapNotes } from "./gap-notes.js";
 import { nonEmpty, topicName, wholeNumber } from "./options.js";
@@ -92,20 +93,24 @@ Examples:
 async function run(topic: string, options: ConsumeOptions): Promise<void> {
   const partitions = options.partition;
   checkCombinations(options);
-  await withAdmin(options, async (admin) => {
-    let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
-    const format = recordFormatter(options);
-    const show = (record: ReadRecord): boolean => {
-      printBytes(format(record));
-      return --remaining > 0;
-    };
-    const gaps = new GapNotes(admin, topic);
-    const output: Output = { show, onGap: (partition, range) => gaps.add(partition, range) };
-    if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
-    else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
-    else await read(admin, topic, partitions, options, output);
-    await gaps.flush();
-  });
+  await withAdmin(
+    options,
+    async (admin) => {
+      let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
+      const format = recordFormatter(options);
+      const show = (record: ReadRecord): boolean => {
+        printBytes(format(record));
+        return --remaining > 0;
+      };
+      const gaps = new GapNotes(admin, topic);
+      const output: Output = { show, onGap: (partition, range) => gaps.add(partition, range) };
+      if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
+      else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
+      else await read(admin, topic, partitions, options, output);
+      await gaps.flush();
+    },
+    [onTopic("read", topic)],
+  );
 }
 
 const parsePartition = wholeNumber("--partition", 0, 1_000_000);
@@ -175,10 +180,13 @@ async function readAsGroup(
   { fromBeginning, follow, assignor, isolation }: ConsumeOptions,
   { show, onGap }: Output,
 ): Promise<void> {
-  const [{ GroupReader }, { recordPorts }] = await Promise.all([
+  const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
     import("../admin/group-reader.js"),
     import("../admin/record-ports.js"),
+    import("../admin/topic-rights.js"),
   ]);
+  // A member that may not read would take partitions from the others until its session timed out.
+  await requireTopicRight(admin, "read", topic);
   const reader = new GroupReader(admin, group, topic, await recordPorts(), {
     fromBeginning: fromBeginning === true,
     follow: follow === true || fromBeginning !== true,

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { withFormerNames } from "../admin/former-names.js";
 import type { ResetTarget } from "../admin/groups.js";
+import { onGroup, onTopic } from "../admin/rights.js";
 import { formatTime, timeParser } from "./instant.js";
 import { assignment, each, integer, nonEmptyName } from "./options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
@@ -147,32 +148,34 @@ async function resetOffsets(
   mustBeNew: boolean,
 ): Promise<void> {
   const topics = options.topic.length === 0 ? null : options.topic.map(parseTopicAndPartitions);
-  await withAdmin(options, async (admin) => {
-    const [{ planReset, commitOffsets, groupNotEmptyFailure, listGroups }, { note, print, printJson, table }] =
-      await loadModules();
-    const { describeGroup } = await import("../admin/group-description.js");
-    const exists = (await listGroups(admin)).some((each) => each.group === name);
-    if (exists) {
-      const { members } = await describeGroup(admin, name);
-      if (members.length > 0) throw groupNotEmptyFailure(name);
-    }
-    if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
-    const resets = await planReset(admin, name, topics, target);
-    const isUnused = resets.every(({ before }) => before === null);
-    if (mustBeNew && !isUnused)
-      throw new Failure(`Group ${name} already has committed offsets.`, "Use `holdfast group reset` to change them.");
-    if (options.dryRun !== true) await commitOffsets(admin, name, resets);
-    if (options.json) {
-      const report = { group: name, dryRun: options.dryRun === true, offsets: resets };
-      printJson(withFormerNames(report, { positions: "offsets" }));
-    } else {
-      const rows = resets.map((each) => [each.topic, each.partition, String(each.before ?? "-"), each.after]);
-      print(table(["topic", "partition", "before", "after"], rows));
-      if (options.dryRun) note("Nothing was changed (--dry-run).");
-    }
-    if (!mustBeNew && !exists && isUnused)
-      note(options.dryRun ? `Group ${name} does not exist.` : `Group ${name} did not exist and was created.`);
-  });
+  const needs = [onGroup("read", name), ...(topics ?? []).map(({ topic }) => onTopic("read", topic))];
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [{ planReset, commitOffsets, groupNotEmptyFailure }, { note, print, printJson, table }] =
+        await loadModules();
+      const { describeIfExists } = await import("../admin/lookups.js");
+      const existing = await describeIfExists(admin, name);
+      if (existing !== null && existing.members.length > 0) throw groupNotEmptyFailure(name);
+      if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
+      const resets = await planReset(admin, name, topics, target);
+      const isUnused = resets.every(({ before }) => before === null);
+      if (mustBeNew && !isUnused)
+        throw new Failure(`Group ${name} already has committed offsets.`, "Use `holdfast group reset` to change them.");
+      if (options.dryRun !== true) await commitOffsets(admin, name, resets);
+      if (options.json) {
+        const report = { group: name, dryRun: options.dryRun === true, offsets: resets };
+        printJson(withFormerNames(report, { positions: "offsets" }));
+      } else {
+        const rows = resets.map((each) => [each.topic, each.partition, String(each.before ?? "-"), each.after]);
+        print(table(["topic", "partition", "before", "after"], rows));
+        if (options.dryRun) note("Nothing was changed (--dry-run).");
+      }
+      if (!mustBeNew && existing === null && isUnused)
+        note(options.dryRun ? `Group ${name} does not exist.` : `Group ${name} did not exist and was created.`);
+    },
+    options.dryRun ? [] : needs,
+  );
 }
 
 async function alter(name: string, words: readonly string[], options: CommonOptions): Promise<void> {
@@ -182,16 +185,20 @@ async function alter(name: string, words: readonly string[], options: CommonOpti
 
 async function remove(names: readonly string[], options: CommonOptions & { readonly topic: string[] }): Promise<void> {
   const topics = options.topic.map(parseTopicAndPartitions);
-  await withAdmin(options, async (admin) => {
-    const [{ deleteGroup, deleteOffsets }, { print, printJson }] = await loadModules();
-    for (const name of names) {
-      if (topics.length === 0) await deleteGroup(admin, name);
-      for (const { topic, partitions } of topics) await deleteOffsets(admin, name, topic, partitions);
-    }
-    if (options.json) printJson({ deleted: names, topics: options.topic });
-    else if (topics.length === 0) print(`Deleted ${names.join(", ")}.`);
-    else print(`${names.join(", ")}: deleted the offsets in ${options.topic.join(", ")}.`);
-  });
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [{ deleteGroup, deleteOffsets }, { print, printJson }] = await loadModules();
+      for (const name of names) {
+        if (topics.length === 0) await deleteGroup(admin, name);
+        for (const { topic, partitions } of topics) await deleteOffsets(admin, name, topic, partitions);
+      }
+      if (options.json) printJson({ deleted: names, topics: options.topic });
+      else if (topics.length === 0) print(`Deleted ${names.join(", ")}.`);
+      else print(`${names.join(", ")}: deleted the offsets in ${options.topic.join(", ")}.`);
+    },
+    [...names.map((name) => onGroup("delete", name)), ...topics.map(({ topic }) => onTopic("read", topic))],
+  );
 }
 
 function loadModules() {

@@ -1,5 +1,6 @@
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import type { ProducerTransaction } from "../admin/producer-transaction.js";
+import { DeniedFailure } from "../admin/rights.js";
 import { StopSignals } from "./stop-signals.js";
 
 /** Yields the given batches, but throws when a signal stops the command. */
@@ -41,7 +42,11 @@ async function abort(transaction: ProducerTransaction, error: unknown): Promise<
     (problem) => `The coordinator will abort transaction ${transactionalId} when it times out. ${messageOf(problem)}`,
   );
   if (!(error instanceof Failure)) throw error;
-  throw new Failure(error.message, result, error.exitCode);
+  throw new Failure(
+    error.message,
+    error instanceof DeniedFailure ? `${error.advice}\n${result}` : result,
+    error.exitCode,
+  );
 }
 
 async function* untilStopped<T>(batches: AsyncIterable<T> | Iterable<T>, stopped: Promise<never>): AsyncGenerator<T> {

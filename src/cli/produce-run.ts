@@ -5,6 +5,7 @@ import { Failure } from "../admin/failure.js";
 import type { ProducerTransaction } from "../admin/producer-transaction.js";
 import { recordPorts } from "../admin/record-ports.js";
 import { RecordSender, type SentBatch } from "../admin/record-sender.js";
+import { requireTopicRight } from "../admin/topic-rights.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import type { LineLimits } from "./input-lines.js";
@@ -159,6 +160,9 @@ class ProduceRun {
     });
     const isMissing = !json && (await isTopicMissing(admin, topic));
     await sender.open();
+    // With acks=0, a broker can deny a batch only by closing the connection. A transaction that is
+    // denied its first partition cannot be aborted.
+    if (acks === "0" || transaction !== undefined) await requireTopicRight(admin, "write", topic);
     // The name may be misspelled, so point out that a new topic was created.
     if (isMissing) {
       const size = `${counted(sender.partitionCount, "partition")}, ${counted(sender.replicationFactor, "replica")}`;

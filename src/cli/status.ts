@@ -28,7 +28,10 @@ export function define(): Command {
       if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
       if (status.offline.length + status.damaged.length > 0)
         output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
-      output.print(`\nCluster ${status.clusterId}, controller ${status.controller ?? "none"}\n`);
+      for (const right of status.missingRights)
+        output.print(`The quorum and damaged replicas are not shown, because this user lacks ${right}.`);
+      const controller = status.controller ?? (status.hasController ? "active" : "none");
+      output.print(`\nCluster ${status.clusterId}, controller ${controller}\n`);
       output.print(
         output.table(
           ["broker", "address", "leader of", "replicas", "quorum lag"],

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import type { DeletionTarget } from "../admin/delete-records.js";
 import { ExitCode, Failure } from "../admin/failure.js";
+import { onTopic } from "../admin/rights.js";
 import { confirmLoss } from "./confirm.js";
 import { timeParser } from "./instant.js";
 import { each, topicName, wholeNumber } from "./options.js";
@@ -55,24 +56,28 @@ Examples:
 
 async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise<void> {
   const target = toDeletionTarget(options);
-  await withAdmin(options, async (admin) => {
-    const [{ deleteRecords, planDeletion }, { note, print, printJson }] = await Promise.all([
-      import("../admin/delete-records.js"),
-      import("./output.js"),
-    ]);
-    const partitions = options.partition.length === 0 ? null : options.partition;
-    const plan = await planDeletion(admin, topic, partitions, target);
-    const isDryRun = options.dryRun === true;
-    for (const { partition, start, before } of plan) note(`${topic}-${partition}: offsets ${start} to ${before - 1}`);
-    if (plan.length > 0 && !isDryRun) {
-      if (options.yes !== true && !(await confirmLoss())) throw new Failure("Nothing was deleted.");
-      await deleteRecords(admin, plan);
-    }
-    if (options.json) printJson({ topic, dryRun: isDryRun, deleted: plan.map(({ topic: _, ...rest }) => rest) });
-    else if (plan.length === 0) note(`${topic} has no matching records.`);
-    else if (isDryRun) note("Nothing was deleted (--dry-run).");
-    else print(`Deleted these records from ${topic}.`);
-  });
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [{ deleteRecords, planDeletion }, { note, print, printJson }] = await Promise.all([
+        import("../admin/delete-records.js"),
+        import("./output.js"),
+      ]);
+      const partitions = options.partition.length === 0 ? null : options.partition;
+      const plan = await planDeletion(admin, topic, partitions, target);
+      const isDryRun = options.dryRun === true;
+      for (const { partition, start, before } of plan) note(`${topic}-${partition}: offsets ${start} to ${before - 1}`);
+      if (plan.length > 0 && !isDryRun) {
+        if (options.yes !== true && !(await confirmLoss())) throw new Failure("Nothing was deleted.");
+        await deleteRecords(admin, plan);
+      }
+      if (options.json) printJson({ topic, dryRun: isDryRun, deleted: plan.map(({ topic: _, ...rest }) => rest) });
+      else if (plan.length === 0) note(`${topic} has no matching records.`);
+      else if (isDryRun) note("Nothing was deleted (--dry-run).");
+      else print(`Deleted these records from ${topic}.`);
+    },
+    options.dryRun ? [] : [onTopic("delete", topic)],
+  );
 }
 
 function toDeletionTarget({ all, beforeOffset, beforeDatetime }: DeleteRecordsOptions): DeletionTarget {

@@ -1,6 +1,7 @@
 import type { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Placement } from "../admin/reassignments.js";
+import { onCluster } from "../admin/rights.js";
 import { each, topicName, wholeNumber } from "./options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "./with-admin.js";
 
@@ -60,63 +61,67 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
     );
   if (options.replicationFactor !== undefined && options.brokers === undefined)
     throw new Failure("--replication-factor needs --brokers.", "", ExitCode.usage);
-  await withAdmin(options, async (admin) => {
-    const [
-      { cancelReassignments, reassign, fetchReassignments, spreadReplicas },
-      { describeTopics },
-      { counted, note, print, printJson },
-    ] = await Promise.all([import("../admin/reassignments.js"), import("../admin/topics.js"), import("./output.js")]);
-    if (options.cancel === true) {
-      const cancelled = await cancelReassignments(admin, topic);
-      if (options.json) printJson({ topic, cancelled });
-      else
-        print(
-          cancelled === 0
-            ? `${topic} is not being moved.`
-            : `Cancelled the reassignment of ${counted(cancelled, "partition")}.`,
-        );
-      return;
-    }
-    const [{ partitions }] = await describeTopics(admin, [topic]);
-    if (options.brokers !== undefined && options.replicationFactor === undefined)
-      requireEnoughBrokers(
-        topic,
-        Math.max(...partitions.map(({ replicas }) => replicas.length)),
-        options.brokers.length,
-      );
-    const placements =
-      options.brokers === undefined
-        ? options.replicas
-        : spreadReplicas(partitions, options.brokers, options.replicationFactor ?? null);
-    const moves = placements.flatMap(({ partition, replicas: after }) => {
-      const before = partitions.find((one) => one.partition === partition)?.replicas;
-      if (before === undefined)
-        throw new Failure(
-          `Topic ${topic} has no partition ${partition}; its last partition is ${partitions.length - 1}.`,
-        );
-      return before.join() === after.join() ? [] : [{ partition, before, after }];
-    });
-    for (const { partition, before, after } of moves)
-      note(`${topic}-${partition}: ${before.join(", ")} → ${after.join(", ")}`);
-    if (moves.length > 0 && options.dryRun !== true) {
-      await reassign(
-        admin,
-        topic,
-        moves.map(({ partition, after }) => ({ partition, replicas: after })),
-      );
-      let remaining = moves.length;
-      while (options.wait && remaining > 0) {
-        const open = (await fetchReassignments(admin, topic)).length;
-        if (open < remaining) note(`${moves.length - open} of ${moves.length} partitions moved.`);
-        remaining = open;
-        if (remaining > 0) await admin.runtime.pause(POLL_MS);
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [
+        { cancelReassignments, reassign, fetchReassignments, spreadReplicas },
+        { describeTopics },
+        { counted, note, print, printJson },
+      ] = await Promise.all([import("../admin/reassignments.js"), import("../admin/topics.js"), import("./output.js")]);
+      if (options.cancel === true) {
+        const cancelled = await cancelReassignments(admin, topic);
+        if (options.json) printJson({ topic, cancelled });
+        else
+          print(
+            cancelled === 0
+              ? `${topic} is not being moved.`
+              : `Cancelled the reassignment of ${counted(cancelled, "partition")}.`,
+          );
+        return;
       }
-    }
-    if (options.json) printJson({ topic, dryRun: options.dryRun === true, moved: moves });
-    else if (moves.length === 0) note(`Nothing to move: the replicas of ${topic} are already placed as requested.`);
-    else if (options.dryRun) note("Nothing was moved (--dry-run).");
-    else print(options.wait ? `Moved ${topic}.` : `Moving ${topic}.`);
-  });
+      const [{ partitions }] = await describeTopics(admin, [topic]);
+      if (options.brokers !== undefined && options.replicationFactor === undefined)
+        requireEnoughBrokers(
+          topic,
+          Math.max(...partitions.map(({ replicas }) => replicas.length)),
+          options.brokers.length,
+        );
+      const placements =
+        options.brokers === undefined
+          ? options.replicas
+          : spreadReplicas(partitions, options.brokers, options.replicationFactor ?? null);
+      const moves = placements.flatMap(({ partition, replicas: after }) => {
+        const before = partitions.find((one) => one.partition === partition)?.replicas;
+        if (before === undefined)
+          throw new Failure(
+            `Topic ${topic} has no partition ${partition}; its last partition is ${partitions.length - 1}.`,
+          );
+        return before.join() === after.join() ? [] : [{ partition, before, after }];
+      });
+      for (const { partition, before, after } of moves)
+        note(`${topic}-${partition}: ${before.join(", ")} → ${after.join(", ")}`);
+      if (moves.length > 0 && options.dryRun !== true) {
+        await reassign(
+          admin,
+          topic,
+          moves.map(({ partition, after }) => ({ partition, replicas: after })),
+        );
+        let remaining = moves.length;
+        while (options.wait && remaining > 0) {
+          const open = (await fetchReassignments(admin, topic)).length;
+          if (open < remaining) note(`${moves.length - open} of ${moves.length} partitions moved.`);
+          remaining = open;
+          if (remaining > 0) await admin.runtime.pause(POLL_MS);
+        }
+      }
+      if (options.json) printJson({ topic, dryRun: options.dryRun === true, moved: moves });
+      else if (moves.length === 0) note(`Nothing to move: the replicas of ${topic} are already placed as requested.`);
+      else if (options.dryRun) note("Nothing was moved (--dry-run).");
+      else print(options.wait ? `Moved ${topic}.` : `Moving ${topic}.`);
+    },
+    [onCluster("alter")],
+  );
 }
 
 /** Throws a `Failure` if `--brokers` names fewer brokers than a partition has replicas. */

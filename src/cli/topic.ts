@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../admin/failure.js";
+import { ZERO_UUID } from "../core/base/uuid.js";
 import { withCommandPrefix } from "./invocation.js";
 import { assignment, each, topicName, wholeNumber } from "./options.js";
 import { addDeleteRecordsCommand } from "./topic-delete-records.js";
@@ -106,7 +107,7 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
     const topics = await describeTopics(admin, names.length === 0 ? null : names);
     if (options.json) return printJson(topics);
     for (const topic of topics) {
-      print(`${topic.name}, id ${topic.topicId}`);
+      print(topic.topicId === ZERO_UUID ? topic.name : `${topic.name}, id ${topic.topicId}`);
       const rows = topic.partitions.map((each) => [
         each.partition,
         String(each.leader ?? "none"),
@@ -116,8 +117,8 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
       ]);
       print(`${table(["partition", "leader", "epoch", "replicas", "isr"], rows)}\n`);
     }
-    const { hasController } = await import("../admin/status.js");
-    if (topics.length > 0 && !(await hasController(admin)))
+    const { findController } = await import("../admin/admin.js");
+    if (topics.length > 0 && !(await findController(admin)).exists)
       print(
         withCommandPrefix(
           "There is no controller, so the leaders above can only serve reads. `holdfast status` shows more.",
@@ -138,11 +139,12 @@ async function create(name: string, options: TopicOptions): Promise<void> {
     const { counted, print, printJson } = await import("./output.js");
     const topic = await createTopic(admin, spec, configs, options.ifNotExists === true);
     const outcome = topic.created ? "Created" : "Already exists:";
+    const known = [
+      ...(topic.partitions < 0 ? [] : [counted(topic.partitions, "partition")]),
+      ...(topic.replicationFactor < 0 ? [] : [`replication factor ${topic.replicationFactor}`]),
+    ];
     if (options.json) printJson(topic);
-    else
-      print(
-        `${outcome} ${topic.name}: ${counted(topic.partitions, "partition")}, replication factor ${topic.replicationFactor}.`,
-      );
+    else print(`${outcome} ${topic.name}${known.length === 0 ? "" : `: ${known.join(", ")}`}.`);
   });
 }
 
@@ -153,7 +155,7 @@ async function create(name: string, options: TopicOptions): Promise<void> {
 function mergeValues(inText: number | null, given: number | undefined, option: string, text: string): number | null {
   if (given === undefined) return inText;
   if (inText === null || inText === given) return given;
-  throw new Failure(`${option} ${given} contradicts the ${inText} in "${text}".`, "Specify it once.", ExitCode.usage);
+  throw new Failure(`${option} ${given} conflicts with "${text}".`, "Specify it once.", ExitCode.usage);
 }
 
 async function alter(name: string, options: TopicOptions): Promise<void> {

@@ -58,13 +58,16 @@ async function run(given: string, options: TraceOptions): Promise<void> {
   if (options.http !== undefined && options.send === undefined)
     throw new Failure("--http needs --send, because only a record's journey is read over HTTP.", "", ExitCode.usage);
   await withAdmin(options, async (admin) => {
-    const [{ tracePartition }, { recordPorts }, { describeTopics }, { print }] = await Promise.all([
-      import("../admin/trace.js"),
-      import("../admin/record-ports.js"),
-      import("../admin/topics.js"),
-      import("./output.js"),
-    ]);
+    const [{ tracePartition }, { recordPorts }, { describeTopics }, { requireTopicRight }, { print }] =
+      await Promise.all([
+        import("../admin/trace.js"),
+        import("../admin/record-ports.js"),
+        import("../admin/topics.js"),
+        import("../admin/topic-rights.js"),
+        import("./output.js"),
+      ]);
     const ports = await recordPorts();
+    await requireTopicRight(admin, "read", where.topic);
     if (options.send !== undefined) {
       await runSend(admin, ports, { topic: where.topic, partition: where.partition ?? 0 }, options);
       return;

@@ -6,6 +6,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
 import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
+import { throttleReporter } from "./throttle-notes.js";
 
 /**
  * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS. If none is set
@@ -66,11 +67,15 @@ function ownsAddress({ brokers }: Brokers, { host, port }: Address): boolean {
 
 /** Connects to the chosen cluster. */
 export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
-  const [{ bootstrapServers, runtime }, { Admin }] = await Promise.all([
+  const [{ bootstrapServers, runtime }, { Admin }, { THIS_PROCESS }] = await Promise.all([
     chosenAccess(choice),
     import("../admin/admin.js"),
+    import("../admin/this-process.js"),
   ]);
-  return Admin.connect(bootstrapServers, undefined, undefined, runtime);
+  return Admin.connect(bootstrapServers, undefined, undefined, {
+    ...(runtime ?? THIS_PROCESS),
+    onThrottle: throttleReporter(),
+  });
 }
 
 /**

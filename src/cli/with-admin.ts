@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import type { Admin } from "../admin/admin.js";
+import { needing, type Right } from "../admin/rights.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 
 export interface CommonOptions extends ClusterChoice {
@@ -12,12 +13,19 @@ export function addCommonOptions(command: Command): Command {
   return command;
 }
 
-/** Connects to the chosen cluster, runs `work`, and closes the connection. */
-export async function withAdmin<R>(choice: ClusterChoice, work: (admin: Admin) => Promise<R>): Promise<R> {
+/**
+ * Connects to the chosen cluster, runs `work`, and closes the connection. `needs` lists the rights
+ * beyond Describe that `work` requires, so that an error can name them.
+ */
+export async function withAdmin<R>(
+  choice: ClusterChoice,
+  work: (admin: Admin) => Promise<R>,
+  needs: readonly Right[] = [],
+): Promise<R> {
   const { connectToChosen } = await import("./which-cluster.js");
   const admin = await connectToChosen(choice);
   try {
-    return await work(admin);
+    return await needing(needs, () => work(admin));
   } finally {
     admin.close();
   }

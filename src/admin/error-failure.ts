@@ -1,0 +1,18 @@
+import { errorMessage, errorName } from "../core/protocol/errors.js";
+import { Failure } from "./failure.js";
+import { DeniedFailure, deniedRight, type Right } from "./rights.js";
+
+/**
+ * Returns the `Failure` for an error code in a response. Its message begins with `what`. `needs`
+ * lists the rights that the request requires, at most one per resource type.
+ */
+export function errorFailure(
+  errorCode: number,
+  message: string | null | undefined,
+  what: string,
+  ...needs: readonly Right[]
+): Failure {
+  const missing = deniedRight(errorCode, needs);
+  if (missing !== undefined) return new DeniedFailure(what, missing);
+  return new Failure(`${what}: ${message || errorMessage(errorCode)} (${errorName(errorCode)})`);
+}
