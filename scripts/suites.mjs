@@ -123,6 +123,13 @@ export const SUITES = [
     lane: KAFKA_CLUSTERS,
     files: matching(WITH_KAFKA),
   },
+  {
+    name: "full-kafka-versions",
+    stage: "full",
+    needs: ["java", "kafka"],
+    lane: KAFKA_CLUSTERS,
+    files: matching(/^test\/kafka-versions\//),
+  },
   ...SYSTEMS.map(([name, system]) => ({
     name: `full-${name}`,
     stage: "full",

@@ -88,7 +88,7 @@ test("a lane runs one job at a time, the longest first, and a command counts as 
 test("every test file belongs to a suite that `.ci/run` runs, unless it needs Apache Kafka's brokers", async () => {
   const { SUITES } = await import(pathToFileURL(join(root, "scripts", "suites.mjs")).href);
   const gate = (SUITES as { name: string; stage: string; files?(path: string): boolean }[]).filter(
-    ({ name, stage }) => stage !== "full" || name === "full-with-kafka",
+    ({ name, stage }) => stage !== "full" || name === "full-with-kafka" || name === "full-kafka-versions",
   );
   const files = ["src", "test"].flatMap((folder) => filesBelow(folder, /\.test\.ts$/));
   assert.deepEqual(

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { onCluster, onTopic } from "../../src/admin/rights.js";
+import { createTopic } from "../../src/admin/topics.js";
+import { CommandTarget, targetProperties } from "../support/command-target.js";
+import { commandTests } from "../support/command-tests.js";
+import { freePorts, NodeGroup } from "../support/node-group.js";
+import { routeTests } from "../support/route-tests.js";
+
+let group: NodeGroup;
+let target: CommandTarget;
+
+before(async () => {
+  const { brokers, controllers } = await freePorts(2);
+  const common = {
+    ...targetProperties("org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+    "controller.quorum.voters": `1@127.0.0.1:${controllers[0]}`,
+    "controller.listener.names": "CONTROLLER",
+  };
+  const [first, second] = brokers.map((port) => `CLIENTS://127.0.0.1:${port}`);
+  const roles = [
+    { "process.roles": "broker,controller", listeners: `${first},CONTROLLER://127.0.0.1:${controllers[0]}` },
+    { "process.roles": "broker", listeners: second },
+  ];
+  group = await NodeGroup.make(
+    roles.map((own, at) => ({ id: at + 1, port: brokers[at], properties: { ...common, ...own } })),
+  );
+  await Promise.all([group.format(1), group.format(2)]);
+  await group.start();
+  const { bootstrapServers, directory } = group;
+  target = await CommandTarget.connect({ bootstrapServers, directory, hasAuthorizer: true });
+});
+after(async () => {
+  target?.close();
+  await group?.end();
+});
+
+const traits = { release: "4.3", brokers: 2, hasAuthorizer: true };
+commandTests(() => target, traits);
+routeTests(() => target, traits);
+
+test("`status` says what a user without rights cannot see, and reports a healthy cluster", async () => {
+  await target.grantOnly([]);
+  const { text } = await target.run("status");
+  assert.match(text, /^All 2 brokers are up; no topic is visible to this user\.\n.*lacks Describe on the cluster\./);
+  const { healthy, hasController, controller, missingRights } = JSON.parse((await target.run("status --json")).stdout);
+  assert.deepEqual(
+    [healthy, hasController, controller, missingRights],
+    [true, true, null, ["Describe on the cluster"]],
+  );
+});
+
+test("`produce` names the missing right for a new topic, and for one topic if it may write to another", async () => {
+  await createTopic(target.admin, { name: "salaries", partitions: 1, replicationFactor: 1 }, {}, false);
+  await target.grantOnly([onTopic("write", "new"), onTopic("describe", "salaries")]);
+  assert.match((await target.run("produce new a")).text, /does not exist .* lacks Create on topic new/);
+  for (const acks of ["all", "0"])
+    assert.match((await target.run(`produce salaries a --acks ${acks}`)).text, /lacks Write on topic salaries/);
+});
+
+test("the command that an error suggests grants the missing right", async () => {
+  await target.grantOnly([onCluster("alter")]);
+  const { text } = await target.run("config describe topic/salaries");
+  const [, grant] = /`holdfast (acl create .*)`/.exec(text) ?? [];
+  assert.equal((await target.run(grant.replace("NAME", "tester"))).code, 0);
+  assert.equal((await target.run("config describe topic/salaries")).code, 0);
+});
+
+test("`config alter` warns about a listener that the broker does not have", async () => {
+  await target.grantOnly([onCluster("alter-configs"), onCluster("describe-configs")]);
+  for (const resource of ["broker/1", "broker"]) {
+    const { stdout, stderr } = await target.run(
+      `config alter ${resource} listener.name.client.ssl.keystore.password=sesame`,
+    );
+    assert.match(stdout, /password = \[hidden\]/);
+    assert.match(stderr, /listener\.name\.client\.ssl\.keystore\.password has no effect.* clients, controller\./);
+    assert.equal(
+      (await target.run(`config alter ${resource} listener.name.clients.ssl.keystore.password=sesame`)).stderr,
+      "",
+    );
+  }
+});

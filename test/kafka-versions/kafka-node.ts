@@ -1,0 +1,122 @@
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { messageOf } from "../../src/admin/failure.js";
+import { type Artifact, copyWithMaven, KAFKA_VERSION, kafkaJars, runProgram } from "../../src/cluster/engines/kafka.js";
+import { newUuid } from "../../src/cluster/engines/meta-properties.js";
+import { formatProperties } from "../../src/core/config/properties.js";
+import { CommandTarget, targetProperties } from "../support/command-target.js";
+import { freePorts } from "../support/node-group.js";
+import { CACHE, createOnce } from "../support/tools.js";
+
+const VERSIONS = { "2.8": "2.8.2", "3.9": "3.9.1", "4.3": KAFKA_VERSION } as const;
+export type Release = keyof typeof VERSIONS;
+
+const JVM_FLAGS = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
+const LOG_LINES = 20;
+
+/** Returns why Apache Kafka cannot run here, or false if it can. In CI, tests fail instead of skipping. */
+export function kafkaSkipReason(): string | false {
+  if (process.env.CI === "true") return false;
+  if (spawnSync("java", ["-version"]).status !== 0) return "Java is not on the PATH";
+  return spawnSync("mvn", ["-v"]).status === 0 ? false : "Maven, which downloads Apache Kafka, is not on the PATH";
+}
+
+/** One broker of Apache Kafka on the loopback address. Release 2.8 runs with ZooKeeper. */
+export class KafkaNode {
+  private readonly processes: ChildProcess[] = [];
+  private directory = "";
+  private classPath = "";
+  private connected: CommandTarget | null = null;
+
+  get target(): CommandTarget {
+    if (this.connected === null) throw new Error("Apache Kafka has not started");
+    return this.connected;
+  }
+
+  async start(release: Release, hasAuthorizer: boolean): Promise<void> {
+    this.classPath = join(await jarsOf(release), "*");
+    const directory = await mkdtemp(join(tmpdir(), "holdfast-kafka-"));
+    this.directory = directory;
+    const { brokers, controllers } = await freePorts(1);
+    const [bootstrapServers, controller] = [`127.0.0.1:${brokers[0]}`, `127.0.0.1:${controllers[0]}`];
+    const common = {
+      "log.dirs": join(directory, "data"),
+      listeners: `CLIENTS://${bootstrapServers}`,
+      "log.cleaner.dedupe.buffer.size": "2097152",
+    };
+    const file = join(directory, "server.properties");
+    if (release === "2.8") {
+      await this.startZooKeeper(controllers[0]);
+      const own = targetProperties(hasAuthorizer ? "kafka.security.authorizer.AclAuthorizer" : null);
+      const zooKeeper = {
+        "broker.id": "1",
+        "zookeeper.connect": controller,
+        "zookeeper.connection.timeout.ms": "120000",
+      };
+      await writeFile(file, formatProperties({ ...common, ...own, ...zooKeeper }));
+    } else {
+      const own = targetProperties(hasAuthorizer ? "org.apache.kafka.metadata.authorizer.StandardAuthorizer" : null);
+      const quorum = {
+        "node.id": "1",
+        "process.roles": "broker,controller",
+        "controller.quorum.voters": `1@${controller}`,
+        "controller.listener.names": "CONTROLLER",
+        listeners: `${common.listeners},CONTROLLER://${controller}`,
+        "advertised.listeners": common.listeners,
+      };
+      await writeFile(file, formatProperties({ ...common, ...own, ...quorum }));
+      const format = ["kafka.tools.StorageTool", "format", "-t", newUuid(), "-c", file];
+      const { code, output } = await runProgram("java", this.javaArguments(format));
+      if (code !== 0) throw new Error(`Apache Kafka ${release} could not format its directory: ${output}`);
+    }
+    this.startJava("kafka.Kafka", file);
+    try {
+      this.connected = await CommandTarget.connect({ bootstrapServers, directory, hasAuthorizer });
+    } catch (error) {
+      const log = (await readFile(join(directory, "log"), "utf8")).split("\n").slice(-LOG_LINES).join("\n");
+      throw new Error(`${messageOf(error)}\n${log}`);
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.connected?.close();
+    for (const child of this.processes.splice(0).reverse()) if (child.kill("SIGKILL")) await once(child, "exit");
+    if (this.directory !== "") await rm(this.directory, { recursive: true, force: true, maxRetries: 5 });
+  }
+
+  private async startZooKeeper(port: number): Promise<void> {
+    const file = join(this.directory, "zookeeper.properties");
+    const properties = {
+      dataDir: join(this.directory, "zookeeper"),
+      clientPort: String(port),
+      clientPortAddress: "127.0.0.1",
+      "admin.enableServer": "false",
+    };
+    await writeFile(file, formatProperties(properties));
+    this.startJava("org.apache.zookeeper.server.quorum.QuorumPeerMain", file);
+  }
+
+  private startJava(...args: string[]): void {
+    const log = openSync(join(this.directory, "log"), "a");
+    this.processes.push(spawn("java", this.javaArguments(args), { stdio: ["ignore", log, log] }));
+    closeSync(log);
+  }
+
+  private javaArguments(args: readonly string[]): string[] {
+    return [...JVM_FLAGS, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", this.classPath, ...args];
+  }
+}
+
+function jarsOf(release: Release): Promise<string> {
+  const version = VERSIONS[release];
+  if (version === KAFKA_VERSION) return kafkaJars();
+  const artifacts: Artifact[] = [
+    ["org.apache.kafka", "kafka_2.13", version],
+    ["org.slf4j", "slf4j-simple", "1.7.36"],
+  ];
+  return createOnce(join(CACHE, `kafka-${version}`), (folder) => copyWithMaven(artifacts, folder));
+}
