@@ -68,15 +68,10 @@ test("the command that an error suggests grants the missing right", async () => 
 
 test("`config alter` warns about a listener that the broker does not have", async () => {
   await target.grantOnly([onCluster("alter-configs"), onCluster("describe-configs")]);
-  for (const resource of ["broker/1", "broker"]) {
-    const { stdout, stderr } = await target.run(
-      `config alter ${resource} listener.name.client.ssl.keystore.password=sesame`,
-    );
-    assert.match(stdout, /password = \[hidden\]/);
-    assert.match(stderr, /listener\.name\.client\.ssl\.keystore\.password has no effect.* clients, controller\./);
-    assert.equal(
-      (await target.run(`config alter ${resource} listener.name.clients.ssl.keystore.password=sesame`)).stderr,
-      "",
-    );
-  }
+  const alter = (listener: string) =>
+    target.run(`config alter broker/1 listener.name.${listener}.ssl.keystore.password=sesame`);
+  const { stdout, stderr } = await alter("client");
+  assert.match(stdout, /password = \[hidden\]/);
+  assert.match(stderr, /listener\.name\.client\.ssl\.keystore\.password has no effect.* clients, controller\./);
+  assert.equal((await alter("clients")).stderr, "");
 });

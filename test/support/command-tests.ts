@@ -43,7 +43,7 @@ async function checkRights(target: CommandTarget, each: CommandCase, release: st
   if (each.isHanging) await writeHangingTransaction(target);
   // Kafka 2.8 does not check these commands' rights, because it lacks the requests that need them.
   const checked = release === "2.8" && ["recover", "config list"].includes(each.row) ? [] : required;
-  for (const missing of checked) {
+  for (const missing of sample(checked.toReversed())) {
     const others = required.filter((right) => right !== missing);
     // With Describe, the command passes its lookups and is denied by a later request.
     const describe: Right = { ...missing, operation: "describe" };

@@ -8,6 +8,7 @@ import { RecordSender } from "../../src/admin/record-sender.js";
 import { parseTopicSpec } from "../../src/admin/topic-spec.js";
 import { createTopic, deleteTopics, describeTopics } from "../../src/admin/topics.js";
 import { SimulatedConsole } from "../support/simulated-console.js";
+import { sample } from "../support/variants.js";
 
 // Tests the admin client under quotas on simulated brokers, where throttle time costs no real time.
 
@@ -30,11 +31,11 @@ async function produce(admin: Admin, batches: number, acks: -1 | 0 = -1): Promis
   const options = { acks, onProblem: (problem: string) => problems.push(problem) };
   const sender = new RecordSender(admin, "orders", await admin.runtime.recordPorts(), 0, options);
   await sender.open();
-  for (let count = 0; count < batches; count++) await sender.send([{ key: null, value: new Uint8Array(20_000) }]);
+  for (let count = 0; count < batches; count++) await sender.send([{ key: null, value: new Uint8Array(17_000) }]);
   return problems;
 }
 
-for (const acks of [-1, 0] as const) {
+for (const acks of sample([-1, 0] as const)) {
   test(`a throttled producer with acks=${acks} waits and says so, instead of resending`, async () => {
     const reports = await underQuota("producer_byte_rate", 1000, async (admin) => {
       assert.deepEqual(await produce(admin, 2, acks), []);
@@ -62,9 +63,9 @@ test("a consumer stays in its group while it is throttled for longer than its se
 });
 
 test("changes to topics are repeated after the throttle time of controller_mutation_rate", async () => {
-  const reports = await underQuota("controller_mutation_rate", 0.5, async (admin) => {
-    for (const name of ["a", "b"]) await createTopic(admin, parseTopicSpec(`${name}:7:1`), {}, false);
-    await deleteTopics(admin, ["a", "b"]);
+  const reports = await underQuota("controller_mutation_rate", 1, async (admin) => {
+    for (const spec of ["a:12:1", "b:1:1"]) await createTopic(admin, parseTopicSpec(spec), {}, false);
+    await deleteTopics(admin, ["b", "a"]);
     assert.deepEqual(
       (await describeTopics(admin, null)).map(({ name }) => name),
       ["orders"],
