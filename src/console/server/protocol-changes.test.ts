@@ -94,3 +94,28 @@ test("changes to brokers, topics and unwatched partitions are reported", () => {
     ],
   );
 });
+
+test("the work of comparing two views grows linearly with the number of topics", () => {
+  const countReads = (topics: number): number => {
+    let reads = 0;
+    const view = (): ClusterView => {
+      const partitions = new Map<string, PartitionSummary>();
+      for (let at = 0; at < topics; at++) {
+        partitions.set(`t${at}-0`, {
+          get topic() {
+            reads++;
+            return `t${at}`;
+          },
+          partition: 0,
+          leader: 1,
+          epoch: 0,
+          isr: [1],
+        });
+      }
+      return { brokers: [1], partitions };
+    };
+    assert.deepEqual(clusterChanges(view(), view(), new Set()), []);
+    return reads;
+  };
+  assert.equal(countReads(200), 10 * countReads(20));
+});

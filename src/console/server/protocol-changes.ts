@@ -103,10 +103,13 @@ export function clusterChanges(before: ClusterView, after: ClusterView, watched:
       changes.push({ ...common, kind: "fenced", peer, cause: "the cluster's metadata no longer lists it" });
   for (const peer of after.brokers)
     if (!before.brokers.includes(peer)) changes.push({ ...common, kind: "unfenced", peer });
-  for (const topic of topicNames(before))
-    if (!topicNames(after).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
-  for (const topic of topicNames(after))
-    if (!topicNames(before).has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
+  // Most rounds refresh only the brokers.
+  if (before.partitions === after.partitions) return changes;
+  const [oldTopics, newTopics] = [topicNames(before), topicNames(after)];
+  for (const topic of oldTopics)
+    if (!newTopics.has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "deleted" });
+  for (const topic of newTopics)
+    if (!oldTopics.has(topic)) changes.push({ ...common, kind: "topic", topic, cause: "created" });
   for (const [name, place] of after.partitions) {
     const old = before.partitions.get(name);
     if (old === undefined || watched.has(name)) continue;
