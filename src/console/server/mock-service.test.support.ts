@@ -13,6 +13,7 @@ export interface MockRequest {
 export interface Reply {
   readonly status: number;
   readonly answer: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface MockService {
@@ -28,9 +29,9 @@ export function ok(answer: unknown): Reply {
 export async function mockService(respond: (request: MockRequest) => Reply, tls?: ServerOptions): Promise<MockService> {
   const listener: RequestListener = async (request, response) => {
     const { method, url, headers } = request;
-    const { status, answer } = respond({ line: `${method} ${url}`, headers, body: await text(request) });
-    response.writeHead(status, { "Content-Type": "application/json" });
-    response.end(JSON.stringify(answer));
+    const reply = respond({ line: `${method} ${url}`, headers, body: await text(request) });
+    response.writeHead(reply.status, { "Content-Type": "application/json", ...reply.headers });
+    response.end(JSON.stringify(reply.answer));
   };
   const server = tls === undefined ? createServer(listener) : createTlsServer(tls, listener);
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));

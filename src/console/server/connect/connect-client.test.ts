@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { after, before, test } from "node:test";
+import { after, before, type TestContext, test } from "node:test";
+import { mockService, ok, type Reply } from "../mock-service.test.support.js";
 import { ConnectClient } from "./connect-client.js";
+import { RECORDED } from "./recorded-replies.test.support.js";
 
 /** Configs with their secrets hidden, as the console shows them. */
 const SHOWN_SECRETS = {
@@ -111,4 +113,53 @@ test("errors contain Kafka Connect's address and its error message", async () =>
   await assert.rejects(unreachable.list(), {
     message: /^Kafka Connect at http:\/\/127\.0\.0\.1:9 is not responding: /,
   });
+});
+
+/** Starts a worker that gives each request's replies in turn, and repeats the last one. */
+async function replaying(t: TestContext, replies: Readonly<Record<string, Reply[]>>): Promise<ConnectClient> {
+  const service = await mockService(({ line }) => {
+    const queue = replies[line] ?? [RECORDED.unknownPlugin];
+    return queue.length > 1 ? (queue.shift() as Reply) : queue[0];
+  });
+  t.after(service.close);
+  return new ConnectClient(service.url);
+}
+
+const VALIDATE = "PUT /connector-plugins/ShopSource/config/validate";
+const SHOP = { "connector.class": "ShopSource" };
+
+test("a validation reports its errors even if it omits the value of a config", async (t) => {
+  const client = await replaying(t, { [VALIDATE]: [RECORDED.validation] });
+  assert.deepEqual(await client.create("shop", SHOP), [
+    { name: "shop.port", message: "Invalid value x for configuration shop.port: Not a number of type INT" },
+  ]);
+});
+
+test("a config that the plugin declares as a password is hidden, and kept when the config is saved", async (t) => {
+  const client = await replaying(t, {
+    "GET /connectors/shop/config": [RECORDED.config],
+    // A new connector has no status for a moment.
+    "GET /connectors/shop/status": [RECORDED.statusOfNew, ok(STATUS)],
+    "GET /connector-plugins/ShopSource/config": [RECORDED.definitions],
+    [VALIDATE]: [ok({ configs: [] })],
+    "PUT /connectors/shop/config": [RECORDED.created],
+  });
+  const { config } = await client.describe("shop");
+  assert.deepEqual(config, { ...SHOP, name: "shop", "shop.login": "••••" });
+  assert.deepEqual(await client.configure("shop", config), []);
+});
+
+test("a change is retried during a rebalance, but not if the name is taken", async (t) => {
+  const message = "Cannot complete request because of a conflicting operation (e.g. worker rebalance)";
+  const client = await replaying(t, {
+    [VALIDATE]: [ok({ configs: [] })],
+    "POST /connectors": [
+      { status: 409, answer: { error_code: 409, message } },
+      RECORDED.created,
+      RECORDED.duplicate,
+      RECORDED.created,
+    ],
+  });
+  assert.deepEqual(await client.create("shop", SHOP), []);
+  await assert.rejects(client.create("shop", SHOP), { message: /Connector shop already exists$/, advice: "" });
 });

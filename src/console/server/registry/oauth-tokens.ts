@@ -1,9 +1,10 @@
 import { Failure } from "../../../admin/failure.js";
 import { wallMs } from "../../../runtime/time/real-time.js";
+import { exchange, retryAdvice } from "../http-exchange.js";
 import { basicAuthorization, serviceAddress } from "../service-address.js";
-import { exchange } from "./http-exchange.js";
 import type { OAuthClient } from "./registry-access.js";
 
+const TIMEOUT_MS = 3_000;
 /** Fraction of a token's lifetime after which the token is replaced. */
 const RENEWAL_SHARE = 0.8;
 /** Token lifetime to assume if the server specifies none, in seconds. */
@@ -32,7 +33,7 @@ export class OAuthTokens {
 
   private async request(): Promise<string> {
     const { endpoint, id, secret, scope } = this.client;
-    const outcome = await exchange(`${endpoint.origin}${endpoint.pathname}${endpoint.search}`, {
+    const request = {
       method: "POST",
       headers: {
         Authorization: basicAuthorization(`${id}:${secret}`),
@@ -41,14 +42,16 @@ export class OAuthTokens {
       body: String(
         new URLSearchParams({ grant_type: "client_credentials", ...(scope === undefined ? {} : { scope }) }),
       ),
-    });
+    };
+    const url = `${endpoint.origin}${endpoint.pathname}${endpoint.search}`;
+    const outcome = await exchange(url, request, { timeoutMs: TIMEOUT_MS });
     this.renewAt = 0;
     const where = `The OAuth server at ${serviceAddress(endpoint).shownUrl}`;
     if ("reason" in outcome) throw new Failure(`${where} is not responding: ${outcome.reason}.`);
     const issued = (outcome.json ?? {}) as { access_token?: string; expires_in?: number; error?: string };
     if (issued.access_token === undefined) {
       const reason = issued.error === undefined ? "" : ` (${issued.error})`;
-      throw new Failure(`${where} issued no token for ${id}: HTTP ${outcome.status}${reason}.`);
+      throw new Failure(`${where} issued no token for ${id}: HTTP ${outcome.status}${reason}.`, retryAdvice(outcome));
     }
     this.renewAt = wallMs() + (issued.expires_in ?? DEFAULT_LIFETIME_S) * 1000 * RENEWAL_SHARE;
     return issued.access_token;

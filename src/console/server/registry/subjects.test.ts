@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type MockRequest, mockService, ok } from "../mock-service.test.support.js";
+import { type MockRequest, mockService, ok, type Reply } from "../mock-service.test.support.js";
 import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
 import { splitSchemaId } from "./schema-id.js";
 import { SchemaRegistry } from "./schema-registry.js";
@@ -126,4 +126,33 @@ test("the error for a rejected change includes the registry's reason", async (t)
   await assert.rejects(subjects.delete("orders", null), /Subject orders is in read-only mode/);
   // A request may omit fields that the type requires.
   assert.throws(() => parseNewSchema({ ...NUMERIC_ID, references: [{ name: "Line" } as never] }), /Invalid reference/);
+});
+
+test("a request that exceeds the registry's rate limit is retried", async (t) => {
+  const mock = new MockRegistry();
+  for (const subject of ["a", "b"]) mock.add(subject, NUMERIC_ID);
+  const rejections: Reply[] = [
+    { status: 503, answer: undefined, headers: { "Retry-After": new Date(0).toUTCString() } },
+    { status: 429, answer: { error_code: 429, message: "Too Many Requests" } },
+  ];
+  const respond = (request: MockRequest): Reply =>
+    (request.line.includes("/b/") ? rejections.pop() : undefined) ?? mock.respond(request);
+  const { subjects } = await open(t, mock, respond);
+  assert.deepEqual(
+    (await subjects.list()).map(({ version }) => version),
+    [1, 1],
+  );
+  assert.deepEqual(rejections, []);
+});
+
+test("a long Retry-After is reported immediately, and no further requests are sent meanwhile", async (t) => {
+  let requests = 0;
+  const { subjects } = await open(t, undefined, () => {
+    requests++;
+    return { status: 429, answer: undefined, headers: { "Retry-After": "30" } };
+  });
+  const expected = { message: /rejected the request for .*HTTP 429/, advice: /limits the rate.*try again in 30 s/ };
+  await assert.rejects(subjects.list(), expected);
+  await assert.rejects(subjects.versions("orders"), expected);
+  assert.equal(requests, 1);
 });
