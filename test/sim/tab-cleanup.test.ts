@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
+import type { GroupListing } from "../../src/admin/groups.js";
 import type { StoryBase } from "../../src/console/event.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 
@@ -40,6 +41,30 @@ test("ending a lesson deletes the topics that the learner created during it, but
   await post("story/topic", { topic: "proof", replicas: 3 });
   await post("lesson/end", { lesson: "code" });
   assert.deepEqual([await exists("mine"), await exists("proof")], [true, false]);
+});
+
+test("ending a lesson deletes its consumer groups, unless they have members or offsets elsewhere", async () => {
+  const groups = async (): Promise<string[]> => {
+    const { body } = await world.query("GET", "/api/groups");
+    return (body as GroupListing[]).map(({ group }) => group);
+  };
+  await post("chapter", { lesson: "groups", topic: "lesson-group", copies: 3 });
+  for (const [topic, group] of [
+    ["lesson-group", "breakdown-reader"],
+    ["lesson-group", "billing"],
+    ["mine", "me"],
+  ]) {
+    await post("run", { topic, partition: 0, run: group, value: "a", key: null, acks: -1 });
+    await post("read", { topic, partition: 0, run: group, offset: 0, sentCrc: null, group });
+  }
+  await post("team", { topic: "lesson-group", name: "Ann", step: "join" });
+  await world.runTo(world.us + 1_000_000);
+  await post("lesson/end", { lesson: "groups" });
+  await world.runTo(world.us + 1_000_000);
+  assert.deepEqual(await groups(), ["billing", "lesson-group", "me"]);
+  // By now, the session of the lesson's consumer has expired.
+  await world.runTo(world.us + 11_000_000);
+  assert.deepEqual(await groups(), ["billing", "me"]);
 });
 
 test("a topic that two tabs use is deleted only when the second tab closes", async () => {

@@ -25,6 +25,7 @@ import {
   requireSafeWipe,
 } from "./experiments.js";
 import { type KitchenRequest, runKitchen } from "./kitchen.js";
+import { LessonGroups } from "./lesson-groups.js";
 import { deleteExistingTopics, Lessons } from "./lessons.js";
 import { type PaymentRequest, runPayment } from "./payment.js";
 import { addProtocolRoutes } from "./protocol-groups.js";
@@ -170,6 +171,7 @@ function breakableCluster(target: Target): RunningCluster {
 /** Adds the routes that inject faults, including those that lose data on purpose. */
 function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, team: GroupMembers): void {
   const lessons = new Lessons(target, feed);
+  const groups = new LessonGroups(target, feed);
   // A lesson may still be deleting its topics when the learner opens the next one, so these
   // requests run one at a time.
   let lastWork: Promise<unknown> = Promise.resolve();
@@ -232,7 +234,10 @@ function addFaultRoutes(app: Hono, { target, feed, scratch }: CourseCluster, tea
     const topics = await (lesson === null
       ? resetCluster(parseLessonTopics(target, body))
       : runInTurn(() => lessons.end(lesson, () => team.endAll())));
-    if (topics.length > 0) audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
+    if (topics.length > 0) {
+      audit(feed, `ended a lesson, and deleted ${topics.join(", ")}`);
+      groups.deleteUnused();
+    }
     return context.json({ topics });
   });
   /**
