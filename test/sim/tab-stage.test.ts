@@ -4,7 +4,13 @@ import type { ConsoleEvent, StoryBase } from "../../src/console/event.js";
 import { type ChapterRun, lessonTopicName } from "../../src/learn/chapters/chapter.js";
 import { EVERY_CHAPTER } from "../../src/learn/chapters/chapters.js";
 import { chapterTexts } from "../../src/learn/story/chapter-telling.js";
-import { buildLogView, findWatermark, newestPerOffset } from "../../src/learn/story/log-cells.js";
+import {
+  buildConsumerView,
+  buildCopyView,
+  buildLogView,
+  findWatermark,
+  newestPerOffset,
+} from "../../src/learn/story/log-cells.js";
 import type { Story } from "../../src/learn/story/story.js";
 import { answerQuestions } from "../../src/learn/story/telling.js";
 import { ChapterPlayer, moveSequencesOf } from "../support/chapter-player.js";
@@ -138,6 +144,7 @@ function checkAnswers(scene: Scene): void {
   const isRunning = (id: number): boolean => player.cluster.broker(id).state === "running";
   const holders = brokersWithLastMessage(scene);
   const [lastMessage, inSync] = answerQuestions(story);
+  assert.ok(lastMessage.question.includes(player.play.last?.value.replace(/\.$/, "") ?? ""), lastMessage.question);
   assert.deepEqual(lastMessage.brokers, holders.filter(isRunning), "running brokers with the last message");
   assert.deepEqual(
     (lastMessage.says.match(/\d/g) ?? []).map(Number),
@@ -172,7 +179,9 @@ function countLostMessages({ run, disks, view, isDeleted, isCompacted }: Scene):
 function checkLargeNumber(scene: Scene): void {
   const { run, disks } = scene;
   const { highlight } = chapterTexts(run, player.play);
-  assert.equal(highlight?.lost ?? 0, countLostMessages(scene), "the number of lost messages");
+  // The learner has to find the loss in this chapter, so only its last scene shows the number.
+  const isPuzzle = run.chapter.id === "lying" && run.step !== null;
+  assert.equal(highlight?.lost ?? 0, isPuzzle ? 0 : countLostMessages(scene), "the number of lost messages");
   if (highlight === null) return;
   shownAnywhere.add(`${run.chapter.id}: ${highlight.lost === undefined ? "duration" : `${highlight.lost} lost`}`);
   if (highlight.lost !== undefined) return;
@@ -184,6 +193,30 @@ function checkLargeNumber(scene: Scene): void {
     !sinceSend.slice(to).some(({ kind }) => kind === "process"),
     "a fault after the acknowledgement hides its duration",
   );
+}
+
+/** Checks the logs of the topic to which the learner has copied the message. */
+function checkCopy({ run: { chapter, copy, isMoved }, story, disks }: Scene): void {
+  const { last } = player.play;
+  if (!isMoved || copy === null || last === null) return;
+  const views = story.allBrokers.map((lane) => buildCopyView(copy, story, lane, last));
+  assert.deepEqual(
+    views.map(({ cells }) => cells.filter(({ state }) => state === "here").map(({ message }) => textOf(message))),
+    story.allBrokers.map(({ id }) => disks.on(id, copy.topic).map(textOf)),
+  );
+  const reader = disks.events.findLast(({ kind, topic }) => kind === "read" && topic === copy.topic)?.broker;
+  assert.equal(copy.leader, reader, "the broker at which the consumer's line starts");
+  shownAnywhere.add(`${chapter.id}: copy led by ${copy.leader === story.replicas[0] ? "the same" : "another"} broker`);
+}
+
+/** Checks that a message which the consumer shows as intact is on a disk. */
+function checkConsumer({ run, disks }: Scene): void {
+  const { message, isIntact, says } = buildConsumerView(player.play, run);
+  shownAnywhere.add(`${run.chapter.id}: ${says}`);
+  if (message === null || !isIntact) return;
+  const topic = run.isMoved ? run.copy?.topic : undefined;
+  const stored = brokers.flatMap(({ plan }) => disks.on(plan.id, topic).map(textOf));
+  assert.ok(stored.includes(textOf(message)), `the consumer shows ${textOf(message)}`);
 }
 
 /** Patterns of headings that state how many replicas have the last message. */
@@ -224,7 +257,8 @@ for (const chapter of EVERY_CHAPTER) {
           isCompacted: chapter.configs?.["cleanup.policy"] === "compact",
         };
         try {
-          for (const check of [checkLogs, checkAnswers, checkLargeNumber, checkHeading]) check(scene);
+          for (const check of [checkLogs, checkCopy, checkConsumer, checkAnswers, checkLargeNumber, checkHeading])
+            check(scene);
         } catch (error) {
           throw new Error(`after “${move.button}”: ${(error as Error).message}`, { cause: error });
         }
@@ -237,6 +271,8 @@ test("the chapters show all expected message losses, removals and claims about r
   const expected = [
     ...["early: replaced", "late: replaced", "lying: replaced", "force: lost", "alone: lost"],
     ...["mistake: deleted", "last: compacted", "early: 1 lost", "force: 1 lost", "learn: duration"],
+    ...["sixty: copy led by the same broker", "sixty: copy led by another broker", "sixty: same bytes"],
+    ...["lying: nothing new to read", "lying: 1 lost"],
     ...HOLDER_CLAIMS.map(([claim]) => String(claim)),
   ];
   assert.deepEqual(

@@ -1,4 +1,5 @@
 import type { ConsoleEvent, StoryBase } from "../../console/event.js";
+import { TopicCopy } from "./topic-copy.js";
 
 /** A broker, identified by its role at the start of the chapter. `all` means every broker. */
 export type Role = "leader" | "copy" | "third" | "all";
@@ -121,9 +122,14 @@ export interface Answer {
 }
 
 export interface Step {
+  /** Text that announces what the step's move will do. */
+  readonly intro?: string;
   readonly ask?: string;
   readonly answers?: readonly Answer[];
-  /** Whether the page shows indicators of the cluster's state next to the question. */
+  /**
+   * Whether the page shows indicators of the cluster's state next to the question. Such a question
+   * is about the present, so its answers get their reply immediately instead of after the move.
+   */
   readonly showsIndicators?: boolean;
   /** The moves that the learner can choose from. There may be only one. */
   readonly moves: readonly Move[];
@@ -136,6 +142,8 @@ export interface Chapter {
   readonly copies: number;
   readonly configs?: Readonly<Record<string, string>>;
   readonly scene: string;
+  /** Whether lost messages stay unmarked until the end, because the learner has to find them. */
+  readonly hidesLoss?: true;
   readonly steps: readonly Step[];
   readonly end: string;
   /** Ids of the chapters that are offered after this chapter. */
@@ -246,6 +254,10 @@ export function movesUpTo({ steps }: Chapter, id: string | null = null): readonl
   return way;
 }
 
+function actionsOf({ steps }: Chapter): readonly ChapterAction[] {
+  return steps.flatMap(({ moves }) => moves).flatMap((move) => move.do);
+}
+
 /**
  * The demonstration of a wrong answer. It plays another chapter, in which the answer would be
  * right.
@@ -271,6 +283,10 @@ export class ChapterRun {
   explanation = "";
   /** The learner's answer to the question of the current step; null if there is none. */
   guess: Answer | null = null;
+  /** The learner's prediction for the last move; null if there was none. */
+  settledGuess: Answer | null = null;
+  /** The topic to which the chapter can copy its message; null if there is none. */
+  readonly copy: TopicCopy | null;
   /** Completed moves, in order. */
   readonly completedMoves: Move[] = [];
   /** Wrong answer that this run demonstrates; null if the learner is playing the chapter. */
@@ -292,6 +308,9 @@ export class ChapterRun {
   constructor(chapter: Chapter, cast: Cast) {
     this.chapter = chapter;
     this.cast = cast;
+    const made = actionsOf(chapter).find((action) => action.do === "make");
+    const brokers = [cast.leader, cast.copy, cast.third];
+    this.copy = made === undefined ? null : new TopicCopy(lessonTopicName(made.topic), brokers.slice(0, made.copies));
   }
 
   /** Whether the last move was a trap, after which the chapter restarts. */
@@ -299,12 +318,19 @@ export class ChapterRun {
     return this.move === null && this.completedMoves.at(-1)?.isTrap === true;
   }
 
-  /**
-   * Whether the learner has copied the message to another topic. The page does not receive that
-   * topic's events.
-   */
+  /** Whether the learner has copied the message to another topic. */
   get isMoved(): boolean {
-    return this.completedMoves.some((move) => move.do.some((action) => action.do === "make"));
+    return this.copy !== null && this.copy.value !== null;
+  }
+
+  /** Whether the page must not point out lost messages yet. */
+  get isLossHidden(): boolean {
+    return this.chapter.hidesLoss === true && this.step !== null;
+  }
+
+  /** Whether the current step's question asks for a prediction, which its move will test. */
+  get isPredicting(): boolean {
+    return this.step?.showsIndicators !== true;
   }
 
   get step(): Step | null {
@@ -313,13 +339,13 @@ export class ChapterRun {
 
   /** The acks setting of the chapter's first message. */
   get firstAcks(): -1 | 1 {
-    const actions = this.chapter.steps.flatMap(({ moves }) => moves).flatMap((move) => move.do);
-    return actions.find((action) => action.do === "send")?.acks ?? -1;
+    return actionsOf(this.chapter).find((action) => action.do === "send")?.acks ?? -1;
   }
 
   begin(move: Move): void {
     this.move = move;
     this.last = move;
+    this.settledGuess = null;
     this.matchedEventCount = 0;
   }
 
@@ -339,12 +365,14 @@ export class ChapterRun {
 
   apply(event: ConsoleEvent): void {
     const { move, last } = this;
+    this.copy?.apply(event);
     const forbidden = last?.never?.find((each) => this.isMet(each, event));
     if (forbidden !== undefined) this.unexpectedEvent = `the event “${event.kind}” must not occur here`;
     if (move === null || !this.isMet(move.expect[this.matchedEventCount], event)) return;
     if (++this.matchedEventCount < move.expect.length) return;
     this.explanation = move.say;
     this.move = null;
+    this.settledGuess = this.isPredicting ? this.guess : null;
     this.guess = null;
     this.completedMoves.push(move);
     if (move.isTrap !== true) this.completedSteps++;

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ConsoleEvent } from "../../console/event.js";
+import { chapterTexts } from "../story/chapter-telling.js";
+import { Play } from "../story/play.js";
 import { type Cast, ChapterRun, matches, movesUpTo } from "./chapter.js";
 import { EVERY_CHAPTER, findChapter } from "./chapters.js";
+import { mistake } from "./people.js";
+import { lying } from "./repair.js";
 
 const CAST: Cast = { leader: 3, copy: 1, third: 2 };
 
@@ -83,4 +87,34 @@ test("a role in an expected event matches the broker that has that role", () => 
   assert.ok(matches(event("leader", { leader: -1 }), { kind: "leader", leader: -1 }, CAST));
   assert.ok(!matches(event("leader", { leader: 3 }), { kind: "leader", notLeader: "leader" }, CAST));
   assert.ok(matches(event("leader", { leader: 2 }), { kind: "leader", notLeader: "leader" }, CAST));
+});
+
+test("headlines name their subject, and buttons say that a number is a broker", () => {
+  for (const { id, steps } of EVERY_CHAPTER) {
+    for (const { button, say } of steps.flatMap(({ moves }) => moves)) {
+      assert.doesNotMatch(say, /^Its? /, id);
+      assert.doesNotMatch(button, /(?<!brokers? |\} and )\{/, id);
+    }
+  }
+});
+
+test("a prediction gets its reply only after the move that tests it", () => {
+  const run = new ChapterRun(mistake, CAST);
+  run.completedSteps = 1;
+  const { answers = [], moves } = mistake.steps[1];
+  const texts = () => chapterTexts(run, new Play(CAST.leader));
+  run.guess = answers[0];
+  assert.equal(texts().question?.reply, "Now try it, and see whether you are right.");
+  run.begin(moves[0]);
+  run.apply(event("topic", { cause: "deleted" }));
+  assert.equal(texts().settledGuess ?? null, null);
+  run.apply(event("read", { detail: { failed: true } }));
+  assert.equal(texts().settledGuess, answers[0]);
+});
+
+test("a question about the indicators gets its reply immediately", () => {
+  const run = new ChapterRun(lying, CAST);
+  run.completedSteps = 1;
+  run.guess = lying.steps[1].answers?.[0] ?? null;
+  assert.match(chapterTexts(run, new Play(CAST.leader)).question?.reply ?? "", /^It shows which replicas/);
 });

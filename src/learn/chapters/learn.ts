@@ -20,7 +20,7 @@ export const learn: Chapter = {
       moves: [
         {
           button: "Send",
-          do: [send("Who has me?")],
+          do: [send("Hello.")],
           expect: [
             { kind: "produce-received", broker: "leader" },
             { kind: "acknowledged", offset: 0 },
@@ -43,7 +43,7 @@ export const learn: Chapter = {
       moves: [
         {
           button: "Send another",
-          do: [send("And me?")],
+          do: [send("Hello again.")],
           expect: [
             { kind: "replica-appended" },
             { kind: "high-watermark", broker: "leader" },
@@ -84,7 +84,7 @@ export const learn: Chapter = {
           button: "Start broker {copy}",
           do: [start("copy")],
           expect: [{ kind: "isr", isr: ["leader", "copy", "third"] }],
-          say: "It has all three messages again.",
+          say: "Broker {copy} has all three messages again.",
         },
       ],
     },

@@ -43,7 +43,7 @@ export const line: Chapter = {
           button: "Send with acks=1",
           do: [send("Two have this.", { acks: 1 })],
           expect: [{ kind: "acknowledged", offset: 1 }],
-          say: "It is acknowledged, but beyond the high watermark.",
+          say: "The message is acknowledged, but beyond the high watermark.",
         },
       ],
     },

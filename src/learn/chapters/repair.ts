@@ -13,7 +13,7 @@ export const failingDisk: Chapter = {
       moves: [
         {
           button: "Begin",
-          do: [send("The only copy.")],
+          do: [send("Only copy.")],
           expect: [{ kind: "acknowledged", offset: 0 }],
           say: "The disk is about to fail. Save the message.",
         },
@@ -23,10 +23,11 @@ export const failingDisk: Chapter = {
       moves: [
         {
           button: "Copy it to a topic with three replicas",
-          do: [make("safe", 3), read(0), send("The only copy.", { to: "safe" })],
+          do: [make("safe", 3), read(0), send("Only copy.", { to: "safe" }), read(0, "safe")],
           expect: [
             { kind: "read", equal: true },
             { kind: "answer", topic: "safe", offset: 0 },
+            { kind: "read", topic: "safe", offset: 0, equal: true },
           ],
           say: "A new topic with three replicas has it now.",
         },
@@ -37,7 +38,7 @@ export const failingDisk: Chapter = {
             { kind: "process", broker: "leader", state: "killed" },
             { kind: "read", failed: true },
           ],
-          say: "It came back, and then its disk failed. The message is lost.",
+          say: "Broker {leader} came back, and then its disk failed. The message is lost.",
           isTrap: true,
         },
       ],
@@ -94,7 +95,7 @@ export const blocked: Chapter = {
           button: "Send with acks=1",
           do: [send("It works again.", { acks: 1 }), read(0)],
           expect: [{ kind: "acknowledged" }, { kind: "read", failed: true }],
-          say: "It is acknowledged, but no consumer can read it.",
+          say: "The message is acknowledged, but no consumer can read it.",
           isTrap: true,
         },
       ],
@@ -136,7 +137,7 @@ export const leaderless: Chapter = {
             { kind: "leader", unclean: true },
             { kind: "read", failed: true },
           ],
-          say: "It works immediately, but an order is lost.",
+          say: "Broker {copy} leads immediately, but an order is lost.",
           isTrap: true,
         },
         {
@@ -146,7 +147,7 @@ export const leaderless: Chapter = {
             { kind: "leader", leader: "leader" },
             { kind: "read", equal: true },
           ],
-          say: "It had the second order, too. Both are there.",
+          say: "Broker {leader} had the second order, too. Both are there.",
         },
       ],
     },
@@ -161,6 +162,7 @@ export const lying: Chapter = {
   copies: 2,
   configs: { "min.insync.replicas": "1" },
   scene: "A customer ordered a pencil and got a piano. Every light is green.",
+  hidesLoss: true,
   steps: [
     {
       moves: [
@@ -209,7 +211,7 @@ export const lying: Chapter = {
           button: "Restart the shop",
           do: [reread(0)],
           expect: [{ kind: "offset-committed", offset: 2 }],
-          say: "It continues from its committed offset. The pencil stays unread.",
+          say: "The shop continues from its committed offset. The pencil stays unread.",
           isTrap: true,
         },
         {
@@ -221,7 +223,7 @@ export const lying: Chapter = {
       ],
     },
   ],
-  end: "Each indicator answers its own question. Ask what it compares.",
+  end: "An unclean election lost the piano, and the pencil got its offset. No light checks for that, so ask what each one compares.",
   next: ["destroy"],
 };
 
@@ -258,7 +260,7 @@ export const destroy: Chapter = {
             { kind: "isr", isr: ["leader"] },
             { kind: "isr", isr: ["leader", "copy"] },
           ],
-          say: "Its disk was empty. Now it has the message again.",
+          say: "The disk of broker {copy} was empty. Now it has the message again.",
           danger: true,
         },
       ],

@@ -88,7 +88,7 @@ export const CODE_STEPS: readonly CodeStep[] = [
   },
   {
     heading: "Read them.",
-    text: "Press “Add a reader” to replace your lines, and run them.",
+    text: "Press “Add a consumer” to replace your lines, and run them.",
     check({ start, end, readCount: read }) {
       const all = end - start;
       if (read === 0) return notYet("");

@@ -4,8 +4,8 @@ import { consumerCode, done, notYet, type StepResult } from "./code-steps.js";
 export interface ProofStep {
   readonly heading: string;
   readonly text: string;
-  /** Returns the shell commands for this step, which run on the cluster's machine. */
-  commands(leader: number): readonly string[];
+  /** Returns this step's shell commands for the cluster's machine. `holdfast` runs the program. */
+  commands(holdfast: string, leader: number): readonly string[];
   /**
    * Code for this step, which runs in the page; "" if the code of the previous step keeps running.
    */
@@ -33,7 +33,7 @@ export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] 
     {
       heading: "Create a topic with three replicas.",
       text: `A topic is a named list of messages. This one is called “${PROOF_TOPIC}”, and three brokers store it.`,
-      commands: () => [`npx holdfast topic create ${PROOF_TOPIC}:1:3`],
+      commands: (holdfast) => [`${holdfast} topic create ${PROOF_TOPIC}:1:3`],
       code: `await kafka.admin().createTopics({
   topics: [{ topic: "${PROOF_TOPIC}", replicationFactor: 3 }],
 });`,
@@ -51,8 +51,8 @@ export function proofSteps(countsConsoleClients: boolean): readonly ProofStep[] 
     {
       heading: "Write a line every second.",
       text: "Each line is a message. Keep writing during the next step.",
-      commands: () => [
-        `for i in $(seq ${LINE_COUNT}); do echo "line $i"; sleep 1; done | npx holdfast produce ${PROOF_TOPIC}`,
+      commands: (holdfast) => [
+        `for i in $(seq ${LINE_COUNT}); do echo "line $i"; sleep 1; done | ${holdfast} produce ${PROOF_TOPIC}`,
       ],
       code: `const producer = kafka.producer();
 await producer.connect();
@@ -73,9 +73,9 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
     {
       heading: "Kill the leader while your program writes.",
       text: "The leader is the broker that receives your lines. Your program may wait for a moment.",
-      commands: (leader) => [
-        `npx holdfast topic describe ${PROOF_TOPIC}`,
-        `npx holdfast fault kill ${leader < 0 ? "N" : leader}`,
+      commands: (holdfast, leader) => [
+        `${holdfast} topic describe ${PROOF_TOPIC}`,
+        `${holdfast} fault kill ${leader < 0 ? "N" : leader}`,
       ],
       code: "",
       check({ survivedElection, elections, death }) {
@@ -95,7 +95,7 @@ for (let n = 1; n <= ${LINE_COUNT}; n++) {
     {
       heading: "Count.",
       text: "Read everything. Your consumer commits the offset that it has reached.",
-      commands: () => [`npx holdfast consume ${PROOF_TOPIC} --group me --from-beginning | wc -l`],
+      commands: (holdfast) => [`${holdfast} consume ${PROOF_TOPIC} --group me --from-beginning | wc -l`],
       code: consumerCode(PROOF_TOPIC),
       check(account) {
         const { end } = account;

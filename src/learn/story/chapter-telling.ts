@@ -1,11 +1,11 @@
 import { type ChapterRun, type Move, type WhatIf, withBrokerIds } from "../chapters/chapter.js";
 import { findChapter } from "../chapters/chapters.js";
 import type { Play } from "./play.js";
-import { ackHighlight, type Highlight, type PageAction, type PageTexts } from "./telling.js";
+import { ackHighlight, type Highlight, type PageAction, type PageTexts, type Question } from "./telling.js";
 
 /** Returns the texts and buttons for a chapter, in the same format as for the page's own story. */
 export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
-  const { chapter, cast, step, move, explanation, guess, whatIf } = run;
+  const { chapter, cast, step, move, explanation, settledGuess, whatIf } = run;
   const say = (text: string): string => withBrokerIds(text, cast);
   const isBegun = explanation !== "";
   const heading = isBegun ? say(explanation) : chapter.title;
@@ -21,7 +21,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     return withDefaultTexts({ heading: run.progressLabel, next: { do: "skip", label: "One moment …" } });
   if (whatIf !== null) return demonstrationTexts(run, whatIf, play, say);
   // A message that was copied to another topic is not lost when its original topic is lost.
-  const loss = run.isMoved ? null : lossHighlight(play);
+  const loss = run.isMoved || run.isLossHidden ? null : lossHighlight(play);
   if (run.isTrapped) {
     const next: PageAction = { do: "retry", label: "Take it back" };
     return withDefaultTexts({
@@ -40,6 +40,7 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
       heading,
       why: say(chapter.end),
       highlight: loss,
+      settledGuess,
       next: onwards ?? LEAVE_BUTTON,
       alternatives: onwards === null ? [] : [LEAVE_BUTTON],
     });
@@ -52,14 +53,23 @@ export function chapterTexts(run: ChapterRun, play: Play): PageTexts {
     });
   }
   const [first, ...others] = step.moves;
+  const progress = `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}`;
   return withDefaultTexts({
     heading,
-    why: isBegun ? `“${chapter.title}”, step ${run.completedSteps + 1} of ${chapter.steps.length}` : say(chapter.scene),
+    why: isBegun ? (step.intro === undefined ? progress : `${progress}. ${say(step.intro)}`) : say(chapter.scene),
     next: buttonFor(first, 0, say),
     alternatives: [...others.map((each, index) => buttonFor(each, index + 1, say)), ...(isBegun ? [] : [LEAVE_BUTTON])],
     highlight: isBegun && !run.isMoved ? (loss ?? ackDurationHighlight(play)) : null,
-    question: step.ask === undefined ? null : { ask: say(step.ask), answers: step.answers ?? [], guess },
+    question: currentQuestion(run),
+    settledGuess,
   });
+}
+
+/** Returns the question of the current step, or null if there is none. */
+export function currentQuestion({ step, cast, guess, isPredicting }: ChapterRun): Question | null {
+  if (step?.ask === undefined) return null;
+  const reply = guess === null ? "" : isPredicting ? "Now try it, and see whether you are right." : guess.reply;
+  return { ask: withBrokerIds(step.ask, cast), answers: step.answers ?? [], guess, reply };
 }
 
 const LEAVE_BUTTON: PageAction = { do: "leave", label: "Back to the story" };

@@ -1,3 +1,5 @@
+import type { ChapterRun } from "../chapters/chapter.js";
+import type { TopicCopy } from "../chapters/topic-copy.js";
 import type { Lane } from "./parts.js";
 import type { Play, SentMessage } from "./play.js";
 import type { Story } from "./story.js";
@@ -70,6 +72,57 @@ export function buildLogView(play: Play, story: Story, lane: Lane, messages: rea
   return { cells, role: describeRole(play, story, lane), isInSync: story.isr.includes(lane.id) };
 }
 
+/** Returns `view` without any sign of the messages that the broker has lost. */
+export function withoutLosses(view: LogView): LogView {
+  const cells = view.cells.map(
+    ({ message, state }): LogCell => ({ message, state: state === "lost" ? "free" : state, replaced: [] }),
+  );
+  return { ...view, cells };
+}
+
+/**
+ * Returns a broker's log of the topic to which a chapter has copied its message. `original` is the
+ * message that was copied.
+ */
+export function buildCopyView(copy: TopicCopy, story: Story, lane: Lane, original: SentMessage): LogView {
+  const { id, state } = lane;
+  const isInSync = copy.isr.includes(id);
+  const absentState = copy.offset === null ? "free" : state === "running" ? "next" : "missing";
+  const message = { ...original, offset: copy.offset ?? 0 };
+  const role =
+    state !== "running"
+      ? describeStopped(lane)
+      : story.isUp(lane) && isInSync
+        ? `${id === copy.leader ? "leader" : "follower"} · in sync`
+        : "catching up";
+  return { cells: [{ message, state: copy.isOn(id) ? "here" : absentState, replaced: [] }], role, isInSync };
+}
+
+/** What the page shows about the consumer. */
+export interface ConsumerView {
+  /** Message that the consumer has read; null if none is shown. */
+  readonly message: Pick<SentMessage, "offset" | "value"> | null;
+  /** Result of the read, or the text in place of the message if there is none. */
+  readonly says: string;
+  /** Whether the message is still in the log, with the bytes that were sent. */
+  readonly isIntact: boolean;
+}
+
+/** Describes the consumer's last read. `run` is the chapter that is being played, if any. */
+export function buildConsumerView(play: Play, run: ChapterRun | null): ConsumerView {
+  const message = play.lastRead;
+  const without = (says: string): ConsumerView => ({ message: null, says, isIntact: false });
+  if (message?.reading == null) return without("nothing read yet");
+  if (message.reading.problem !== "") return without("nothing to read");
+  const isCopyEqual = run?.copy?.isReadEqual ?? null;
+  if (isCopyEqual === null && (message.isLost || play.isReplaced(message)))
+    return run?.isLossHidden === true
+      ? without("nothing new to read")
+      : { message, says: "lost since then", isIntact: false };
+  const isIntact = isCopyEqual ?? message.reading.isEqual;
+  return { message, says: isIntact ? "same bytes" : "other bytes", isIntact };
+}
+
 function cellState(play: Play, story: Story, lane: Lane, message: SentMessage): CellState {
   if (message.offset === null) return "free";
   if (story.isDeleted) return "deleted";
@@ -91,10 +144,9 @@ function describeRole(play: Play, story: Story, lane: Lane): string {
   const { id, state, faultLabel } = lane;
   const newest = newestPerOffset(play).filter(({ offset }) => offset !== null);
   const isBehind = newest.some((message) => !play.isOn(lane, message) && isFetchable(play, story, lane, message));
-  if (state === "paused") return "paused";
   if (!story.isUp(lane)) {
     if (state === "running") return isBehind ? "catching up" : "rejoining";
-    return state === "killed" ? "killed" : "not running";
+    return describeStopped(lane);
   }
   if (faultLabel !== "") return faultLabel;
   if (story.waitingForMajority.has(id)) return "rejoining";
@@ -108,4 +160,8 @@ function describeRole(play: Play, story: Story, lane: Lane): string {
       : "in sync";
   if (story.leader < 0) return syncText;
   return `${id === story.leader ? "leader" : "follower"} · ${syncText}`;
+}
+
+function describeStopped({ state }: Lane): string {
+  return state === "paused" || state === "killed" ? state : "not running";
 }

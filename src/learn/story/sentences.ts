@@ -1,5 +1,5 @@
 import type { ConsoleEvent } from "../../console/event.js";
-import { clientText } from "../../core/base/text.js";
+import { clientText, counted } from "../../core/base/text.js";
 import type { Story } from "./story.js";
 
 /**
@@ -26,7 +26,7 @@ export function describeEvent(event: ConsoleEvent, story: Story, isOwn: boolean)
   }
   switch (kind) {
     case "run":
-      return `A producer sends ${detail.bytes} bytes to ${story.topic} with acks=${detail.acks === -1 ? "all" : detail.acks}${detail.acks === 0 ? ", so there is no response" : ""}.`;
+      return `A producer sends ${counted(Number(detail.bytes), "byte")} to ${story.topic} with acks=${detail.acks === -1 ? "all" : detail.acks}${detail.acks === 0 ? ", so there is no response" : ""}.`;
     case "produce-received":
       return detail.client === story.run?.client ? `Broker ${broker}, the leader, parsed the request.` : null;
     case "appended":

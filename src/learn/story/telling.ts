@@ -43,6 +43,8 @@ export interface PageTexts {
   readonly termNote: TermNote | null;
   /** An optional question for the learner. The buttons work whether or not it is answered. */
   readonly question: Question | null;
+  /** The learner's prediction for the move that has just ended; null or omitted if there was none. */
+  readonly settledGuess?: ChapterAnswer | null;
 }
 
 export interface Question {
@@ -50,6 +52,8 @@ export interface Question {
   readonly answers: readonly ChapterAnswer[];
   /** The learner's answer; null if there is none yet. */
   readonly guess: ChapterAnswer | null;
+  /** Text shown in response to `guess`; "" if there is no guess. */
+  readonly reply: string;
 }
 
 /**
@@ -509,6 +513,16 @@ export function numberWord(count: number): string {
   return WORDS[count] ?? String(count);
 }
 
+/** Maximum length of a message that a question quotes, in characters. */
+const MAX_QUOTED = 24;
+
+function quote(message: string): string {
+  const characters = [...message];
+  return characters.length > MAX_QUOTED
+    ? `“${characters.slice(0, MAX_QUOTED).join("")}…”`
+    : `“${message.replace(/\.$/, "")}”`;
+}
+
 /** The answer to one of the three questions below the cluster diagram. */
 export interface Answer {
   readonly question: string;
@@ -548,7 +562,7 @@ export function answerQuestions(story: Story, nextAcks = -1): readonly Answer[] 
       : "nobody";
   return [
     {
-      question: "Who has it?",
+      question: `Who has ${story.run === null ? "your message" : quote(story.run.value)}?`,
       brokers: holderIds,
       joined: "and",
       says: isNowhere ? nobody : holderIds.length > 0 && rest !== "" ? `and ${rest}` : rest,

@@ -82,7 +82,7 @@ export function explainTerms(play: Play, story: Story, duration: (ns: number) =>
     {
       id: "high-watermark",
       name: "High watermark",
-      meaning: "readers get the messages before it",
+      meaning: "consumers get the messages before it",
       here:
         hw < 1
           ? "0: there is nothing to read yet."

@@ -21,7 +21,7 @@ export function termNoteForScene(scene: Scene, story: Story, { brokers }: StoryB
     case "break":
       return {
         term: "High watermark",
-        says: "Readers get the messages before this line. All in-sync replicas have them.",
+        says: "Consumers get the messages before this line. All in-sync replicas have them.",
       };
     case "elect":
       return {

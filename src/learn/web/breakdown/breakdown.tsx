@@ -176,7 +176,7 @@ export function Breakdown() {
 
   const act = async (next: PageAction): Promise<void> => {
     const played = store.chapter;
-    const answer = played?.whatIf?.answer ?? played?.guess ?? null;
+    const answer = played?.whatIf?.answer ?? played?.settledGuess ?? null;
     if (next.do === "send") await sendMessage();
     else if (next.do === "kill") await breakBroker("kill", next.broker);
     else if (next.do === "start") await breakBroker("restart", next.broker);

@@ -1,5 +1,6 @@
 import type { ConsoleEvent } from "../../../console/event";
 import { brokerColour } from "../../../console/web/ui/theme";
+import { counted } from "../../../core/base/text";
 import { formatMs } from "../../story/parts";
 import type { Story } from "../../story/story";
 import type { StoryStore } from "./store";
@@ -22,7 +23,7 @@ export function Timeline({ store, story }: { store: StoryStore; story: Story }) 
     <section className="card timeline" aria-label="Timeline">
       <header>
         <h2>Timeline</h2>
-        <span className="tag">{events.length} events of this run</span>
+        <span className="tag">{counted(events.length, "event")} of this run</span>
         <span className="timeline-buttons">
           <button type="button" onClick={() => store.step(-1)} aria-label="One event back">
             ‹
@@ -53,7 +54,7 @@ export function Timeline({ store, story }: { store: StoryStore; story: Story }) 
         viewBox={`0 0 ${WIDTH} 42`}
         className="timeline-line"
         role="img"
-        aria-label={`${events.length} events`}
+        aria-label={counted(events.length, "event")}
         preserveAspectRatio="none"
       >
         <line x1="0" x2={WIDTH} y1="21" y2="21" />

@@ -1,18 +1,23 @@
 import { colourClass } from "../../../console/web/ui/theme";
+import type { ChapterRun } from "../../chapters/chapter";
 import {
+  buildConsumerView,
+  buildCopyView,
   buildLogView,
+  type ConsumerView,
   findWatermark,
   type LogCell,
   type LogView,
   newestPerOffset,
   nextMessageOffset,
   type Watermark,
+  withoutLosses,
 } from "../../story/log-cells";
 import type { Lane } from "../../story/parts";
 import type { Play, SentMessage } from "../../story/play";
 import type { Story } from "../../story/story";
 import type { PageAction, PageTexts } from "../../story/telling";
-import { timeText } from "./clock";
+import { timeText } from "../../story/time-bar";
 import { brokerShape, Icon } from "./icons";
 
 /**
@@ -37,8 +42,8 @@ interface CastProps {
    * Label of the frame around the demonstration of a wrong answer; "" if there is no demonstration.
    */
   readonly frame: string;
-  /** Whether the last message was copied to another topic, and therefore outlives this topic. */
-  readonly isMoved: boolean;
+  /** Chapter that is being played; null if the page shows its own story. */
+  readonly chapter: ChapterRun | null;
   /** Whether animations are off. If so, numbers indicate the order of the events. */
   readonly isMotionReduced: boolean;
   onAction(act: PageAction): void;
@@ -48,45 +53,56 @@ interface CastProps {
  * Draws the learner, the brokers with their logs, and the consumer. Each offset occupies the same
  * column in every log. Screen readers get a table instead.
  */
-export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, onAction }: CastProps) {
+export function Cast({ play, story, telling, frame, chapter, isMotionReduced, onAction }: CastProps) {
   const lanes = story.allBrokers;
   const isWriting = telling.scene === "write";
   const messages = isWriting ? [] : messagesIn(play);
-  const views = lanes.map((lane) => buildLogView(play, story, lane, messages));
+  const { last } = play;
+  const isLossHidden = chapter?.isLossHidden === true;
+  const views = lanes
+    .map((lane) => buildLogView(play, story, lane, messages))
+    .map((view) => (isLossHidden ? withoutLosses(view) : view));
+  // Once the message is copied, each broker shows both topics, and its role in the new one.
+  const copy = chapter?.isMoved === true ? chapter.copy : null;
+  const copyViews = copy === null || last === null ? [] : lanes.map((lane) => buildCopyView(copy, story, lane, last));
+  const { leader } = copy ?? story;
   const middle = Math.ceil(lanes.length / 2);
-  const leaderRow = lanes.findIndex((lane) => lane.id === story.leader) + 1;
+  const leaderRow = lanes.findIndex((lane) => lane.id === leader) + 1;
   const isLed = leaderRow > 0 && story.isUp(lanes[leaderRow - 1]);
   const alignedRow = isWriting || leaderRow === 0 ? middle : leaderRow;
-  const { last } = play;
   const order = isMotionReduced && telling.scene === "break" ? arrivalOrder(play) : [];
-  const watermark = isWriting ? null : findWatermark(story, messages);
+  const watermark = isWriting || copy !== null ? null : findWatermark(story, messages);
   const next = nextMessageOffset(story);
-  const columns = Math.max(MAX_MESSAGES, messages.length);
+  const columns = copy !== null ? 1 : Math.max(MAX_MESSAGES, messages.length);
   const mayKill = telling.scene === "break" && telling.next?.do === "kill";
   return (
     <>
-      <table className="visually-hidden" data-cast>
-        <caption>
-          Replicas of {story.topic}, partition {story.partition}
-          {watermark === null ? "" : `, high watermark ${watermark.offset}`}
-        </caption>
-        <thead>
-          <tr>
-            <th scope="col">Broker</th>
-            <th scope="col">Role</th>
-            <th scope="col">Messages by offset</th>
-          </tr>
-        </thead>
-        <tbody>
-          {lanes.map((lane, index) => (
-            <tr key={lane.id}>
-              <td>{lane.id}</td>
-              <td>{isWriting && story.isReady(lane) ? "ready" : views[index].role}</td>
-              <td>{describeLog(views[index])}</td>
+      <div className="visually-hidden">
+        <table data-cast>
+          <caption>
+            Replicas of {story.topic}, partition {story.partition}
+            {watermark === null ? "" : `, high watermark ${watermark.offset}`}
+          </caption>
+          <thead>
+            <tr>
+              <th scope="col">Broker</th>
+              <th scope="col">Role</th>
+              <th scope="col">Messages by offset</th>
+              {copy === null ? null : <th scope="col">Messages of {copy.topic}</th>}
             </tr>
-          ))}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {lanes.map((lane, index) => (
+              <tr key={lane.id}>
+                <td>{lane.id}</td>
+                <td>{isWriting && story.isReady(lane) ? "ready" : (copyViews[index] ?? views[index]).role}</td>
+                <td>{story.lanes.has(lane.id) ? describeLog(views[index]) : "no replica"}</td>
+                {index in copyViews ? <td>{describeLog(copyViews[index])}</td> : null}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
       <div
         className={`cast ${frame === "" ? "" : "is-aside"} ${mayKill ? "has-kill" : ""} ${isWriting ? "is-low" : ""}`}
         style={
@@ -94,10 +110,21 @@ export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, on
         }
       >
         {frame === "" ? null : <p className="frame-tag">{frame}</p>}
-        <p className="topic" aria-hidden="true" data-thing="topic">
-          Topic {story.isDeleted ? <s>{story.topic}</s> : <b>{story.topic}</b>}{" "}
-          {story.isDeleted ? "deleted" : `partition ${story.partition}`}
-        </p>
+        {copy === null ? (
+          <p className="topic" aria-hidden="true" data-thing="topic">
+            Topic {story.isDeleted ? <s>{story.topic}</s> : <b>{story.topic}</b>}{" "}
+            {story.isDeleted ? "deleted" : `partition ${story.partition}`}
+          </p>
+        ) : (
+          <p className="topic is-pair" aria-hidden="true" data-thing="topic">
+            <span>
+              Old topic <b>{story.topic}</b>
+            </span>
+            <span>
+              New topic <b>{copy.topic}</b>
+            </span>
+          </p>
+        )}
         {watermark === null ? null : <HighWatermarkLabel watermark={watermark} columns={columns} />}
         <div
           className={`you ${isWriting || !isLed ? "" : "wire"}`}
@@ -118,10 +145,10 @@ export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, on
           <span className="stat">
             {last === null ? (
               "\u00a0"
-            ) : isMoved ? (
-              "copied to another topic"
+            ) : copy !== null ? (
+              "copied to the new topic"
             ) : (
-              <MessageStatus message={last} isDeleted={story.isDeleted} />
+              <MessageStatus message={last} isDeleted={story.isDeleted} isLost={last.isLost && !isLossHidden} />
             )}
           </span>
         </div>
@@ -132,7 +159,9 @@ export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, on
             place={index + 1}
             story={story}
             telling={telling}
+            leader={leader}
             view={views[index]}
+            copyView={copyViews[index] ?? null}
             next={next}
             watermark={watermark}
             order={order.indexOf(lane.id) + 1}
@@ -141,7 +170,7 @@ export function Cast({ play, story, telling, frame, isMoved, isMotionReduced, on
         ))}
         <FetchLines play={play} story={story} lanes={lanes} />
         {play.program === null ? (
-          <Reader message={play.lastRead} line={alignedRow} />
+          <Consumer view={buildConsumerView(play, chapter)} line={alignedRow} />
         ) : (
           <Program {...play.program} line={alignedRow} />
         )}
@@ -178,13 +207,19 @@ function HighWatermarkLabel({ watermark: { offset, after }, columns }: { waterma
   );
 }
 
+interface MessageStatusProps {
+  readonly message: SentMessage;
+  readonly isDeleted: boolean;
+  readonly isLost: boolean;
+}
+
 /**
  * Shows the response that the producer got for the last message, and what has happened to the
  * message since then.
  */
-function MessageStatus({ message, isDeleted }: { message: SentMessage; isDeleted: boolean }) {
+function MessageStatus({ message, isDeleted, isLost }: MessageStatusProps) {
   if (message.ackDelayNs === null) return message.rejection === "" ? "not acknowledged yet" : "not acknowledged";
-  const isGone = message.isLost || isDeleted;
+  const isGone = isLost || isDeleted;
   return (
     <>
       <span className="good">
@@ -212,7 +247,10 @@ interface BrokerProps {
   readonly place: number;
   readonly story: Story;
   readonly telling: PageTexts;
+  readonly leader: number;
   readonly view: LogView;
+  /** Log of the topic to which the message was copied; null if there is none. */
+  readonly copyView: LogView | null;
   /** Offset that the next message will be assigned. */
   readonly next: number;
   readonly watermark: Watermark | null;
@@ -224,11 +262,12 @@ interface BrokerProps {
   onAction(act: PageAction): void;
 }
 
-function Broker({ lane, place, story, telling, view, next: nextOffset, watermark, order, onAction }: BrokerProps) {
+function Broker(props: BrokerProps) {
+  const { lane, place, story, telling, leader, view, copyView, next: nextOffset, watermark, order, onAction } = props;
   const { scene, next } = telling;
   const isUp = story.isUp(lane);
   const isDead = !isUp && lane.state !== "running" && lane.state !== "paused";
-  const isLeader = isUp && lane.id === story.leader && scene !== "write" && !story.waitingForMajority.has(lane.id);
+  const isLeader = isUp && lane.id === leader && scene !== "write" && !story.waitingForMajority.has(lane.id);
   const isKillTarget = next?.do === "kill" && next.broker === lane.id;
   const { cells, isInSync } = view;
   const canLead = scene === "elect" && isUp && isInSync;
@@ -249,33 +288,40 @@ function Broker({ lane, place, story, telling, view, next: nextOffset, watermark
           Broker {lane.id} {order > 0 ? <span className="order">{order}</span> : null}
         </div>
         <div className="job">
-          {scene === "write" && story.isReady(lane) ? "ready" : canLead ? "in sync, can lead" : view.role}
+          {scene === "write" && story.isReady(lane) ? "ready" : canLead ? "in sync, can lead" : (copyView ?? view).role}
         </div>
       </div>
-      {!hasReplica ? (
-        <div className="log is-none" aria-hidden="true">
-          no replica of this topic
-        </div>
-      ) : story.isDeleted ? (
-        <div className="log is-deleted" aria-hidden="true">
-          <Icon name="cross" /> log deleted
-        </div>
-      ) : (
-        <div className="log" aria-hidden="true">
-          {cells.length === 0 ? <EmptyCell at={1} offset={nextOffset} says="empty" /> : null}
-          {cells.map((cell, index) => (
-            <Cell
-              key={cell.message.run}
-              cell={cell}
-              at={index + 1}
-              offset={cell.message.offset ?? nextOffset}
-              isDead={isDead}
-              isFirst={isLeader}
-            />
-          ))}
-          {watermark === null ? null : <span className={`hw ${isInSync ? "" : "is-past"}`} />}
-        </div>
-      )}
+      <div className="broker-logs">
+        {!hasReplica ? (
+          <div className="log is-none" aria-hidden="true">
+            {copyView === null ? "no replica of this topic" : "no replica"}
+          </div>
+        ) : story.isDeleted ? (
+          <div className="log is-deleted" aria-hidden="true">
+            <Icon name="cross" /> log deleted
+          </div>
+        ) : (
+          <div className="log" aria-hidden="true">
+            {cells.length === 0 ? <EmptyCell at={1} offset={nextOffset} says="empty" /> : null}
+            {cells.map((cell, index) => (
+              <Cell
+                key={cell.message.run}
+                cell={cell}
+                at={index + 1}
+                offset={cell.message.offset ?? nextOffset}
+                isDead={isDead}
+                isFirst={isLeader}
+              />
+            ))}
+            {watermark === null ? null : <span className={`hw ${isInSync ? "" : "is-past"}`} />}
+          </div>
+        )}
+        {copyView?.cells.map((cell) => (
+          <div key={cell.message.run} className="log" aria-hidden="true" data-copy>
+            <Cell cell={cell} at={1} offset={cell.message.offset ?? 0} isDead={isDead} isFirst={false} />
+          </div>
+        ))}
+      </div>
       {mayKill ? (
         <button
           type="button"
@@ -369,29 +415,28 @@ function FetchLines({ play, story, lanes }: { play: Play; story: Story; lanes: r
   });
 }
 
-function Reader({ message, line }: { message: SentMessage | null; line: number }) {
-  const reading = message?.reading ?? null;
-  const isFound = reading !== null && reading.problem === "";
+function Consumer({ view: { message, says, isIntact }, line }: { view: ConsumerView; line: number }) {
+  const kind = message === null ? "is-idle" : "wire";
   return (
-    <div className={`reader ${isFound ? "wire" : "is-idle"}`} style={row(line)} aria-hidden="true" data-thing="reader">
-      <span className="who">{reading === null ? "Reader" : "Consumer"}</span>
-      {message !== null && isFound ? (
+    <div className={`reader ${kind}`} style={row(line)} aria-hidden="true" data-thing="reader">
+      <span className="who">Consumer</span>
+      {message === null ? (
+        <span className="slot">{says}</span>
+      ) : (
         <span className="tile">
           <i>{message.offset}</i>
           <span>{message.value}</span>
         </span>
-      ) : (
-        <span className="slot">{reading === null ? "nothing read yet" : "nothing to read"}</span>
       )}
       <span className="stat">
-        {!isFound ? (
+        {message === null ? (
           "\u00a0"
         ) : (
           <>
-            <span className={reading.isEqual ? "good" : "bad"}>
-              <Icon name={reading.isEqual ? "check" : "cross"} />
+            <span className={isIntact ? "good" : "bad"}>
+              <Icon name={isIntact ? "check" : "cross"} />
             </span>{" "}
-            {reading.isEqual ? "same bytes" : "other bytes"}
+            {says}
           </>
         )}
       </span>

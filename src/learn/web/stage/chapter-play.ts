@@ -117,7 +117,7 @@ export async function returnToChapter(
     run.progressLabel = demonstration?.progressLabel ?? "";
     await playMoves(store, run, home.completedMoves);
     run.progressLabel = "";
-    run.guess = answer;
+    run.settledGuess = answer;
     if (store.chapter === run) store.setChapter(run);
   } finally {
     store.isSlowMotionOn = isSlowMotionOn;

@@ -1,17 +1,11 @@
 import { useEffect, useState } from "react";
+import { useMedia } from "../../../console/web/ui/media";
 import { colourClass } from "../../../console/web/ui/theme";
-import type { Mark, Play } from "../../story/play";
+import type { MarkKind, Play } from "../../story/play";
 import type { Highlight } from "../../story/telling";
+import { timeBarPoints, timeText } from "../../story/time-bar";
 import type { StoryStore } from "../breakdown/store";
 import { brokerShape, Icon } from "./icons";
-
-/** Formats a duration with a suitable number of digits, such as 0.04 ms, 3.5 ms, 53 ms or 0.8 s. */
-export function timeText(ns: number): string {
-  const ms = ns / 1e6;
-  if (ms < 0.1) return `${ms.toFixed(2)} ms`;
-  if (ms < 10) return `${ms.toFixed(1)} ms`;
-  return ms < 500 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
-}
 
 const RUNNING = {
   send: "since the leader received it",
@@ -19,17 +13,26 @@ const RUNNING = {
   return: "since the broker was started",
 } as const;
 
-/** Re-renders the component on every frame while the clock is running. */
+/** Interval at which a running clock is redrawn if the user prefers reduced motion, in ms. */
+const CALM_INTERVAL_MS = 500;
+
+/** Re-renders the component regularly while the clock is running. */
 function useFrames(isRunning: boolean): void {
   const [, setFrame] = useState(0);
+  const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   useEffect(() => {
     if (!isRunning) return;
+    const redraw = (): void => setFrame((old) => old + 1);
+    if (isMotionReduced) {
+      const timer = setInterval(redraw, CALM_INTERVAL_MS);
+      return () => clearInterval(timer);
+    }
     let frame = requestAnimationFrame(function next() {
-      setFrame((old) => old + 1);
+      redraw();
       frame = requestAnimationFrame(next);
     });
     return () => cancelAnimationFrame(frame);
-  }, [isRunning]);
+  }, [isRunning, isMotionReduced]);
 }
 
 /** Returns the time since the start of the period that the time bar shows, in ns. */
@@ -89,22 +92,14 @@ export function Clock({ store, highlight, isRunning, onReplay }: ClockProps) {
   );
 }
 
-/** Minimum distance between two labels on the time bar, as a percentage of the bar's length. */
-const MIN_LABEL_GAP = 9;
-/**
- * Minimum distance between a long label at either end of the time bar and the next label, as a
- * percentage of the bar's length.
- */
-const MIN_END_LABEL_GAP = 18;
-
-interface Point {
-  readonly at: number;
-  readonly icon: "dot" | "check" | "cross" | "eye" | "play" | "broker";
-  readonly broker: number;
-  readonly says: string;
-  readonly time: string;
-  readonly tone: string;
-}
+/** Icon and colour of the marks that do not use the broker's own. */
+const MARK_LOOKS: Partial<Record<MarkKind, { icon: "dot" | "check" | "cross" | "eye" | "play"; tone: string }>> = {
+  sent: { icon: "dot", tone: "" },
+  yes: { icon: "check", tone: "good" },
+  killed: { icon: "cross", tone: "bad" },
+  noticed: { icon: "eye", tone: "" },
+  starts: { icon: "play", tone: "good" },
+};
 
 /** Shows the events of a period to scale. Events that are too close together have no label. */
 export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: boolean }) {
@@ -123,63 +118,20 @@ export function TimeBar({ store, isRunning }: { store: StoryStore; isRunning: bo
           style={{ "--now": `${Math.min(100, (passed / whole) * 100)}%` } as React.CSSProperties}
         />
       </span>
-      {points.map((point, index) => (
+      {points.map(({ kind, broker, at, align, says, time }) => (
         <span
-          key={`${point.icon}${point.broker}${point.at}`}
-          className={`mark ${index === 0 ? "first" : point.at > 99.5 ? "last" : ""} ${point.tone}`}
-          style={{ "--at": `${point.at}%` } as React.CSSProperties}
+          key={`${kind} ${broker}`}
+          className={`mark ${align} ${MARK_LOOKS[kind]?.tone ?? colourClass(broker)}`}
+          style={{ "--at": `${at}%` } as React.CSSProperties}
         >
           <span className="k">
-            {point.icon === "broker" ? <Icon name={brokerShape(point.broker)} /> : <Icon name={point.icon} />}
+            <Icon name={MARK_LOOKS[kind]?.icon ?? brokerShape(broker)} />
           </span>
           <span>
-            <em>{point.says}</em> <span className="t num">{point.time}</span>
+            <em>{says}</em> <span className="t num">{time}</span>
           </span>
         </span>
       ))}
     </div>
   );
 }
-
-/**
- * Returns the points on the time bar. A point gets a label only if it is the first, is the last, or
- * has enough space around it.
- */
-function timeBarPoints(marks: readonly Mark[], whole: number): Point[] {
-  const has = new Set(marks.filter(({ kind }) => kind === "has").map(({ broker }) => broker));
-  const points = marks
-    // Leave out a broker's fetch once the broker has the message.
-    .filter((mark) => mark.kind !== "fetches" || !has.has(mark.broker))
-    .map((mark) => ({
-      ...MARK_LABELS[mark.kind](mark.broker),
-      at: Math.min(100, (mark.atNs / whole) * 100),
-      broker: mark.broker,
-      time: mark.atNs === 0 ? "" : timeText(mark.atNs),
-    }));
-  const last = points.at(-1);
-  let taken = 0;
-  return points.map((point, index) => {
-    // While the period is in progress, its latest event may be too close to the first one to get a
-    // label.
-    const isEnd = index === 0 || (point === last && point.at >= MIN_LABEL_GAP);
-    const gapMin = taken === 0 && marks[0].kind !== "sent" ? MIN_END_LABEL_GAP : MIN_LABEL_GAP;
-    const hasRoom = isEnd || (point.at - taken >= gapMin && (last?.at ?? 100) - point.at >= MIN_END_LABEL_GAP);
-    if (!hasRoom) return { ...point, says: "", time: "" };
-    taken = point.at;
-    return point;
-  });
-}
-
-type PointLabel = Pick<Point, "icon" | "says" | "tone">;
-
-const MARK_LABELS: Readonly<Record<Mark["kind"], (broker: number) => PointLabel>> = {
-  sent: () => ({ icon: "dot", says: "Received", tone: "" }),
-  has: (broker) => ({ icon: "broker", says: `${broker} has it`, tone: colourClass(broker) }),
-  fetches: (broker) => ({ icon: "broker", says: `${broker} fetches it`, tone: colourClass(broker) }),
-  yes: () => ({ icon: "check", says: "Acknowledged", tone: "good" }),
-  killed: (broker) => ({ icon: "cross", says: `Broker ${broker} is down`, tone: "bad" }),
-  noticed: () => ({ icon: "eye", says: "The controllers notice", tone: "" }),
-  leads: (broker) => ({ icon: "broker", says: `${broker} is leader`, tone: colourClass(broker) }),
-  starts: (broker) => ({ icon: "play", says: `Broker ${broker} starts`, tone: "good" }),
-  "in-sync": (broker) => ({ icon: "broker", says: `${broker} is in sync`, tone: colourClass(broker) }),
-};

@@ -4,10 +4,10 @@ import { FIRST_SCENE } from "../../lessons/first-scene";
 import type { Play } from "../../story/play";
 import type { Story } from "../../story/story";
 import { explainTerms } from "../../story/terms";
+import { timeText } from "../../story/time-bar";
 import { ChapterList } from "../lessons/chapter-list";
 import { markSceneSeen } from "../lessons/seen";
 import { LearningPathList } from "../lessons/way-list";
-import { timeText } from "./clock";
 import { buildReceipt } from "./receipt";
 import { ReceiptCard } from "./slip";
 

@@ -1,7 +1,7 @@
 import { backend } from "../../../console/web/ui/backend";
 import { formatCrc } from "../../story/parts";
 import type { Play } from "../../story/play";
-import { timeText } from "./clock";
+import { timeText } from "../../story/time-bar";
 
 export interface Line {
   readonly name: string;

@@ -3,15 +3,16 @@ import type { StoryBase } from "../../../console/event";
 import { backend } from "../../../console/web/ui/backend";
 import { useMedia } from "../../../console/web/ui/media";
 import { Copy } from "../../../console/web/ui/parts";
+import { counted } from "../../../core/base/text";
 import { chapterTexts } from "../../story/chapter-telling";
 import type { Story } from "../../story/story";
-import { answerQuestions, buildPageTexts, numberWord, type PageAction, type Question } from "../../story/telling";
+import { answerQuestions, buildPageTexts, numberWord, type PageAction } from "../../story/telling";
 import type { StoryStore } from "../breakdown/store";
-import { storeGuess } from "../lessons/guesses/kept";
 import { LearningPathList } from "../lessons/way-list";
 import { Cast } from "./cast";
 import { Clock, TimeBar } from "./clock";
 import { Ending } from "./ending";
+import { Guess, Verdict } from "./guess";
 import { Hint } from "./hint";
 import { BrokerMark, Icon } from "./icons";
 import { Indicators } from "./witnesses";
@@ -39,7 +40,7 @@ export function Stage(props: StageProps) {
   const isMotionReduced = useMedia("(prefers-reduced-motion: reduce)");
   const { chapter } = store;
   const telling = chapter === null ? buildPageTexts(play, story, base) : chapterTexts(chapter, play);
-  const { scene, heading, why, next, alternatives, highlight, question } = telling;
+  const { scene, heading, why, next, alternatives, highlight, question, settledGuess = null } = telling;
   const [isWritingMore, setWritingMore] = useState(false);
   const isWriting = scene === "write" || isWritingMore;
   const isRunning =
@@ -105,21 +106,13 @@ export function Stage(props: StageProps) {
           <div className="said">
             <h1 className={heading.length > MAX_HEADING_LENGTH ? "is-long" : ""}>{heading}</h1>
             <p className="lede">{why}</p>
+            {settledGuess === null ? null : (
+              <Verdict guess={settledGuess} onDemonstrate={() => press({ do: "see", label: "" })} />
+            )}
           </div>
           {isWriting || question !== null ? null : <Hint act={next} word={telling.termNote} />}
         </div>
-        {question === null ? null : (
-          <Guess
-            question={question}
-            onAnswer={(answer) => {
-              if (chapter === null) return;
-              storeGuess(chapter, question.ask, answer);
-              chapter.guess = answer;
-              store.setChapter(chapter);
-            }}
-            onDemonstrate={() => press({ do: "see", label: "" })}
-          />
-        )}
+        {question === null ? null : <Guess question={question} store={store} />}
         <div className="act" ref={controls}>
           {isWriting ? (
             <form className="write" onSubmit={send}>
@@ -203,7 +196,7 @@ export function Stage(props: StageProps) {
             story={story}
             telling={telling}
             frame={frame}
-            isMoved={isMoved}
+            chapter={chapter}
             isMotionReduced={isMotionReduced}
             onAction={onAction}
           />
@@ -221,9 +214,9 @@ export function Stage(props: StageProps) {
           ) : (
             <>
               {scene === "kept" ? <LetterComparison play={play} /> : <TimeBar store={store} isRunning={isRunning} />}
-              <dl className="three">
-                {(isMoved ? [] : answerQuestions(story, chapter?.firstAcks)).map(
-                  ({ question, brokers, joined, says }) => (
+              {isMoved ? null : (
+                <dl className="three">
+                  {answerQuestions(story, chapter?.firstAcks).map(({ question, brokers, joined, says }) => (
                     <div key={question}>
                       <dt>{question}</dt>
                       <dd>
@@ -237,49 +230,13 @@ export function Stage(props: StageProps) {
                         {says}
                       </dd>
                     </div>
-                  ),
-                )}
-              </dl>
+                  ))}
+                </dl>
+              )}
             </>
           )}
         </>
       )}
-    </div>
-  );
-}
-
-interface GuessProps {
-  readonly question: Question;
-  onAnswer(answer: Question["answers"][number]): void;
-  /** Demonstrates the answer by playing the chapter in which it would be right. */
-  onDemonstrate(): void;
-}
-
-/**
- * Renders an optional question. The feedback on a wrong answer explains when that answer would be
- * right.
- */
-function Guess({ question: { ask, answers, guess }, onAnswer, onDemonstrate }: GuessProps) {
-  return (
-    <div className="guess">
-      <span>{ask}</span>
-      {answers.map((answer) => (
-        <button key={answer.say} type="button" aria-pressed={guess === answer} onClick={() => onAnswer(answer)}>
-          {answer.say}
-        </button>
-      ))}
-      <p role="status">
-        {guess === null ? null : (
-          <>
-            {guess.reply}{" "}
-            {guess.see === undefined ? null : (
-              <button type="button" className="quiet" onClick={onDemonstrate}>
-                See it
-              </button>
-            )}
-          </>
-        )}
-      </p>
     </div>
   );
 }
@@ -322,7 +279,7 @@ function LetterComparison({ play }: { play: StoryStore["play"] }) {
       ))}
       <div className="eq">
         {isEqual ? "the same" : "not the same"}
-        <span>{rest > 0 ? `and ${rest} more letters` : `all ${message.bytes} bytes`}</span>
+        <span>{rest > 0 ? `and ${counted(rest, "more letter")}` : counted(message.bytes, "byte")}</span>
       </div>
     </div>
   );

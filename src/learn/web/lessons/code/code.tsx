@@ -9,7 +9,7 @@ import { Lines } from "./lines";
 /** Code that each step offers to insert, by step number. */
 const OFFERED_CODE: Readonly<Record<number, { readonly label: string; readonly code: string }>> = {
   2: { label: "Write the loop for me", code: SEND_MANY },
-  3: { label: "Add a reader", code: READ },
+  3: { label: "Add a consumer", code: READ },
 };
 
 /**
@@ -25,7 +25,7 @@ export function Page() {
     return (
       <div className="told" role="status">
         <h1>All {account.end} are there: each message was replicated before it was acknowledged.</h1>
-        <p className="lede">Your program wrote them, a leader died meanwhile, and your reader missed nothing.</p>
+        <p className="lede">Your program wrote them, a leader died meanwhile, and your consumer missed nothing.</p>
       </div>
     );
   const { heading, text } = CODE_STEPS[at];

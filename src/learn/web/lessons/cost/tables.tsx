@@ -2,7 +2,7 @@ import { backend } from "../../../../console/web/ui/backend";
 import { formatBytes } from "../../../../console/web/ui/parts";
 import type { Election } from "../../../lessons/account";
 import { computeSpread, type Work as WorkDone } from "../../../lessons/cost";
-import { timeText } from "../../stage/clock";
+import { timeText } from "../../../story/time-bar";
 
 interface WorkProps {
   readonly rows: readonly { readonly copies: number; readonly work: WorkDone }[];

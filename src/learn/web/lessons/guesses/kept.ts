@@ -19,11 +19,12 @@ export function storedGuesses(): { readonly guesses: readonly StoredGuess[]; rea
 }
 
 /**
- * Stores the learner's answer to a question. Later answers to the same question count only if the
- * chapter is played again.
+ * Stores the learner's answer to a question. Once the learner has seen a reply, later answers count
+ * only if the chapter is played again.
  */
-export function storeGuess({ chapter, completedSteps, guess, whatIf }: ChapterRun, ask: string, answer: Answer): void {
-  if (guess !== null || whatIf !== null) return;
+export function storeGuess(run: ChapterRun, ask: string, answer: Answer): void {
+  const { chapter, completedSteps, guess, isPredicting, whatIf } = run;
+  if ((guess !== null && !isPredicting) || whatIf !== null) return;
   const answers = chapter.steps[completedSteps]?.answers ?? [];
   sessionGuesses = withGuess(
     storedGuesses().guesses,

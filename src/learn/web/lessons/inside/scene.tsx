@@ -3,12 +3,12 @@ import { useAction } from "../../../../console/web/ui/act";
 import { ErrorNote, Loading } from "../../../../console/web/ui/parts";
 import { type Chapter, type Move, withBrokerIds } from "../../../chapters/chapter";
 import { Logs } from "../../../lessons/logs";
+import { currentQuestion } from "../../../story/chapter-telling";
 import type { StoryStore } from "../../breakdown/store";
 import { openChapter, playMove } from "../../stage/chapter-play";
+import { Guess, Verdict } from "../../stage/guess";
 import { BrokerMark } from "../../stage/icons";
-import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
-import { storeGuess } from "../guesses/kept";
 import { useStoryStore } from "../topic";
 import { beginLesson } from "../visit";
 
@@ -18,7 +18,6 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   const { error, act } = useAction();
   /** Error that prevents the chapter from starting; null if there is none. */
   const [problem, setProblem] = useState<unknown>(null);
-  const [guess, setGuess] = useState<string | null>(null);
   useEffect(() => {
     const endLesson = beginLesson(store);
     openChapter(store, chapter).catch(setProblem);
@@ -35,13 +34,13 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
   const logs = new Logs(store.topic, base.brokers);
   for (const event of store.events) logs.apply(event);
   const take = (next: Move): void => {
-    setGuess(null);
     void act(async () => {
       const problem = await playMove(store, next);
       if (problem !== null) throw problem;
     });
   };
-  const { moves: [first] = [], answers = [] } = step ?? {};
+  const first = step?.moves[0];
+  const question = currentQuestion(run);
   return (
     <>
       <p className="proof" role="status">
@@ -51,18 +50,8 @@ export function Scene({ chapter, onNext, isLast }: { chapter: Chapter; onNext():
             ? `${say(run.explanation)} ${say(chapter.end)}`
             : say(run.explanation)}
       </p>
-      {step?.ask === undefined || move !== null ? null : (
-        <QuestionPrompt
-          question={{ ask: say(step.ask), answers: answers.map((each) => ({ id: each.say, say: each.say })) }}
-          guess={guess}
-          onGuess={(id) => {
-            const answer = answers.find((each) => each.say === id);
-            if (answer !== undefined && guess === null) storeGuess(run, say(step.ask ?? ""), answer);
-            setGuess(id);
-          }}
-          reply={answers.find((each) => each.say === guess)?.reply}
-        />
-      )}
+      <div role="status">{run.settledGuess === null ? null : <Verdict guess={run.settledGuess} />}</div>
+      {question === null || move !== null ? null : <Guess question={question} store={store} />}
       <div className="act">
         {first === undefined ? (
           <PrimaryButton onPress={onNext}>{isLast ? "To the end" : "Next"}</PrimaryButton>
@@ -105,10 +94,10 @@ function BrokerLogs({ logs, store: { story } }: { logs: Logs; store: StoryStore 
                     <Fragment key={at}>
                       {at === highWatermark ? <HighWatermarkLine offset={highWatermark} /> : null}
                       <li className={at < highWatermark ? "" : "is-behind"}>
-                        <b>
-                          {at} {text === "" ? "message" : text}
-                        </b>
-                        <span>leader epoch {epoch}</span>
+                        <b>{text === "" ? "message" : text}</b>
+                        <span>
+                          offset {at} · leader epoch {epoch}
+                        </span>
                       </li>
                     </Fragment>
                   ))}

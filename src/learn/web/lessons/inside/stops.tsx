@@ -12,12 +12,13 @@ import {
   WRONG_GUESS_REPLIES,
 } from "../../../lessons/inside";
 import { explainBounds } from "../../../story/journey";
+import { timeText } from "../../../story/time-bar";
 import { read, send } from "../../breakdown/actions";
 import type { StoryStore } from "../../breakdown/store";
-import { timeText } from "../../stage/clock";
 import { BrokerMark } from "../../stage/icons";
 import { QuestionPrompt } from "../ask";
 import { PrimaryButton } from "../go";
+import { useProgramName } from "../program-name";
 
 const PART_NAMES: Readonly<Record<PathPart, string>> = {
   write: "Writing it",
@@ -34,6 +35,7 @@ interface StepProps {
 export function Stops({ store, onNext }: StepProps) {
   const [guess, setGuess] = useState<PathPart | null>(null);
   const { busy, error, act } = useAction();
+  const holdfast = useProgramName();
   const journey = store.story?.journey.stops ?? [];
   const stops = toStops(journey);
   const durations = partDurations(stops);
@@ -63,7 +65,7 @@ export function Stops({ store, onNext }: StepProps) {
         ) : null}
         {backend.isInPage ? null : (
           <span className="yourself wide">
-            or in your terminal: <Copy text="npx holdfast trace story --send hi" />
+            or in your terminal: <Copy text={`${holdfast} trace story --send hi`} />
           </span>
         )}
       </div>

@@ -6,6 +6,7 @@ import { ReceiptCard } from "../../stage/slip";
 import { Brokers } from "../brokers";
 import { Lines } from "../code/lines";
 import { PrimaryButton } from "../go";
+import { useProgramName } from "../program-name";
 import { Proof } from "../proof";
 import { useTopic } from "../topic";
 import { useSteps } from "../use-steps";
@@ -20,6 +21,7 @@ const STEPS = proofSteps(backend.isInPage);
 export function Page() {
   const store = useTopic(PROOF_TOPIC);
   const { at, account, checked, isOver, next } = useSteps(store, STEPS, false);
+  const holdfast = useProgramName();
   const [lines, setLines] = useState(STEPS[0].code);
   if (store.base === null) return <Loading what="the cluster" />;
   if (isOver)
@@ -27,7 +29,7 @@ export function Page() {
       <>
         <div className="told" role="status">
           <h1>Nothing is missing: each message was replicated before it was acknowledged.</h1>
-          <p className="lede">Your program, your reader, a dead leader. Keep the receipt.</p>
+          <p className="lede">Your program, your consumer, a dead leader. Keep the receipt.</p>
         </div>
         <ReceiptCard
           receipt={{
@@ -64,7 +66,7 @@ export function Page() {
       ) : (
         <>
           <ol className="commands">
-            {commands(account.leader).map((command) => (
+            {commands(holdfast, account.leader).map((command) => (
               <li key={command}>
                 <Copy text={command} />
               </li>

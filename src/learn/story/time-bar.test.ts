@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { MarkKind } from "./play.js";
+import { timeBarPoints } from "./time-bar.js";
+
+function labels(...marks: (readonly [MarkKind, number, number])[]): string[] {
+  const points = timeBarPoints(
+    marks.map(([kind, broker, ms]) => ({ kind, broker, atNs: ms * 1e6 })),
+    100e6,
+  );
+  return points.map(({ says, time }) => `${says} ${time}`.trim());
+}
+
+test("a label on the time bar names the broker, and separates it from the time", () => {
+  assert.deepEqual(labels(["sent", 1, 0], ["has", 1, 26], ["fetches", 2, 40], ["has", 2, 60], ["yes", -1, 100]), [
+    "Received",
+    "Broker 1: 26 ms",
+    "Broker 2: 60 ms",
+    "Acknowledged: 100 ms",
+  ]);
+});
+
+test("a label that would overlap another is left out, unless it is the first or the last", () => {
+  assert.deepEqual(labels(["killed", 1, 0], ["noticed", 1, 78], ["leads", 2, 100]), [
+    "Broker 1 is down",
+    "",
+    "Broker 2 is leader: 100 ms",
+  ]);
+});
