@@ -10,8 +10,10 @@ import type { SavedRun } from "../../src/learn/story/run-file.js";
 import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaTool } from "../support/java.js";
 import { buildTabPages } from "../support/tab-pages.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 import { axe, lanes, openLab, openTab, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { checkEachLook } from "./looks.js";
 import { shoot } from "./pages.js";
 
 // Tests the Breakdown page's story against real broker processes. The tests wait for content on the
@@ -19,6 +21,8 @@ import { shoot } from "./pages.js";
 
 let stage: Stage;
 let page: Page;
+/** A second window, which shows saved runs. */
+let other: Page;
 
 checkPagesAfterEachTest();
 before(async () => {
@@ -26,6 +30,14 @@ before(async () => {
   page = await stage.breakdown();
 });
 after(() => stage.close());
+
+/** Loads the page again, with the controls for experiments, in the window that all tests share. */
+async function reopen(): Promise<void> {
+  await page.setViewportSize({ width: 1280, height: 900 });
+  await page.goto(stage.server.url);
+  await page.waitForSelector("[data-feed=live]");
+  await openLab(page);
+}
 
 function fact(name: string): Locator {
   return page.locator(`[data-fact=${name}]`).first();
@@ -103,7 +115,7 @@ test("a saved run can be reopened unless its file is damaged", async () => {
   await page.getByRole("button", { name: "Save this run" }).click();
   const path = join(tmpdir(), "run.json");
   await (await saving).saveAs(path);
-  const other = await stage.breakdown();
+  other = await stage.breakdown();
   await other.getByRole("button", { name: /Open a run/ }).waitFor();
   await other.getByLabel("A saved run").setInputFiles(path);
   await other.waitForSelector(row(5));
@@ -112,7 +124,6 @@ test("a saved run can be reopened unless its file is damaged", async () => {
   await writeFile(damaged, (await readFile(path, "utf8")).replace('"events":[', '"events":[{"seq":"x"},'));
   await other.getByLabel("A saved run").setInputFiles(damaged);
   await other.getByText("This saved run is damaged").waitFor();
-  await other.context().close();
 });
 
 test("the timeline's buttons skip the events that it does not show", async () => {
@@ -121,10 +132,9 @@ test("the timeline's buttons skip the events that it does not show", async () =>
     { ...event, seq: 2 * event.seq },
     { kind: "topic", topic: "another", broker: 1, tNs: event.tNs, seq: 2 * event.seq + 1 },
   ]);
-  const other = await stage.breakdown();
   const buffer = Buffer.from(JSON.stringify({ ...saved, events }));
   await other.getByLabel("A saved run").setInputFiles({ name: "run.json", mimeType: "application/json", buffer });
-  await other.getByRole("button", { name: /back to LIVE/ }).waitFor();
+  await expect(other.getByText("This saved run is damaged")).toHaveCount(0);
   const slider = other.getByRole("slider", { name: "Scrub through the events" });
   await slider.fill("0");
   await other.waitForSelector(row(5, "dark"));
@@ -136,15 +146,16 @@ test("the timeline's buttons skip the events that it does not show", async () =>
     await other.getByRole("button", { name }).click();
     await expect(slider).toHaveValue(position);
   }
-  await other.context().close();
 });
 
 test("a run saved from real brokers can be replayed on either a real or a simulated cluster's page", async () => {
-  await buildTabPages();
   const path = join(tmpdir(), "run.json");
-  for (const address of ["", "tab/"]) {
-    const other = await stage.page(address);
-    await openLab(other);
+  for (const address of sample(["", "tab/"])) {
+    if (address === "tab/") {
+      await buildTabPages();
+      await other.goto(`${stage.server.url}${address}`);
+      await openLab(other);
+    }
     await other.getByLabel("A saved run").setInputFiles(path);
     await other.waitForSelector(row(5));
     const slider = other.getByRole("slider", { name: "Scrub through the events" });
@@ -154,8 +165,8 @@ test("a run saved from real brokers can be replayed on either a real or a simula
     await expect(slider).toHaveValue("1");
     await slider.fill((await slider.getAttribute("max")) ?? "");
     await other.waitForSelector(row(5));
-    await other.context().close();
   }
+  await other.context().close();
 });
 
 test("the quiz explains each answer and links to the relevant step", async () => {
@@ -240,143 +251,135 @@ test("an unreplicated record is shown as unavailable until its broker restarts",
 });
 
 test("a record survives the loss of the quorum and a restart of all brokers", async () => {
-  const own = await stage.breakdown();
-  await own.getByRole("button", { name: "Run", exact: true }).first().click();
-  await own.waitForSelector(row(2));
-  const leader = await own.textContent("[data-fact=leader]");
+  await reopen();
+  await page.getByRole("button", { name: "Run", exact: true }).first().click();
+  await page.waitForSelector(row(2));
+  const leader = await page.textContent("[data-fact=leader]");
   for (const id of ["1", "2", "3"].filter((each) => each !== leader)) {
-    await lanes(own)
+    await lanes(page)
       .getByRole("button", { name: `Kill broker ${id}`, exact: true })
       .click();
   }
-  await own.locator("[data-quorum-lost]", { hasText: "can still be read from a running broker" }).waitFor();
-  await own.getByRole("button", { name: "Read from each" }).click();
-  await own.locator("[data-copies] .good").waitFor();
-  await own.getByRole("button", { name: "It returns with the brokers" }).click();
-  await own.getByRole("button", { name: "Kill all", exact: true }).click();
-  await own.locator("[data-quorum-lost]", { hasText: "Nothing can be read until" }).waitFor();
-  await own.getByRole("button", { name: "Start all" }).click();
+  await page.locator("[data-quorum-lost]", { hasText: "can still be read from a running broker" }).waitFor();
+  await page.getByRole("button", { name: "Read from each" }).click();
+  await page.locator("[data-copies] .good").waitFor();
+  await page.getByRole("button", { name: "It returns with the brokers" }).click();
+  await page.getByRole("button", { name: "Kill all", exact: true }).click();
+  await page.locator("[data-quorum-lost]", { hasText: "Nothing can be read until" }).waitFor();
+  await page.getByRole("button", { name: "Start all" }).click();
   await untilInSync(stage.cluster, "breakdown");
-  await own.getByRole("button", { name: "Read it", exact: true }).click();
-  await own.waitForSelector(row(4));
-  await own.getByText("As predicted.").waitFor();
-  await own.context().close();
+  await page.getByRole("button", { name: "Read it", exact: true }).click();
+  await page.waitForSelector(row(4));
+  await page.getByText("As predicted.").waitFor();
 });
 
-test("if the event feed is blocked, the page explains why no step is highlighted", async () => {
-  const blocked = await stage.page();
-  await blocked.waitForSelector("[data-feed=live]");
-  await blocked.route("**/api/events*", (route) => route.abort());
-  await blocked.reload();
-  await blocked.getByText("The event feed is down.").waitFor();
-  await openLab(blocked);
-  await blocked.getByRole("button", { name: "Run", exact: true }).first().click();
-  await blocked.getByText(/The producer got offset \d+\. The event feed is down/).waitFor();
-  await expect(blocked.locator("[data-light=dark][data-row]")).toHaveCount(5);
-  await expect(blocked.locator("[data-light=dark][data-station]")).toHaveCount(7);
-  await blocked.context().close();
+test("if the event feed is blocked, the page explains why no step is highlighted", async (t) => {
+  await page.route("**/api/events*", (route) => route.abort());
+  t.after(() => page.unrouteAll());
+  await page.goto(stage.server.url);
+  await page.getByText("The event feed is down.").waitFor();
+  await openLab(page);
+  await page.getByRole("button", { name: "Run", exact: true }).first().click();
+  await page.getByText(/The producer got offset \d+\. The event feed is down/).waitFor();
+  await expect(page.locator("[data-light=dark][data-row]")).toHaveCount(5);
+  await expect(page.locator("[data-light=dark][data-station]")).toHaveCount(7);
 });
 
 test("keyboard shortcuts control the page, except while the user types in a field", async () => {
-  const keys = await stage.breakdown();
-  await keys.keyboard.press("s");
-  await keys.waitForSelector(row(2));
-  const leader = await keys.textContent("[data-fact=leader]");
-  await keys.keyboard.press(leader as string);
-  await keys.waitForSelector(`[data-lane='${leader}'].is-selected`);
-  await keys.keyboard.press("k");
-  await keys.waitForSelector(row(3));
-  await keys.getByRole("button", { name: "Read it", exact: true }).focus();
-  await keys.keyboard.press("Enter");
-  await keys.waitForSelector(row(4));
-  await keys.keyboard.press("r");
-  await keys.waitForSelector(row(5));
-  await keys.keyboard.press("[");
-  const past = keys.getByRole("button", { name: /In the past/ });
+  await reopen();
+  await page.keyboard.press("s");
+  await page.waitForSelector(row(2));
+  const leader = await page.textContent("[data-fact=leader]");
+  await page.keyboard.press(leader as string);
+  await page.waitForSelector(`[data-lane='${leader}'].is-selected`);
+  await page.keyboard.press("k");
+  await page.waitForSelector(row(3));
+  await page.getByRole("button", { name: "Read it", exact: true }).focus();
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(row(4));
+  await page.keyboard.press("r");
+  await page.waitForSelector(row(5));
+  await page.keyboard.press("[");
+  const past = page.getByRole("button", { name: /In the past/ });
   await past.waitFor();
   // Each key press moves the view forward by one event, and the brokers may report more events
   // meanwhile.
-  while ((await past.count()) > 0) await keys.keyboard.press("]");
-  await keys.keyboard.press("p");
-  await keys.getByRole("button", { name: "Resume", exact: true }).waitFor();
-  await keys.keyboard.press("p");
-  await keys.getByRole("button", { name: "Pause display" }).waitFor();
-  await keys.keyboard.press("?");
-  await keys.getByRole("dialog", { name: "Keys" }).waitFor();
-  await keys.keyboard.press("Escape");
-  const field = keys.getByRole("region", { name: "Producer" }).getByLabel("message");
+  while ((await past.count()) > 0) await page.keyboard.press("]");
+  await page.keyboard.press("p");
+  await page.getByRole("button", { name: "Resume", exact: true }).waitFor();
+  await page.keyboard.press("p");
+  await page.getByRole("button", { name: "Pause display" }).waitFor();
+  await page.keyboard.press("?");
+  await page.getByRole("dialog", { name: "Keys" }).waitFor();
+  await page.keyboard.press("Escape");
+  const field = page.getByRole("region", { name: "Producer" }).getByLabel("message");
   await field.fill("");
   await field.pressSequentially("sk1r");
   await expect(field).toHaveValue("sk1r");
-  await expect(keys.locator(row(5))).toHaveCount(1);
-  await keys.getByLabel("Single-letter keys").uncheck();
-  await keys.getByLabel("Single-letter keys").blur();
-  await keys.keyboard.press("?");
+  await expect(page.locator(row(5))).toHaveCount(1);
+  await page.getByLabel("Single-letter keys").uncheck();
+  await page.getByLabel("Single-letter keys").blur();
+  await page.keyboard.press("?");
   // The page handles events in order, so it has handled the key once this click shows.
-  await keys.getByLabel("Single-letter keys").check();
-  await expect(keys.getByRole("dialog")).toHaveCount(0);
-  await keys.context().close();
+  await page.getByLabel("Single-letter keys").check();
+  await expect(page.getByRole("dialog")).toHaveCount(0);
 });
 
 test("the Breakdown page is accessible and fits the window at desktop and phone widths", async () => {
-  const each = await stage.breakdown();
-  await each.getByRole("button", { name: "Run", exact: true }).first().click();
-  await each.waitForSelector(row(2));
+  await reopen();
+  await page.getByRole("button", { name: "Run", exact: true }).first().click();
+  await page.waitForSelector(row(2));
   // Wait for the run to end, because axe would otherwise measure colours that are still changing.
-  await each.waitForSelector("section[aria-label='Producer'] > .primary:not(:disabled)");
-  await each.getByRole("button", { name: "Predict first" }).first().click();
-  await each.locator("[data-guess=offset] button").first().click();
-  await each.getByRole("button", { name: "Show the evidence of step 2" }).click();
-  for (const [colorScheme, width] of [
-    ["dark", 1280],
-    ["light", 1280],
-    ["dark", 390],
-  ] as const) {
-    await each.setViewportSize({ width, height: 900 });
-    await each.emulateMedia({ colorScheme });
-    assert.equal(await axe(each), "", `${colorScheme} ${width}`);
-    const wide = await each.evaluate("document.documentElement.scrollWidth - innerWidth");
-    assert.equal(wide, 0, `${colorScheme} ${width}: the page is wider than its window`);
-    await shoot(each, `breakdown-${colorScheme}-${width}`);
-  }
-  await each.context().close();
+  await page.waitForSelector("section[aria-label='Producer'] > .primary:not(:disabled)");
+  await page.getByRole("button", { name: "Predict first" }).first().click();
+  await page.locator("[data-guess=offset] button").first().click();
+  await page.getByRole("button", { name: "Show the evidence of step 2" }).click();
+  await checkEachLook(page, "breakdown", [
+    { width: 1280, height: 900, colorScheme: "dark" },
+    { width: 1280, height: 900, colorScheme: "light" },
+    { width: 390, height: 900, colorScheme: "dark" },
+  ]);
 });
 
 test("each tab of “What just happened” is at most two screens tall on a phone", async () => {
-  const phone = await stage.page("", { width: 390, height: 844, theme: "light" });
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.goto(stage.server.url);
   for (const scene of ["write", "break", "read", "kept"]) {
-    await phone.waitForSelector(`[data-scene=${scene}]`);
-    await phone.locator(".act .go").click();
+    await page.waitForSelector(`[data-scene=${scene}]`);
+    await page.locator(".act .go").click();
   }
-  await phone.waitForSelector("[data-scene=end]");
+  await page.waitForSelector("[data-scene=end]");
   for (const tab of ["Steps", "Evidence", "Check yourself"] as const) {
-    await openTab(phone, tab);
-    await phone.waitForSelector(`[data-panel='${tab.split(" ")[0].toLowerCase()}']`);
-    const height = Number(await phone.evaluate("document.documentElement.scrollHeight"));
+    await openTab(page, tab);
+    await page.waitForSelector(`[data-panel='${tab.split(" ")[0].toLowerCase()}']`);
+    const height = Number(await page.evaluate("document.documentElement.scrollHeight"));
     assert.ok(height <= 2 * 844, `${tab} is ${height} pixels high`);
-    assert.equal(await axe(phone), "", tab);
-    assert.equal(await phone.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, tab);
-    await shoot(phone, `happened-${tab}-390`);
+    assert.equal(await axe(page), "", tab);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, tab);
+    await shoot(page, `happened-${tab}-390`);
   }
-  await openTab(phone, "Steps");
-  await phone
+  await openTab(page, "Steps");
+  await page
     .getByRole("link", { name: /^#\d+$/ })
     .first()
     .click();
-  await phone.locator("[data-panel=evidence] .is-highlighted").waitFor();
-  await phone.getByRole("button", { name: "Back to the story" }).click();
-  await phone.waitForSelector("[data-scene=end]");
-  await phone.context().close();
+  await page.locator("[data-panel=evidence] .is-highlighted").waitFor();
+  await page.getByRole("button", { name: "Back to the story" }).click();
+  await page.waitForSelector("[data-scene=end]");
 });
 
-test("Kafka's DumpLogSegments finds the record in every replica that the page lists", async () => {
-  const own = await stage.breakdown();
-  await own.getByRole("region", { name: "Producer" }).getByLabel("message").fill("found by DumpLogSegments");
-  await own.getByRole("button", { name: "Run", exact: true }).first().click();
-  await own.waitForSelector(row(2));
+// test/sim/tab-stage.test.ts compares the page with the disks, and test/interop/ runs this tool.
+test("Kafka's DumpLogSegments finds the record in every replica that the page lists", {
+  skip: unlessAllVariants,
+}, async () => {
+  await reopen();
+  await page.getByRole("region", { name: "Producer" }).getByLabel("message").fill("found by DumpLogSegments");
+  await page.getByRole("button", { name: "Run", exact: true }).first().click();
+  await page.waitForSelector(row(2));
   await untilInSync(stage.cluster, "breakdown");
-  const offset = Number(await own.textContent("[data-fact=hw]")) - 1;
-  const named = ((await own.locator("tr[data-row='2']").textContent()) ?? "").match(/Stored on brokers ([\d, and]+)/);
+  const offset = Number(await page.textContent("[data-fact=hw]")) - 1;
+  const named = ((await page.locator("tr[data-row='2']").textContent()) ?? "").match(/Stored on brokers ([\d, and]+)/);
   const replicas = (named?.[1] ?? "").match(/\d+/g) ?? [];
   assert.ok(replicas.length >= 2);
   const folders = replicas.map((id) => join(stage.cluster.broker(Number(id)).plan.dataDir, "breakdown-0"));
@@ -390,37 +393,37 @@ test("Kafka's DumpLogSegments finds the record in every replica that the page li
     .split("\n")
     .filter((line) => line.includes(`offset: ${offset} `) && line.includes("found by Dump"));
   assert.equal(found.length, replicas.length, text);
-  await own.context().close();
 });
 
 test("the page shows a follower's slow disk or network partition until the fault is healed", async () => {
-  const own = await stage.breakdown();
-  const leader = Number(await own.textContent("[data-fact=leader]"));
+  await reopen();
+  const leader = Number(await page.textContent("[data-fact=leader]"));
   const follower = leader === 1 ? 2 : 1;
-  const lane = own.locator(`[data-lane='${follower}']`);
-  await lanes(own)
+  const lane = page.locator(`[data-lane='${follower}']`);
+  await lanes(page)
     .getByRole("button", { name: `Slow disk of broker ${follower}`, exact: true })
     .click();
   await lane.getByText("slow disk", { exact: true }).waitFor();
-  await own.getByRole("button", { name: `Heal broker ${follower}` }).click();
+  await page.getByRole("button", { name: `Heal broker ${follower}` }).click();
   await lane.getByText("slow disk", { exact: true }).waitFor({ state: "detached" });
-  await lanes(own)
+  await lanes(page)
     .getByRole("button", { name: `Partition broker ${follower}`, exact: true })
     .click();
   await lane.getByText("cut off", { exact: true }).waitFor();
   await lane.getByText("out of sync").first().waitFor();
-  await own.getByRole("button", { name: `Heal broker ${follower}` }).click();
+  await page.getByRole("button", { name: `Heal broker ${follower}` }).click();
   await lane.getByText("follower", { exact: true }).first().waitFor();
-  await own.context().close();
 });
 
 test("the page reconnects after the console's server restarts", async () => {
   const first = await serveConsole(stage.cluster, "127.0.0.1", 0);
-  const lost = await stage.breakdown({ server: first });
+  await page.goto(first.url);
+  await page.waitForSelector("[data-feed=live]");
+  await openLab(page);
   await first.close();
-  await lost.getByText("The event feed is down.").waitFor();
+  await page.getByText("The event feed is down.").waitFor();
   const second = await serveConsole(stage.cluster, "127.0.0.1", Number(new URL(first.url).port));
-  await lost.waitForSelector("[data-feed=live]");
-  await lost.context().close();
+  await page.waitForSelector("[data-feed=live]");
+  await page.goto("about:blank");
   await second.close();
 });

@@ -6,8 +6,10 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { until } from "../support/cluster.js";
-import { axe, row, Stage, station } from "./browser.js";
+import { unlessAllVariants } from "../support/variants.js";
+import { axe, openLab, row, Stage, station } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { checkEachLook } from "./looks.js";
 import { shoot } from "./pages.js";
 
 // Tests the experiments that lose data on purpose. The main cluster's data is persistent, so the
@@ -160,16 +162,14 @@ test("deleting the scratch cluster leaves the main cluster unchanged", async () 
   await page.waitForSelector("[data-scratch=none]");
   for (const { state } of stage.cluster.brokers) assert.equal(state, "running");
   assert.equal(await post("/scratch/api/fault", { verb: "kill", broker: 1 }), 409);
-  await page.context().close();
 });
 
-test("the experiments are accessible and fit the window in both themes", async () => {
-  for (const theme of ["dark", "light"] as const) {
-    const each = await stage.breakdown({ theme, width: theme === "dark" ? 390 : 1280 });
-    assert.equal(await axe(each), "", theme);
-    assert.equal(await each.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, theme);
-    await each.locator("[data-stale]").scrollIntoViewIfNeeded();
-    await shoot(each, `experiments-${theme}`);
-    await each.context().close();
-  }
+test("the experiments are accessible and fit the window in both themes", { skip: unlessAllVariants }, async () => {
+  await page.goto(stage.server.url);
+  await page.waitForSelector("[data-feed=live]");
+  await openLab(page);
+  await checkEachLook(page, "experiments", [
+    { width: 390, height: 900, colorScheme: "dark" },
+    { width: 1280, height: 900, colorScheme: "light" },
+  ]);
 });

@@ -5,9 +5,10 @@ import type { Move } from "../../src/learn/chapters/chapter.js";
 import { learn } from "../../src/learn/chapters/learn.js";
 import { failingDisk } from "../../src/learn/chapters/repair.js";
 import { makeTopic } from "../support/cluster.js";
-import { axe, Stage, sentencePattern } from "./browser.js";
+import { sample } from "../support/variants.js";
+import { Stage, sentencePattern } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { shoot } from "./pages.js";
+import { checkEachLook } from "./looks.js";
 
 // Tests the lessons on a phone-sized screen, using only the keyboard. The tests share one page.
 
@@ -38,12 +39,15 @@ async function open(name: string): Promise<void> {
  * Asserts that the page fits the window's width, and that axe finds no problems in either theme.
  */
 async function checkPage(name: string): Promise<void> {
-  for (const colorScheme of ["light", "dark"] as const) {
-    await page.emulateMedia({ colorScheme });
-    assert.equal(await axe(page), "", `${name}, ${colorScheme}`);
-  }
-  assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
-  await shoot(page, `learn-${name}`);
+  const looks = (["light", "dark"] as const).map((colorScheme) => ({ width: 390, height: 844, colorScheme }));
+  await checkEachLook(page, `learn-${name}`, looks);
+}
+
+/** Asserts that the main button keeps its distance from the answers above it on a wide screen. */
+async function checkButtonDistance(): Promise<void> {
+  await page.setViewportSize({ width: 1280, height: 800 });
+  const [question, button] = [await page.locator(".guess").boundingBox(), await go().boundingBox()];
+  assert.ok(question !== null && button !== null && button.y - (question.y + question.height) >= 12);
 }
 
 test("a link to an unknown lesson shows an error", async () => {
@@ -85,7 +89,7 @@ test("the coding lesson runs the learner's code and reports its errors", async (
 
 test("the “Build a proof” lesson detects a topic that is created outside the lesson", async () => {
   await open("Build a proof");
-  await page.getByText("npx holdfast topic create proof:1:3").waitFor();
+  await page.getByText(/^(npx )?holdfast topic create proof:1:3$/).waitFor();
   await checkPage("prove");
   const headers = { "Content-Type": "application/json" };
   const body = JSON.stringify({ name: "proof", partitions: 1, replicas: 3, configs: {} });
@@ -93,7 +97,7 @@ test("the “Build a proof” lesson detects a topic that is created outside the
   await untilProved("It exists, with 3 replicas.");
   await go().focus();
   await page.keyboard.press("Enter");
-  await page.getByText("| npx holdfast produce proof").waitFor();
+  await page.getByText(/\| (npx )?holdfast produce proof$/).waitFor();
 });
 
 test("the “Look inside” lesson shows that all replicas of a message have the same checksum", async () => {
@@ -104,6 +108,7 @@ test("the “Look inside” lesson shows that all replicas of a message have the
   await go().filter({ hasText: "Next" }).waitFor();
   await page.locator(".stops li").nth(11).waitFor();
   await expect(page.locator(".stops li")).toHaveCount(12);
+  await checkButtonDistance();
   await checkPage("inside");
   for (const name of ["Open the files", "Next"]) {
     await page.keyboard.press("Enter");
@@ -118,6 +123,10 @@ test("the “Look inside” lesson shows that all replicas of a message have the
   }
   for (const index of [0, 1, 2])
     await page.locator(".logs-inside tr").nth(index).getByText("high watermark 1").waitFor();
+  await expect(page.locator(".logs-inside li").first().locator("> *")).toHaveText([
+    "Everybody has this.",
+    "offset 0 · leader epoch 0",
+  ]);
 });
 
 test("the lesson about the cost of replication works even if a broker is down at the start", async () => {
@@ -127,6 +136,7 @@ test("the lesson about the cost of replication works even if a broker is down at
   await page.keyboard.press("Enter");
   await go().filter({ hasText: "Next" }).waitFor();
   await page.getByRole("row", { name: /^3 / }).getByText("3 ×").waitFor();
+  await checkButtonDistance();
   await checkPage("cost");
 });
 
@@ -181,10 +191,14 @@ test("the guessing and repair lessons can be completed with the keyboard", async
   await press(/^Learn it/, "link");
   await heading("Guess what happens");
   await press("All three");
+  const [firstMove, ...laterMoves] = learn.steps.map(({ moves }) => moves[0]);
+  await play([firstMove]);
   await page.getByText("All get it, but not from you").waitFor();
   await checkPage("learn");
-  await play(learn.steps.map(({ moves }) => moves[0]));
-  await page.getByText(learn.end).waitFor();
+  // The later moves kill and restart brokers, as the repair below does.
+  const moves = sample(laterMoves);
+  await play(moves);
+  if (moves.length === laterMoves.length) await page.getByText(learn.end).waitFor();
 
   await page.goto(`${stage.server.url}learn`);
   await press(/^Repair a cluster/, "link");
@@ -197,6 +211,9 @@ test("the guessing and repair lessons can be completed with the keyboard", async
   await heading(failingDisk.title);
   await play([begin[0], right, end[0]]);
   await page.getByText(failingDisk.end).waitFor();
+  await expect(page.locator(".topic")).toHaveText(/lesson-sixty.*lesson-safe/);
+  await expect(page.locator("[data-copy] .tile")).toHaveText(Array(3).fill(/Only copy\./));
+  await expect(page.locator(".cast .lost")).toHaveCount(1);
   await checkPage("repaired");
 
   await page.goto(`${stage.server.url}learn`);

@@ -13,6 +13,7 @@ import {
 import { MockRegistry, avroRecord as record } from "../../src/console/server/registry/mock-registry.test.support.js";
 import { type ConsoleServer, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
@@ -24,6 +25,8 @@ import { shoot } from "./pages.js";
 
 let stage: Stage;
 let server: ConsoleServer;
+let page: Page;
+let clicks: Clicks;
 const mocks: MockService[] = [];
 /** The last request to create a connector. */
 let createdConnector: unknown = null;
@@ -109,6 +112,8 @@ before(async () => {
     schemaRegistry: await mock(registry.respond),
     connect: await mock(worker()),
   });
+  page = await stage.page("schemas", { server });
+  clicks = await Clicks.on(page);
 });
 after(async () => {
   await server?.close();
@@ -116,16 +121,24 @@ after(async () => {
   for (const each of mocks) each.close();
 });
 
+/** Opens a page in the window that all tests share, and begins a task. */
+async function open(path: string, width = 1280, colorScheme: "dark" | "light" = "dark"): Promise<void> {
+  await page.setViewportSize({ width, height: 900 });
+  await page.emulateMedia({ colorScheme });
+  await page.goto(`${server.url}${path}`);
+  await clicks.begin();
+}
+
 /** Begins a task on a topic's page, and follows the link named `link`. */
-async function openFromTopic(page: Page, clicks: Clicks, link: string): Promise<void> {
+async function openFromTopic(link: string): Promise<void> {
   await page.goto(`${server.url}topics?topic=orders`);
   await clicks.begin();
   await page.getByRole("link", { name: link, exact: true }).click();
 }
 
 /** Sets a quota and removes it. */
-async function changeQuota(page: Page, clicks: Clicks): Promise<void> {
-  await openFromTopic(page, clicks, "Access");
+async function changeQuota(): Promise<void> {
+  await openFromTopic("Access");
   await page.getByText("No client is limited.").waitFor();
   await page.getByRole("button", { name: "Set a quota" }).click();
   await page.getByLabel("User", { exact: true }).fill("alice");
@@ -150,10 +163,9 @@ async function changeQuota(page: Page, clicks: Clicks): Promise<void> {
 }
 
 test("Schemas: a new version is registered only if it is compatible", async () => {
-  const page = await stage.page("schemas", { server });
-  const clicks = await Clicks.on(page);
   await page.getByRole("row", { name: "orders-value Avro 2" }).getByRole("link").waitFor();
-  await openFromTopic(page, clicks, "orders-value");
+  assert.equal(await axe(page), "");
+  await openFromTopic("orders-value");
   await page.getByText("2 versions · compatibility BACKWARD").waitFor();
   await page.getByRole("button", { name: "Show the changes since version 1" }).click();
   await page.locator("[data-difference] .good", { hasText: '"note"' }).waitFor();
@@ -165,7 +177,7 @@ test("Schemas: a new version is registered only if it is compatible", async () =
   assert.equal(await axe(page), "");
   await shoot(page, "schemas");
 
-  await openFromTopic(page, clicks, "orders-value");
+  await openFromTopic("orders-value");
   await page.getByRole("button", { name: "Register a new version" }).click();
   await clicks.detour(async () => {
     await page.getByRole("button", { name: "Check compatibility" }).click();
@@ -196,11 +208,10 @@ test("Schemas: a new version is registered only if it is compatible", async () =
   await type.selectOption("JSON");
   await page.getByLabel("Schema", { exact: true }).fill(record("id", "note"));
   await expect(type).toHaveValue("JSON");
-  await page.context().close();
 });
 
 test("Schemas: a subject cannot be deleted while another subject references it", async () => {
-  const page = await stage.page("schemas", { server, width: 390, theme: "light" });
+  await open("schemas", 390, "light");
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Register a schema" }).click();
   await dialog.getByLabel("Subject", { exact: true }).fill("returns-value");
@@ -226,11 +237,10 @@ test("Schemas: a subject cannot be deleted while another subject references it",
   await dialog.getByRole("alert").getByText("references exist to the schema").waitFor();
   await remove("returns-value");
   await page.getByRole("heading", { name: "1 subject" }).waitFor();
-  await page.context().close();
 });
 
 test("Messages: a value can be sent with a schema using only the keyboard", async () => {
-  const page = await stage.page("messages?topic=orders&partition=0", { server });
+  await open("messages?topic=orders&partition=0");
   const value = page.getByLabel("Value", { exact: true });
   await page.getByRole("option", { name: "orders-value" }).last().waitFor({ state: "attached" });
   await page.getByLabel("Value as").focus();
@@ -266,12 +276,10 @@ test("Messages: a value can be sent with a schema using only the keyboard", asyn
   await page.getByText("Acknowledged at offset 1.").waitFor();
   await page.reload();
   await decoded.nth(1).waitFor();
-  await page.context().close();
 });
 
 test("Messages: a record is sent with a partition, a header and the topic's schema", async () => {
-  const page = await stage.page("topics?topic=orders", { server });
-  const clicks = await Clicks.on(page);
+  await open("topics?topic=orders");
   await page.getByRole("link", { name: "Messages" }).last().click();
   await page.getByLabel("Value", { exact: true }).fill('{"id": "8", "note": "b", "total": "1"}');
   await page.getByText("There is no equivalent command, because the command line does not encode").waitFor();
@@ -281,12 +289,10 @@ test("Messages: a record is sent with a partition, a header and the topic's sche
   await page.getByText("Acknowledged at offset 0.").waitFor();
   await page.locator("[data-partition='1'] .value", { hasText: '{"id":"8","note":"b","total":"1"}' }).waitFor();
   await clicks.end("Sending a record with a schema");
-  await page.context().close();
 });
 
 test("Connect: connectors can be restarted, reconfigured, paused and created", async () => {
-  const page = await stage.page("topics?topic=orders", { server, width: 390 });
-  const clicks = await Clicks.on(page);
+  await open("topics?topic=orders", 390);
   const ofTopic = page.getByRole("region", { name: "Connectors of this topic" });
   await ofTopic.getByText("✕ 1 of 1 failed").waitFor();
   assert.equal(await axe(page), "");
@@ -295,6 +301,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   await page.getByRole("link", { name: "Connect", exact: true }).click();
   await page.getByRole("heading", { name: "1 connector" }).waitFor();
   await page.getByText("✕ 1 of 1 failed").waitFor();
+  assert.equal(await axe(page), "");
   await page.getByRole("link", { name: "files" }).click();
   await page.getByText("IOException: gone").waitFor();
   await page.getByText("db.password=••••").waitFor();
@@ -309,7 +316,7 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   await page.getByText("Equivalent commands").click();
   await page.getByText(/curl -X PUT \S+\/connectors\/files\/pause/).waitFor();
 
-  await openFromTopic(page, clicks, "files");
+  await openFromTopic("files");
   await page.getByRole("button", { name: "Change …" }).click();
   const config = page.getByLabel("Config (one NAME=VALUE per line)");
   await config.fill((await config.inputValue()).replace("/tmp/a", "/tmp/c"));
@@ -337,13 +344,11 @@ test("Connect: connectors can be restarted, reconfigured, paused and created", a
   await page.getByRole("heading", { name: "copy" }).waitFor();
   await clicks.end("Creating a connector");
   assert.deepEqual(createdConnector, { name: "copy", config: { "connector.class": "FileStreamSink", file: "/tmp/b" } });
-  await page.context().close();
 });
 
 test("Access: ACLs, users and quotas can be managed", async () => {
   const topic = await makeTopic(stage.cluster, "guarded:1:3");
-  const page = await stage.page("access", { server });
-  const clicks = await Clicks.on(page);
+  await open("access");
   await page.getByText("No entries yet").waitFor();
   const elsewhere: Acl = {
     resourceType: "cluster",
@@ -373,7 +378,7 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   assert.equal(await axe(page), "");
   await page.getByRole("button", { name: "Create", exact: true }).click();
   await page.getByRole("row", { name: `User:billing read topic ${topic} any` }).waitFor();
-  await openFromTopic(page, clicks, "Access");
+  await openFromTopic("Access");
   await page.getByRole("button", { name: "Create a user" }).click();
   await page.getByLabel("Name", { exact: true }).fill("alice");
   await page.getByLabel("Password", { exact: true }).fill("canary");
@@ -381,7 +386,8 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("row", { name: /^alice SCRAM-SHA-512/ }).waitFor();
   await clicks.end("Creating a user");
-  await changeQuota(page, clicks);
+  await changeQuota();
+  assert.equal(await axe(page), "");
   await shoot(page, "access");
 
   await page.goto(`${server.url}topics?topic=${topic}`);
@@ -417,10 +423,12 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.getByRole("row", { name: /User:billing/ }).waitFor({ state: "detached" });
   await clicks.end("Deleting an entry");
-  await page.context().close();
 });
 
-test("the Schemas, Connect and Access pages are accessible and fit the window at desktop and phone widths", async () => {
+// The tests above check each of these pages in one look.
+test("the Schemas, Connect and Access pages are accessible and fit the window at desktop and phone widths", {
+  skip: unlessAllVariants,
+}, async () => {
   await sweep(
     stage,
     ["schemas", "schemas?subject=orders-value", "connect", "connect?connector=files", "access"],

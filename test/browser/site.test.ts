@@ -15,7 +15,7 @@ import { readLink } from "../../src/learn/tab/link.js";
 import { TabWorld } from "../../src/learn/tab/tab-world.js";
 import { ChapterPlayer } from "../support/chapter-player.js";
 import { repositoryRoot } from "../support/repository.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { sample, unlessAllVariants } from "../support/variants.js";
 import { axe, launch } from "./browser.js";
 import { launchFirefox, noFirefox } from "./firefox.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
@@ -143,10 +143,10 @@ test("a link to a run replays the run exactly, both in a new browser session and
   assert.equal(world.hash, hash);
 });
 
-/** Plays all chapters in Node, one after the other on the same cluster. */
+/** Plays the chapters in Node, one after the other on the same cluster. */
 async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
   const player = new ChapterPlayer(1);
-  for (const chapter of EVERY_CHAPTER) {
+  for (const chapter of sample(EVERY_CHAPTER, 3)) {
     const run = await player.begin(chapter);
     for (const move of movesUpTo(chapter)) await player.take(run, move);
   }
@@ -154,7 +154,7 @@ async function playCourse(): ReturnType<ChapterPlayer["linkTo"]> {
 }
 
 /**
- * Link to a single run of all chapters, with the hash that Node computed for the run. The hash
+ * Link to a single run of the chapters, with the hash that Node computed for the run. The hash
  * covers every event, so one replay checks as much as a separate link per chapter would, but loads
  * the brokers' code only once.
  */
@@ -164,7 +164,7 @@ function linkOfCourse(): NonNullable<typeof courseLink> {
   return courseLink;
 }
 
-test("every chapter runs identically in Chromium and Node", async () => {
+test("chapters run identically in Chromium and Node", async () => {
   const { text, hash } = await linkOfCourse();
   const page = await openPage();
   await page.goto(`${site}#${text}`);
@@ -210,7 +210,7 @@ test("a run replays identically in Firefox and Node", {
     await page.locator(`h1::-p-text(${title})`).wait();
     for (const { moves } of steps) {
       await page.locator(".act .go").click();
-      await page.locator(`h1::-p-text(${moves[0].say})`).wait();
+      await page.locator(`h1::-p-text(${moves[0].say.split("}").at(-1)?.trim()})`).wait();
     }
     // Stop this page's brokers, which would compete for CPU time with those of the next page.
     await page.locator(".time-key").click();
@@ -223,7 +223,7 @@ test("a run replays identically in Firefox and Node", {
   }
 });
 
-test("simulated time can be paused, advanced by one event, and rewound", async () => {
+test("simulated time can be paused, advanced by one event and rewound, and a run repeated with another broker killed", async () => {
   const page = await openPage();
   await page.goto(site);
   for (const name of ["write", "break"]) {
@@ -253,13 +253,8 @@ test("simulated time can be paused, advanced by one event, and rewound", async (
   await page.getByLabel("Your message").fill("Something else");
   await page.keyboard.press("Enter");
   await scene(page, "break");
-  await page.context().close();
-});
 
-test("a run can be repeated with a different broker killed", async () => {
-  const page = await openPage();
-  await page.goto(site);
-  for (const name of ["write", "break", "read"]) {
+  for (const name of ["break", "read"]) {
     await scene(page, name);
     await next(page).click();
   }
@@ -279,12 +274,15 @@ test("a run can be repeated with a different broker killed", async () => {
 
 test("a link that cannot be replayed shows an error with the reason", async () => {
   const page = await openPage();
-  for (const [text, why] of [
-    ["0.0.1/1/-//0/00000000", /created with Holdfast 0\.0\.1, which is not available here/],
-    ["hello", /damaged: it does not begin with a release/],
-    [`${release()}/1/-/0K1`, /damaged: its end is missing/],
-    [`${release()}/${"1".repeat(20_000)}`, /too long/],
-  ] as const) {
+  for (const [text, why] of sample(
+    [
+      ["0.0.1/1/-//0/00000000", /created with Holdfast 0\.0\.1, which is not available here/],
+      ["hello", /damaged: it does not begin with a release/],
+      [`${release()}/1/-/0K1`, /damaged: its end is missing/],
+      [`${release()}/${"1".repeat(20_000)}`, /too long/],
+    ] as const,
+    2,
+  )) {
     await page.goto("about:blank");
     await page.goto(`${site}#${text}`);
     await page.getByText(why).waitFor();

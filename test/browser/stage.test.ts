@@ -3,19 +3,29 @@ import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { untilInSync } from "../support/cluster.js";
-import { axe, Stage } from "./browser.js";
+import { Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
+import { checkEachLook, type Look, MOVED } from "./looks.js";
 import { shoot } from "./pages.js";
 
-// Tests the first page as a newcomer uses it, pressing only the suggested button.
+// Tests the first page as a newcomer uses it, pressing only the suggested button. The tests share
+// one window.
 
 let stage: Stage;
+let page: Page;
 
 checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open();
+  page = await stage.page();
 });
 after(() => stage.close());
+
+async function open(path = ""): Promise<void> {
+  await page.setViewportSize({ width: 1280, height: 900 });
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await page.goto(`${stage.server.url}${path}`);
+}
 
 const scene = (page: Page, name: string) => page.waitForSelector(`[data-scene='${name}']`);
 const next = (page: Page) => page.locator(".act .go");
@@ -27,35 +37,27 @@ const DESKTOP = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** The desktop's window at a zoom of 200 %, which halves its size in CSS pixels. */
 const ZOOMED = { width: 640, height: 400 };
+const LOOKS: readonly Look[] = [
+  { ...PHONE, colorScheme: "light" },
+  { ...DESKTOP, colorScheme: "light" },
+  { ...DESKTOP, colorScheme: "dark" },
+];
 
 /**
  * Checks the current scene on a desktop in both themes and on a phone: axe finds no problems, and
  * the page fits the window's width and shows `parts` without scrolling.
  */
 async function checkLooks(page: Page, name: string, parts: readonly string[]): Promise<void> {
-  for (const [size, colorScheme] of [
-    [PHONE, "light"],
-    [DESKTOP, "light"],
-    [DESKTOP, "dark"],
-  ] as const) {
-    const look = `${name}-${colorScheme}-${size.width}`;
-    await page.setViewportSize(size);
-    await page.emulateMedia({ colorScheme });
-    await page.evaluate("scrollTo(0, 0)");
-    assert.equal(await axe(page), "", look);
+  await checkEachLook(page, `stage-${name}`, LOOKS, async (look) => {
     for (const part of parts) assert.ok(await isInSight(page, part), `${look}: ${part} is not in sight`);
-    assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, look);
-    await shoot(page, `stage-${look}`);
-  }
+  });
 }
 
 /** Checks that each of `parts` can be read at 200 % zoom without horizontal scrolling. */
 async function checkZoomed(page: Page, name: string, parts: readonly string[]): Promise<void> {
   await page.setViewportSize(ZOOMED);
   // The label of the high watermark slides to its new place.
-  await page.evaluate(
-    "Promise.allSettled(document.getAnimations().filter((each) => each instanceof CSSTransition).map((each) => each.finished))",
-  );
+  await page.evaluate(MOVED);
   await page.evaluate("scrollTo(0, 0)");
   for (const part of ["h1", ".lede"]) assert.ok(await isInSight(page, part), `${name}: ${part} is not in sight`);
   assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, name);
@@ -81,7 +83,6 @@ async function isInSight(page: Page, selector: string): Promise<boolean> {
 }
 
 test("the story can be completed by pressing only the suggested button", async () => {
-  const page = await stage.page();
   for (const [name, heading] of [
     ["write", "Send a message that survives a broker crash."],
     ["break", "All three replicas have it. Kill the leader."],
@@ -93,6 +94,7 @@ test("the story can be completed by pressing only the suggested button", async (
     const parts = [".you", ".broker >> nth=2", ".reader", ".act .go"];
     await checkLooks(page, name, parts);
     if (name === "write") await expect(page.locator(".ways a")).toHaveCount(9);
+    await expect(page.locator(".reader .who")).toHaveText("Consumer");
     if (name === "break") {
       await expect(page.locator(".topic")).toHaveText("Topic breakdown partition 0");
       await expect(page.locator(".flag")).toHaveText(/^high watermark \d+$/);
@@ -116,17 +118,17 @@ test("the story can be completed by pressing only the suggested button", async (
   const picture = await readFile(await (await saved).path());
   assert.equal(picture.subarray(1, 4).toString(), "PNG");
   await untilInSync(stage.cluster, "breakdown");
-  await page.context().close();
 });
 
 test("the story can be advanced with the Enter key", async () => {
-  const page = await stage.page();
+  await open();
   await scene(page, "write");
-  await page.getByLabel("Your message").focus();
+  await page.getByLabel("Your message").fill("Twenty-one letters ok");
   for (const name of ["break", "read", "kept"]) {
     await page.keyboard.press("Enter");
     await scene(page, name);
   }
+  await expect(page.locator(".bytes .eq span")).toHaveText("and 1 more letter");
   await page.getByRole("button", { name: "or send one more first" }).click();
   await page.keyboard.type("While you were away");
   await page.keyboard.press("Enter");
@@ -137,12 +139,11 @@ test("the story can be advanced with the Enter key", async () => {
   await page.getByRole("button", { name: "Start over" }).click();
   await scene(page, "write");
   await untilInSync(stage.cluster, "breakdown");
-  await page.context().close();
 });
 
 test("if a broker is already down, the page suggests starting it before killing the leader", async () => {
   await stage.cluster.broker(2).kill();
-  const page = await stage.page();
+  await open();
   await scene(page, "write");
   await expect(page.locator("[data-broker='2'] .job")).toHaveText("killed");
   await expect(page.locator("[data-cast] tbody td:nth-child(2)")).toHaveText(["ready", "killed", "ready"]);
@@ -167,11 +168,10 @@ test("if a broker is already down, the page suggests starting it before killing 
     await scene(page, name);
   }
   await untilInSync(stage.cluster, "breakdown");
-  await page.context().close();
 });
 
 test("killing a follower does not interrupt the story", async () => {
-  const page = await stage.page();
+  await open();
   await page.getByLabel("Your message").fill("");
   await page.getByText("One word is enough.").waitFor();
   await page.getByRole("button", { name: "Send" }).click();
@@ -188,11 +188,28 @@ test("killing a follower does not interrupt the story", async () => {
   await next(page).click();
   await scene(page, "break");
   await expect(page.locator("h1")).toHaveText(/Kill the leader|Kill the new leader/);
-  await page.context().close();
 });
 
+test("a link to an unknown chapter shows an error that links to the chapter list", async () => {
+  await open("?chapter=nowhere");
+  await page.getByText("There is no chapter called “nowhere”.").waitFor();
+  await page.getByRole("link", { name: "Show all chapters" }).click();
+  await page.getByRole("link", { name: "Acknowledged too early" }).waitFor();
+});
+
+test("a slow-motion animation can be skipped", async () => {
+  await open();
+  await page.emulateMedia({ reducedMotion: "no-preference" });
+  await scene(page, "write");
+  await next(page).click();
+  await page.getByText(/Shown [\d,]+ times slower/).waitFor();
+  await page.getByRole("button", { name: "Skip to the acknowledgement" }).click();
+  await scene(page, "break");
+});
+
+// This test is the last, because its fake clock stays in the page.
 test("a hint explains the suggested button after a period of inactivity", async () => {
-  const page = await stage.page();
+  await open();
   await page.clock.install();
   await next(page).click();
   await scene(page, "break");
@@ -203,23 +220,4 @@ test("a hint explains the suggested button after a period of inactivity", async 
   await hint.waitFor();
   await page.locator("[data-thing=message]").first().click();
   await page.getByText("at its offset in that broker's log").waitFor();
-  await page.context().close();
-});
-
-test("a link to an unknown chapter shows an error that links to the chapter list", async () => {
-  const page = await stage.page("?chapter=nowhere");
-  await page.getByText("There is no chapter called “nowhere”.").waitFor();
-  await page.getByRole("link", { name: "Show all chapters" }).click();
-  await page.getByRole("link", { name: "Acknowledged too early" }).waitFor();
-  await page.context().close();
-});
-
-test("a slow-motion animation can be skipped", async () => {
-  const page = await stage.page("", { still: false });
-  await scene(page, "write");
-  await next(page).click();
-  await page.getByText(/Shown [\d,]+ times slower/).waitFor();
-  await page.getByRole("button", { name: "Skip to the acknowledgement" }).click();
-  await scene(page, "break");
-  await page.context().close();
 });

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+import { sample } from "../support/variants.js";
+import { axe } from "./browser.js";
+import { shoot } from "./pages.js";
+
+// Checks the course's pages at several sizes and in both themes.
+
+export interface Look {
+  readonly width: number;
+  readonly height: number;
+  readonly colorScheme: "dark" | "light";
+}
+
+let turn = 0;
+
+/**
+ * Asserts that the page fits its window and passes `checkLayout` in each of `looks`, and leaves it in
+ * the last one. Unless all variants run, axe checks only one of the looks, a different one each time.
+ */
+export async function checkEachLook(
+  page: Page,
+  name: string,
+  looks: readonly Look[],
+  checkLayout?: (label: string) => Promise<void>,
+): Promise<void> {
+  const first = turn++ % looks.length;
+  const withAxe = sample([...looks.slice(first), ...looks.slice(0, first)]);
+  for (const look of looks) {
+    const { width, height, colorScheme } = look;
+    const label = `${name}-${colorScheme}-${width}`;
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate("scrollTo(0, 0)");
+    if (withAxe.includes(look)) assert.equal(await axe(page), "", label);
+    else await page.evaluate(MOVED);
+    await checkLayout?.(label);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth - innerWidth"), 0, `${label} is too wide`);
+    await shoot(page, label);
+  }
+}
+
+/** Script that waits until all elements have moved to their places. */
+export const MOVED =
+  "Promise.allSettled(document.getAnimations().filter((each) => each instanceof CSSTransition).map((each) => each.finished))";
