@@ -105,6 +105,12 @@ function collectErrorCodes(response: object | null): string {
   return codes.map(([, code]) => errorName(Number(code))).join(" ");
 }
 
+/** The member sends no heartbeats, and must outlast the test on a busy machine. */
+const LONG_SESSIONS = {
+  "group.consumer.session.timeout.ms": "3600000",
+  "group.consumer.max.session.timeout.ms": "3600000",
+};
+
 /** A cluster with a consumer group that has one member, and a classic group that has offsets. */
 class Side {
   readonly cluster: LocalCluster;
@@ -118,7 +124,7 @@ class Side {
   }
 
   static async start(engine: EngineName): Promise<Side> {
-    const cluster = await startCluster({ engine, brokers: 1 });
+    const cluster = await startCluster({ engine, brokers: 1, properties: LONG_SESSIONS });
     await makeTopic(cluster, "orders:1:1");
     const { port } = cluster.brokers[0].plan;
     const side = new Side(cluster, port, await HostClient.open(port, HOST));
