@@ -19,7 +19,7 @@ const EMULATED_SAMPLE = /^(test\/platform\/|src\/runtime\/disk\/disk\.test)/;
 const EMULATED_REST = /^test\/embedded\/(cluster|options|secure)\.test/;
 /** Tests that also run on Apache Kafka's brokers, which shows whether the tests are right. */
 const ON_KAFKA = /^test\/(interop\/|embedded\/why\.)/;
-const ON_KAFKA_SAMPLE = /^test\/interop\/kafka-tools\./;
+const ON_KAFKA_SAMPLE = /^test\/interop\/strict\./;
 /** Tests that start Apache Kafka's brokers themselves, apart from their sample, both-engines.test.ts. */
 const WITH_KAFKA = /^test\/(interop\/(both-engines-secured|embedded-kafka|moving)|browser\/kafka)\./;
 const LONG_SIMULATIONS =
@@ -70,7 +70,7 @@ export const SUITES = [
     stage: "gate",
     isBackground: true,
     commands: () => [
-      ...seedBatches("fixed seeds", 1, 1, 25),
+      ...seedBatches("fixed seeds", 1, 1, 10),
       ...seedBatches("the commit's seeds", commitSeed(), 1, 10),
     ],
   },
@@ -163,7 +163,7 @@ export const SUITES = [
     stage: "full",
     isBackground: true,
     timeoutMs: 2 * HOUR_MS,
-    commands: () => [...seedBatches("more fixed seeds", 26, 1, 25), ...seedBatches("more seeds", commitSeed(), 6, 500)],
+    commands: () => [...seedBatches("more fixed seeds", 11, 1, 40), ...seedBatches("more seeds", commitSeed(), 6, 500)],
   },
   {
     name: "full-damage",

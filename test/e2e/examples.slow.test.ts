@@ -7,6 +7,7 @@ import { BrokerLink } from "../../src/admin/broker-link.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { filesBelow, read, root } from "../house/source.js";
 import { type Program, Project } from "../support/project.js";
+import { sample } from "../support/variants.js";
 
 // Runs the commands and examples from the README and the guides exactly as printed, in a project
 // that has the package installed. The examples on a page share one session.
@@ -94,11 +95,17 @@ function runsElsewhere({ page, language, code }: Example): boolean {
   return first in NOT_RUN_HERE || (/\/(recipes|snapshots|time)\.md$/.test(page) && language === "ts");
 }
 
+/** Folder with a substitute for npx. */
+const QUICK_NPX = "quick-npx";
+
 let project: Project;
 
 before(() => {
   project = Project.open();
   writeFileSync(join(project.folder, "package.json"), '{ "type": "module", "scripts": { "test": "node --version" } }');
+  // npx needs longer to start than most commands need to run.
+  mkdirSync(join(project.folder, QUICK_NPX));
+  writeFileSync(join(project.folder, QUICK_NPX, "npx"), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 });
   writeFileSync(join(project.folder, "customers.csv"), "id;name\n1;Alice\n2;Bob\n");
   symlinkSync(join(root, "node_modules", "kafkajs"), join(project.folder, "node_modules", "kafkajs"));
 });
@@ -111,9 +118,10 @@ class Session {
   private readonly addresses: string[] = [];
   private readonly foreground: Program[] = [];
 
-  constructor(runtimeDirectory: string) {
+  constructor(runtimeDirectory: string, usesRealNpx: boolean) {
     mkdirSync(runtimeDirectory, { mode: 0o700 });
-    this.environment = { XDG_RUNTIME_DIR: runtimeDirectory };
+    const folders = [join(project.folder, QUICK_NPX), join(project.folder, "node_modules", ".bin"), process.env.PATH];
+    this.environment = { XDG_RUNTIME_DIR: runtimeDirectory, ...(usesRealNpx ? {} : { PATH: folders.join(":") }) };
   }
 
   /** Runs the lines of a shell example. */
@@ -158,13 +166,15 @@ test("NOT_RUN_HERE names only existing examples and test files", () => {
   assert.deepEqual(wrong, []);
 });
 
-for (const [index, page] of [...new Set(examples.map((example) => example.page))].entries()) {
+const pages = [...new Set(examples.map((example) => example.page))];
+
+for (const [index, page] of pages.entries()) {
   const own = examples.filter((example) => example.page === page && !runsElsewhere(example));
   if (own.length === 0) continue;
   const needsPython = own.some(({ language }) => language === "python");
   const skip = needsPython && skipWithoutPython;
   test(`the examples in ${page} work as printed`, { skip }, async () => {
-    const session = new Session(join(project.folder, `run-${index}`));
+    const session = new Session(join(project.folder, `run-${index}`), sample(pages).includes(page));
     if (page in PREPARATIONS) await session.shell(PREPARATIONS[page]);
     for (const example of own) await run(session, example);
   });

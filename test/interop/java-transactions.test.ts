@@ -6,8 +6,8 @@ import type { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder, assertOnceInOrder } from "../support/history.js";
 import { javaClient } from "../support/java.js";
 import { untilCommitted, WAIT_MS } from "../support/records.js";
-import { killEachInTurn } from "../support/rolling-kills.js";
-import { unlessAllVariants } from "../support/variants.js";
+import { brokersToKill, killEachInTurn } from "../support/rolling-kills.js";
+import { sampleSize, unlessAllVariants } from "../support/variants.js";
 import { readAll, Workload } from "../support/workload.js";
 
 // Tests transactions with Apache Kafka's Java client. Each transaction has its own epoch, and the
@@ -34,15 +34,17 @@ test("a Java consumer reads only committed records, each once and in order", { s
 
 test("a Java consumer reads only committed records, each once and in order, even if leaders and the coordinator are killed", async () => {
   const topic = await makeTopic(cluster, `killed:${PARTITIONS}:3`);
-  const producer = await transact(topic, 600);
-  for (const [round, { plan }] of cluster.brokers.entries()) {
+  const transactions = sampleSize(250, 600);
+  const ids = await brokersToKill(cluster, `of-${topic}`);
+  const producer = await transact(topic, transactions);
+  for (const [round, id] of ids.entries()) {
     await producer.untilAcknowledged((round + 1) * 400);
-    await cluster.broker(plan.id).kill();
-    await cluster.restart(plan.id);
+    await cluster.broker(id).kill();
+    await cluster.restart(id);
     await untilInSync(cluster, topic);
     assert.ok((await leaderOf(cluster, topic, 0)) >= 0);
   }
-  await check(producer, topic, 600);
+  await check(producer, topic, transactions);
 });
 
 test("a transactional Java processor writes each result exactly once, even if it and every broker are killed", async () => {

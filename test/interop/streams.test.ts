@@ -9,6 +9,7 @@ import type { ExchangeClient } from "../support/exchange-client.js";
 import { frameworkProgram } from "../support/java.js";
 import { allRecords, untilCommitted, WAIT_MS } from "../support/records.js";
 import { killEachInTurn } from "../support/rolling-kills.js";
+import { sample } from "../support/variants.js";
 import { Workload } from "../support/workload.js";
 
 // Tests Kafka Streams with `processing.guarantee=exactly_once_v2`.
@@ -29,7 +30,7 @@ after(async () => {
   await rm(directory, { recursive: true, force: true, maxRetries: 5 });
 });
 
-test("a Kafka Streams application counts words exactly once, even if it and every broker are killed", async () => {
+test("a Kafka Streams application counts words exactly once, even if it and brokers are killed", async () => {
   const lines = await makeTopic(cluster, `lines:${PARTITIONS}:3`);
   const counts = await makeTopic(cluster, `counts:${PARTITIONS}:3`);
   const count = async (): Promise<ExchangeClient> => {
@@ -42,7 +43,7 @@ test("a Kafka Streams application counts words exactly once, even if it and ever
   await untilCommitted(cluster, counts, PARTITIONS);
   first.stop();
   const second = await count();
-  await killEachInTurn(cluster, counts, PARTITIONS);
+  await killEachInTurn(cluster, counts, PARTITIONS, sample([1, 2, 3]));
   await writer.stop();
   await writer.verify();
 

@@ -106,7 +106,9 @@ for (const version of NODES) {
   });
 
   if (version === OLDEST) {
-    test("an interrupted `npm pack` leaves the working tree clean", { skip: skipWithoutProc }, async () => {
+    test("an interrupted `npm pack` leaves the working tree clean", {
+      skip: skipWithoutProc || unlessAllVariants,
+    }, async () => {
       rmSync(join(clone, "dist", "tab"), { recursive: true });
       const isBuilding = (program: Program) => program.stderr.includes("Building");
       assert.equal(await gitStatusAfterInterrupting("npm pack", isBuilding), "");
@@ -153,11 +155,11 @@ for (const version of NODES) {
   });
 }
 
-test("the guides' examples for skipped time, snapshots and records pass in Vitest and in Jest", () => {
-  for (const [runner, ...options] of [
-    ["vitest", "run", "--no-color", "--hookTimeout=60000"],
-    ["jest", "--ci"],
-  ] as const) {
+for (const [runner, ...options] of sample([
+  ["vitest", "run", "--no-color", "--hookTimeout=60000"],
+  ["jest", "--ci"],
+] as const)) {
+  test(`the guides' examples for skipped time, snapshots and records pass in ${runner}`, () => {
     const at = join(project, `guides-${runner}`);
     mkdirSync(at);
     writeFileSync(join(at, "package.json"), JSON.stringify({ type: runner === "vitest" ? "module" : "commonjs" }));
@@ -165,10 +167,12 @@ test("the guides' examples for skipped time, snapshots and records pass in Vites
     // Jest prints its results to standard error.
     const command = `npx ${runner} ${options.join(" ")} ${TIMEOUT_OPTION} 2>&1`;
     assert.match(place.asNewcomer(place.node(NEWEST), at, ["sh", "-c", command]), /Tests:? +8 passed/);
-  }
-});
+  });
+}
 
-test("`npm ci` installs an archive that is committed to a project, as the CI guide describes", () => {
+test("`npm ci` installs an archive that is committed to a project, as the CI guide describes", {
+  skip: unlessAllVariants,
+}, () => {
   keepDependencies();
   const at = place.project("team-project");
   const [commands] = examples("docs/guide/ci.md", "Install", "sh");

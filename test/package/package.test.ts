@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { sample } from "../support/variants.js";
+import { unlessAllVariants } from "../support/variants.js";
 import { REVALIDATE, ROUND_TRIP_COMMAND, root, run, Workplace } from "./newcomer.js";
 
 // Tests the package as users get it: an archive of this build, installed into an empty project.
@@ -14,13 +14,13 @@ const MAX_BYTES = 7_200_000;
 let place: Workplace;
 let archive = "";
 let project = "";
-/** A project with the linters and package managers that the tests use. */
+/** A project with the linters that the tests use. */
 let tools = "";
 
 before(() => {
   place = new Workplace();
   archive = place.pack(root, "whole");
-  tools = place.project("tools", REVALIDATE, "publint@0.3.25", "@arethetypeswrong/core@0.18.5", "pnpm@10", "yarn@1");
+  tools = place.project("tools", REVALIDATE, "publint@0.3.25", "@arethetypeswrong/core@0.18.5");
   project = place.project("project", archive, "kafkajs@2");
 });
 after(() => place.remove());
@@ -87,12 +87,12 @@ test("CommonJS and ES modules get the same classes", () => {
   assert.equal(run(project, process.execPath, "--input-type=commonjs", "-e", use), "true\n");
 });
 
-for (const [manager, program] of sample([
-  ["pnpm", "bin/pnpm.cjs"],
-  ["yarn", "bin/yarn.js"],
-] as const)) {
-  test(`the archive can be installed with ${manager} and runs a cluster`, () => {
-    const script = join(tools, "node_modules", manager, program);
+for (const [manager, version, program] of [
+  ["pnpm", 10, "bin/pnpm.cjs"],
+  ["yarn", 1, "bin/yarn.js"],
+] as const) {
+  test(`the archive can be installed with ${manager} and runs a cluster`, { skip: unlessAllVariants }, () => {
+    const script = join(place.project(manager, REVALIDATE, `${manager}@${version}`), "node_modules", manager, program);
     const at = place.project(`by ${manager}`);
     run(at, process.execPath, script, "add", `file:${archive}`);
     const words = manager === "yarn" ? ["--silent", "run", ...ROUND_TRIP_COMMAND] : ["exec", ...ROUND_TRIP_COMMAND];

@@ -6,6 +6,21 @@ import { replaceMethod } from "../../src/sim/planted/plant.js";
 
 /** Number of seeds that should be enough to find each bug. planted-stories.test.ts has the rare bugs. */
 const SEEDS = 20;
+/** Seeds to try first, because they found the bug last time. They only save time. */
+const LIKELY_SEEDS: Record<string, number> = {
+  "leader-epoch-ignored-in-fetch": 3,
+  "isr-expansion-before-epoch-start": 2,
+  "isr-shrunk-before-the-controller-agrees": 3,
+  "high-watermark-before-truncation": 3,
+  "revocation-not-awaited": 4,
+  "unlisted-taken-for-none": 4,
+  "heartbeat-answered-early": 4,
+  "epoch-without-targets": 4,
+  "old-epoch-commits": 4,
+  "late-end-not-fenced": 11,
+  "no-leader-taken-for-deleted": 2,
+  "isr-ignored-in-a-restore": 2,
+};
 
 for (const bug of PLANTED_BUGS.filter(({ isRare }) => !isRare)) {
   test(`a planted bug is found: ${bug.name}`, () => {
@@ -14,7 +29,8 @@ for (const bug of PLANTED_BUGS.filter(({ isRare }) => !isRare)) {
     try {
       // Try more seeds than are usually needed, so that the test does not fail when the random
       // draws change.
-      for (let seed = 1; seed <= 3 * SEEDS; seed++) {
+      const all = Array.from({ length: 3 * SEEDS }, (_, index) => index + 1);
+      for (const seed of new Set([LIKELY_SEEDS[bug.name] ?? 1, ...all])) {
         const { violation } = runScenario(scenarioFor(bug, seed), parts, { verbose: false });
         if (violation === null) continue;
         assert.ok(bug.invariants.includes(violation.invariant), `seed ${seed}: ${violation.message}`);

@@ -9,7 +9,8 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";
 import type { ExchangeClient } from "./exchange-client.js";
 import { assertExactlyOnceInOrder } from "./history.js";
-import { sample, sampleSize } from "./variants.js";
+import { brokersToKill } from "./rolling-kills.js";
+import { sample, sampleSize, unlessAllVariants } from "./variants.js";
 
 const PARTITIONS = 3;
 const GROUP_PARTITIONS = 6;
@@ -83,8 +84,8 @@ export function testClients(
   for (const client of clients) {
     const codecs = sample(client.codecs.toReversed(), 3);
     if (codecs.length > 0) {
-      test(`${client.name}: sent records are read exactly once and in order`, async () => {
-        for (const codec of sample(client.codecs)) {
+      test(`${client.name}: sent records are read exactly once and in order`, { skip: unlessAllVariants }, async () => {
+        for (const codec of client.codecs) {
           const topic = await makeTopic(cluster, `${client.name}-calm-${codec}:${PARTITIONS}:3`);
           await check(client, start(client, "produce", topic, PARTITIONS, 3000, 200, codec, 0), topic, 3000);
         }
@@ -108,14 +109,15 @@ export function testClients(
     }
 
     if (client.transacts) {
-      test(`${client.name}: only committed records are read, each exactly once, even if every broker is killed in turn`, async () => {
+      test(`${client.name}: only committed records are read, each exactly once, even if the coordinator and leaders are killed`, async () => {
         const topic = await makeTopic(cluster, `${client.name}-transactions:${PARTITIONS}:3`);
-        const transactions = sampleSize(200, 300);
+        const transactions = sampleSize(100, 300);
+        const ids = await brokersToKill(cluster, topic);
         const producer = start(client, "transact", topic, PARTITIONS, transactions, topic);
-        for (const [round, { plan }] of cluster.brokers.entries()) {
+        for (const [round, id] of ids.entries()) {
           await producer.untilAcknowledged((round + 1) * 150);
-          await cluster.broker(plan.id).kill();
-          await cluster.restart(plan.id);
+          await cluster.broker(id).kill();
+          await cluster.restart(id);
           await untilInSync(cluster, topic);
         }
         await check(client, producer, topic, transactions * PARTITIONS, "committed");
