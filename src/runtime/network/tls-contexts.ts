@@ -1,4 +1,4 @@
-import type { ConnectionOptions, Server, TlsOptions } from "node:tls";
+import type { ConnectionOptions, SecureContext, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
 import { usesTls } from "../../core/config/login-settings.js";
@@ -19,6 +19,8 @@ interface Contexts {
 }
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
+/** Parsed keys and certificates, by their options. Node would otherwise parse them for each connection. */
+const CLIENT_CONTEXTS = new WeakMap<ConnectionOptions, SecureContext>();
 
 /** The TLS settings of a node or a client. A node's key stores and trust stores can be replaced. */
 export class TlsContexts implements TlsStores {
@@ -52,7 +54,11 @@ export class TlsContexts implements TlsStores {
   }
 
   client(name: string): ConnectionOptions {
-    return requireOptions(this.contexts.clients, name);
+    const options = requireOptions(this.contexts.clients, name);
+    const secureContext =
+      CLIENT_CONTEXTS.get(options) ?? process.getBuiltinModule("node:tls").createSecureContext(options);
+    CLIENT_CONTEXTS.set(options, secureContext);
+    return { ...options, secureContext };
   }
 
   /**
