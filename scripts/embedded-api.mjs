@@ -79,7 +79,7 @@ const SECTIONS = [
     },
   },
   { title: "Questions", module: "cluster-client", names: ["WhyQuestion"] },
-  { title: "Explanations", module: "../admin/reports", names: ["Explanation"] },
+  { title: "Explanations", module: "../admin/why-report", names: ["Explanation"] },
   {
     title: "Records",
     module: "records",

@@ -28,6 +28,6 @@ export async function describeIfExists(admin: Admin, group: string): Promise<Exi
 }
 
 /** Returns whether the members of a group, of any type, are waiting for their assignments. */
-export function isRebalancing({ state }: ExistingGroup): boolean {
+export function isRebalancing({ state }: Pick<ExistingGroup, "state">): boolean {
   return /Rebalance|Assigning|Reconciling/.test(state);
 }

@@ -330,34 +330,7 @@ export interface RecordDeletion {
   readonly before: number;
 }
 
-/** The reason why a consumer group has not received a record. */
-export interface Explanation {
-  /** Stable identifier of the reason. Unlike the message, it does not change between releases. */
-  readonly reason:
-    | "no-topic"
-    | "no-partition"
-    | "no-leader"
-    | "not-written"
-    | "not-replicated"
-    | "deleted"
-    | "compacted"
-    | "aborted"
-    | "control-record"
-    | "no-group"
-    | "offset-beyond-log"
-    | "already-read"
-    | "transaction-open"
-    | "no-members"
-    | "rebalancing"
-    | "not-assigned"
-    | "nothing-committed"
-    | "behind"
-    | "empty-batch"
-    | "stuck";
-  readonly message: string;
-  /** Evidence for the explanation: each request that was sent, and what its response showed. */
-  readonly evidence: readonly { readonly request: string; readonly found: string }[];
-}
+export type { Explanation } from "./why-report.js";
 
 /** A transaction whose commit or abort has not completed. */
 export interface TransactionReport {

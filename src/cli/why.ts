@@ -16,8 +16,8 @@ export function define(): Command {
     .addHelpText(
       "after",
       `
-The command checks the log, open transactions, the group's members and its committed offset. If nothing else explains the missing record, it
-watches the group for 6 s.
+The command checks the log, open transactions, the group's members and its committed offset. If the group may be reading the partition, it
+watches the group for up to 6 s. Brokers cannot see inside a consumer, so the command lists all causes that fit the evidence.
 
 Example:
   holdfast why orders:0@42 --group billing`,

@@ -270,8 +270,8 @@ export class Holdfast implements AsyncDisposable {
   }
 
   /**
-   * Explains why a consumer group has not received a record. Watches the group for 6 s if its
-   * current state gives no explanation.
+   * Reports what the brokers show about a record that a consumer group has not received, and lists
+   * the causes that fit. Watches the group for up to 6 s if it may be reading the partition.
    */
   why(question: WhyQuestion): Promise<Explanation> {
     return this.#client.why(question);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
+import { securedRuntime } from "../../src/admin/client-security.js";
 import { deleteRecords, planDeletion } from "../../src/admin/delete-records.js";
 import { callCoordinator, commitOffsets } from "../../src/admin/groups.js";
 import { recordPorts } from "../../src/admin/record-ports.js";
@@ -9,6 +10,7 @@ import { why } from "../../src/admin/why.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
 import { engine, until } from "../support/cluster.js";
+import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { chooseKafkaJvm } from "../support/kafka-jvm.js";
 import { kafkaJs } from "../support/kafkajs.js";
 
@@ -191,7 +193,6 @@ test("`why` fails with the broker's error if a request is rejected, instead of g
   try {
     for (const [api, error] of [
       ["Metadata", "TOPIC_AUTHORIZATION_FAILED"],
-      ["Fetch", "TOPIC_AUTHORIZATION_FAILED"],
       ["FindCoordinator", "GROUP_AUTHORIZATION_FAILED"],
       ["FindCoordinator", "COORDINATOR_NOT_AVAILABLE"],
     ] as const) {
@@ -202,6 +203,64 @@ test("`why` fails with the broker's error if a request is rejected, instead of g
   } finally {
     client.close();
   }
+});
+
+test("`why` works with Describe on the topic and the group, and says which evidence it could not get", async () => {
+  const acls = [{ topic: "orders" }, { group: "billing" }].map((each) => ({
+    user: "support",
+    operation: "describe" as const,
+    ...each,
+  }));
+  const secure = { users: { support: "secret" }, acls };
+  await using secured = await Holdfast.start({ brokers: 1, topics: ["orders", "salaries"], secure });
+  await secured.produce("orders", ["a"], { transaction: "abort" });
+  await secured.waitFor("hw", { topic: "orders", hw: 2 });
+  const [owner, support] = await Promise.all(
+    ["admin", "support"].map(async (user) => {
+      const runtime = securedRuntime(new Map(Object.entries((await secured.login({ user })).java)), user);
+      return Admin.connect(secured.bootstrapServers, undefined, undefined, runtime, () => true);
+    }),
+  );
+  try {
+    await sendHeartbeat(owner, "billing", "member", 0, ["orders", "salaries"]);
+    const question = { topic: "orders", partition: 0, offset: 0, group: "billing" };
+    const { reason, message, possible, unavailable } = await why(support, await recordPorts(), question, 0);
+    assert.equal(reason, "undetermined");
+    assert.ok(possible.some(({ cause }) => cause === "aborted"));
+    assert.deepEqual(
+      unavailable.map(({ request }) => request),
+      ["Fetch", "ConsumerGroupDescribe"],
+    );
+    assert.match(message, /No evidence from Fetch: this user lacks Read on topic orders/);
+  } finally {
+    owner.close();
+    support.close();
+  }
+});
+
+test("`why` lists the true cause for a real consumer that skips, fails or is delayed", async () => {
+  await using own = await Holdfast.start({ brokers: 1, topics: ["skipped", "poison", "delayed"] });
+  await own.fault({ type: "delay", api: "Fetch", topic: "delayed", ms: 3_000 });
+  const client = await Admin.connect(own.bootstrapServers, undefined, undefined, undefined, () => true);
+  const cases = { skipped: "skipped-by-latest", poison: "failing-handler", delayed: "request-problem" };
+  const check = async ([topic, cause]: [string, string]): Promise<void> => {
+    await own.produce(topic, ["first"]);
+    const consumer = kafkaJs(own.bootstrapServers).consumer({ groupId: topic, maxWaitTimeInMs: 50 });
+    try {
+      await consumer.subscribe({ topic, fromBeginning: topic !== "skipped" });
+      await consumer.run({ eachMessage: () => Promise.reject(new Error("poison")) });
+      const { possible, message } = await why(
+        client,
+        await recordPorts(),
+        { topic, partition: 0, offset: 0, group: topic },
+        0,
+      );
+      assert.ok(possible.length > 1 && possible.some((each) => each.cause === cause), message);
+    } finally {
+      await consumer.disconnect();
+    }
+  };
+  await Promise.all(Object.entries(cases).map(check)).finally(() => client.close());
 });
 
 test("`why` recognizes that kafkajs is stuck on a batch emptied by compaction", async () => {
