@@ -12,6 +12,7 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { errorName } from "../../src/core/protocol/errors.js";
 import { Holdfast, type Snapshot } from "../../src/index.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
+import { ScriptedConsumer } from "../support/scripted-consumer.js";
 import { listTopics } from "./combinations/steps/logins.js";
 
 // One small test for each fault that combinations.slow.test.ts has found.
@@ -65,6 +66,18 @@ describe("clients that stay connected", () => {
     const epoch = await sendHeartbeat(admin, "billing", "member", 0, ["orders"]);
     await cluster.restore(await cluster.snapshot());
     assert.equal(await heartbeatError(epoch), "UNKNOWN_MEMBER_ID");
+  });
+
+  test("a static member's late commit from before a restore does not fence it, unlike a duplicate instance", async () => {
+    const [earlier, rejoined, duplicate] = [1, 2, 3].map(
+      () => new ScriptedConsumer(admin, "classic-static", "billing", "a"),
+    );
+    await earlier.join("orders");
+    await cluster.restore(empty);
+    await rejoined.join("orders");
+    await assert.rejects(earlier.commit("orders", 1), /REBALANCE_IN_PROGRESS/);
+    await duplicate.join("orders");
+    await assert.rejects(rejoined.commit("orders", 1), /FENCED_INSTANCE_ID/);
   });
 
   test("a transactional producer that started after the snapshot commits after the restore", async () => {

@@ -4,8 +4,9 @@ import { ErrorCode } from "../../core/protocol/errors.js";
 import type { ReplicaManager } from "../../core/replication/replica-manager.js";
 import type { Request } from "../../core/server/front/request.js";
 import type { RequestInterceptor } from "../../core/server/front/request-faults.js";
-import { isRequestFor, withResponseHook } from "./requests.js";
+import { isRequestFor, withCommitErrors, withResponseHook } from "./requests.js";
 import { type Adopt, ReturningProducers } from "./returning-producers.js";
+import { StaticMembers } from "./static-members.js";
 
 const RETRY_MS = 5;
 
@@ -25,15 +26,17 @@ export class ConnectedClients {
   readonly producers: ReturningProducers;
   /** Whether a restore or skipped time may have deleted groups whose consumers are still running. */
   mayHaveLostGroups = false;
+  private readonly staticMembers = new StaticMembers();
   private isHolding = false;
 
   constructor(adopt: Adopt) {
     this.producers = new ReturningProducers(adopt);
   }
 
-  /** Runs `work` while the requests of producers and group members wait. */
+  /** Runs `work`, which removes all group members, while the requests of producers and group members wait. */
   async holdDuring(work: () => Promise<void>): Promise<void> {
     this.isHolding = true;
+    this.staticMembers.onAllRemoved();
     try {
       await work();
     } finally {
@@ -62,22 +65,22 @@ export class ConnectedClients {
 
   /**
    * Replaces GROUP_ID_NOT_FOUND in the response to a group member. Consumers treat that error as
-   * fatal, whereas UNKNOWN_MEMBER_ID makes them rejoin.
+   * fatal, whereas UNKNOWN_MEMBER_ID makes them rejoin. Also applies `StaticMembers`.
    */
   private withRejoin(request: Request): Request {
+    if (isRequestFor(Apis.SyncGroup, request) && request.body.groupInstanceId !== null)
+      this.staticMembers.onSync(request.body.memberId);
     if (!this.mayHaveLostGroups) return request;
     if (isRequestFor(Apis.ConsumerGroupHeartbeat, request) && request.body.memberEpoch !== 0)
-      return withResponseHook(request, asUnknownMember);
+      return withResponseHook(request, (response) => ({ ...response, errorCode: asUnknownMember(response.errorCode) }));
     if (!isRequestFor(Apis.OffsetCommit, request)) return request;
-    return withResponseHook(request, ({ topics = [], ...rest }) => ({
-      ...rest,
-      topics: topics.map((topic) => ({ ...topic, partitions: topic.partitions?.map(asUnknownMember) ?? [] })),
-    }));
+    const { memberId } = request.body;
+    return withCommitErrors(request, (errorCode) =>
+      this.staticMembers.commitError(memberId, asUnknownMember(errorCode)),
+    );
   }
 }
 
-function asUnknownMember<R extends { readonly errorCode?: number }>(result: R): R {
-  return result.errorCode === ErrorCode.GROUP_ID_NOT_FOUND
-    ? { ...result, errorCode: ErrorCode.UNKNOWN_MEMBER_ID }
-    : result;
+function asUnknownMember(errorCode: number = ErrorCode.NONE): number {
+  return errorCode === ErrorCode.GROUP_ID_NOT_FOUND ? ErrorCode.UNKNOWN_MEMBER_ID : errorCode;
 }

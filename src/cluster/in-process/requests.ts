@@ -1,4 +1,4 @@
-import type { Api } from "../../core/protocol/apis.js";
+import type { Api, Apis } from "../../core/protocol/apis.js";
 import type { Input } from "../../core/protocol/schema.js";
 import type { Request } from "../../core/server/front/request.js";
 
@@ -20,4 +20,18 @@ export function withResponseHook<A extends Api>(
     abort: (_copy, reason) => request.abort(reason),
     onThrown: (_copy, error) => request.fail(error),
   }) as unknown as Request;
+}
+
+/** Returns a copy of an offset commit whose error codes pass through `replace` before they are sent. */
+export function withCommitErrors(
+  request: Request<typeof Apis.OffsetCommit>,
+  replace: (errorCode: number) => number,
+): Request {
+  return withResponseHook(request, ({ topics = [], ...rest }) => ({
+    ...rest,
+    topics: topics.map((topic) => ({
+      ...topic,
+      partitions: topic.partitions?.map((each) => ({ ...each, errorCode: replace(each.errorCode ?? 0) })) ?? [],
+    })),
+  }));
 }
