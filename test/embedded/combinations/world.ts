@@ -56,6 +56,8 @@ export class World {
   readonly received = new Map<string, Set<string>>();
   /** Latest error of each consumer, by name. */
   readonly problems = new Map<string, string>();
+  /** Highest offset of each partition below which retention may have deleted the records at some time. */
+  readonly expiredBelow: number[] = Array(PARTITIONS).fill(0);
   /** Latest reason why `eventually` is still waiting; null if it is not. */
   unmet: unknown = null;
   private readonly clients = new Map<string, Client>();

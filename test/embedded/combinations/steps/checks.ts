@@ -17,11 +17,19 @@ export function checkRecords(world: World, cluster: Pick<Holdfast, "records">, s
   });
 }
 
+/** Returns the values that librdkafka may skip after a restore, because it caches the log start offset. */
+async function belowEarlierLogStart({ cluster, expiredBelow }: World): Promise<(string | null)[]> {
+  if (expiredBelow.every((offset) => offset === 0)) return [];
+  const records = await cluster.records(TOPIC);
+  return records.filter(({ partition, offset }) => offset < expiredBelow[partition]).map((record) => record.text());
+}
+
 async function checkConsumer(world: World, name: string): Promise<void> {
   const { model, problems } = world;
   const received = world.received.get(name) as Set<string>;
+  const skippable = name.startsWith("librdkafka.") ? await belowEarlierLogStart(world) : [];
   await world.eventually(() => {
-    const missing = model.owedValues().filter((value) => !received.has(value));
+    const missing = model.owedValues().filter((value) => !received.has(value) && !skippable.includes(value));
     assert.ok(missing.length === 0, `${name} has not received ${missing}. Last error: ${problems.get(name) ?? "none"}`);
   });
   const uncommitted = [...received].filter((value) => !model.committed.has(value));

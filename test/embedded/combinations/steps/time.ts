@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { TRANSACTION_TIMEOUT_MINUTES } from "../clients/library.js";
+import { TOPIC } from "../world.js";
 import { readValues } from "./checks.js";
 import { onlyIf, type StepKinds } from "./step.js";
 
@@ -13,7 +14,7 @@ export const TIME_STEPS: StepKinds = {
     // A paused coordinator ends transactions only some time after it resumes.
     variants: ({ outage, stored }) =>
       onlyIf(outage?.kind !== "paused" || stored.records.every(({ openIn }) => openIn === null), VARIANTS),
-    async run({ cluster, model }, span, clients) {
+    async run({ cluster, model, expiredBelow }, span, clients) {
       const minutes = MINUTES[span as keyof typeof MINUTES];
       const before = cluster.now();
       await cluster.advance({ minutes, clients: clients as "alive" | "silent" });
@@ -21,6 +22,10 @@ export const TIME_STEPS: StepKinds = {
       model.timeOutTransactions();
       if (span !== "days") return;
       model.expire();
+      for (const [partition, before] of expiredBelow.entries()) {
+        const { hw } = await cluster.waitFor("hw", { topic: TOPIC, partition, hw: 0 }, Number.POSITIVE_INFINITY);
+        expiredBelow[partition] = Math.max(before, hw);
+      }
       if (model.isServing) assert.deepEqual(await readValues(cluster), [], "Records outlived their retention.");
     },
   },
