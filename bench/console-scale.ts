@@ -105,7 +105,7 @@ async function messageFigures(page: Page, firstMs: number): Promise<Record<strin
   await page.waitForSelector("[data-partition='0']");
 
   await watchFrames(page);
-  const newest = await timeToShow(MESSAGES - 1, () => page.locator(".page-do a", { hasText: "Messages" }).click());
+  const newest = await timeToShow(MESSAGES - 1, () => page.locator(".topic-tabs a", { hasText: "Messages" }).click());
   const opening = await longestFrame(page);
   const older = await timeToShow(MESSAGES - 101, () => page.getByRole("button", { name: "Older" }).click());
   await from.selectOption("time");
@@ -114,13 +114,13 @@ async function messageFigures(page: Page, firstMs: number): Promise<Record<strin
 
   await from.selectOption("newest");
   await page.getByRole("searchbox").fill("refunded");
-  await page.getByRole("button", { name: "Search all 1,000,000 offsets" }).click();
+  await page.keyboard.press("Enter");
   const begin = performance.now();
   await page
-    .getByText(`Searched: 1,000,000 of 1,000,000 offsets of ${PARTITIONS} partitions; ${MATCHES} match.`)
+    .getByText(`Searched about 1,000,000 records in ${PARTITIONS} partitions: ${MATCHES} matches.`)
     .waitFor({ timeout: SEARCH_TIMEOUT_MS });
   const search = performance.now() - begin;
-  await scroll(page, ".records");
+  await scroll(page, ".record");
 
   await page.getByRole("searchbox").fill("");
   await page.getByLabel(/^Partition/).selectOption("0");

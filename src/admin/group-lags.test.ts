@@ -4,10 +4,19 @@ import type { Admin } from "../admin/admin.js";
 import { Failure } from "../admin/failure.js";
 import { type Api, Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
-import { fetchGroupLags } from "./group-lags.js";
+import { fetchGroupLags, type RequestedGroup } from "./group-lags.js";
+import { EARLIEST } from "./partition-offsets.js";
+import type { GroupLag } from "./reports.js";
 import { THIS_PROCESS } from "./this-process.js";
 
 const MAX_GROUPS = 40;
+
+/** Returns the lags of groups that have no members. */
+async function fetchLags(admin: Admin, wanted: readonly RequestedGroup[]): Promise<GroupLag[]> {
+  const groups = wanted.map((each) => ({ ...each, state: "Empty" }));
+  const found = await fetchGroupLags(admin, groups, MAX_GROUPS);
+  return found.map(({ group, lag, partitions, unknown, problem }) => ({ group, lag, partitions, unknown, problem }));
+}
 
 interface FakeCluster {
   /** Committed offsets of each group, by partition name. */
@@ -52,13 +61,15 @@ function fakeAdmin(fake: FakeCluster): { admin: Admin; requests: string[] } {
           : { groupId, errorCode: ErrorCode.NONE, topics: [{ topicName: "t", partitions }] };
       }),
     }),
-    [Apis.ListOffsets.key]: (request: { topics: { name: string; partitions: { partitionIndex: number }[] }[] }) => ({
+    [Apis.ListOffsets.key]: (request: {
+      topics: { name: string; partitions: { partitionIndex: number; timestamp: number }[] }[];
+    }) => ({
       topics: request.topics.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map(({ partitionIndex }) => ({
+        partitions: partitions.map(({ partitionIndex, timestamp }) => ({
           partitionIndex,
           errorCode: ErrorCode.NONE,
-          offset: fake.ends[name][partitionIndex],
+          offset: timestamp === EARLIEST ? 0 : fake.ends[name][partitionIndex],
         })),
       })),
     }),
@@ -98,15 +109,11 @@ test("fetching the lag of many groups takes one request per coordinator and one 
     committed: { a: { "t-0": 10, "t-1": 5 }, b: { "t-0": 90 }, c: {} },
     ends: { t: [100, 50] },
   });
-  const lags = await fetchGroupLags(
-    fake,
-    [
-      { group: "a", coordinator: 1 },
-      { group: "b", coordinator: 2 },
-      { group: "c", coordinator: 1 },
-    ],
-    MAX_GROUPS,
-  );
+  const lags = await fetchLags(fake, [
+    { group: "a", coordinator: 1 },
+    { group: "b", coordinator: 2 },
+    { group: "c", coordinator: 1 },
+  ]);
   assert.deepEqual(lags, [
     { group: "a", lag: 135, partitions: 2, unknown: 0, problem: null },
     { group: "b", lag: 10, partitions: 1, unknown: 0, problem: null },
@@ -118,7 +125,7 @@ test("fetching the lag of many groups takes one request per coordinator and one 
 test("the lag of a share group is counted from its start offset", async () => {
   const { admin: fake } = fakeAdmin({ committed: { a: { "t-0": 1 }, b: {} }, ends: { t: [9] }, shared: { s: 4 } });
   const wanted = ["a", "b", "s"].map((group) => ({ group, coordinator: 1 }));
-  const lags = await fetchGroupLags(fake, wanted, MAX_GROUPS);
+  const lags = await fetchLags(fake, wanted);
   assert.deepEqual(
     lags.map(({ group, lag, partitions }) => [group, lag, partitions]),
     [
@@ -137,7 +144,7 @@ test("a broker that supports only one group per request gets a request for each 
     offsetFetch: 7,
   });
   assert.deepEqual(
-    (await fetchGroupLags(fake, wanted, MAX_GROUPS)).map(({ lag }) => lag),
+    (await fetchLags(fake, wanted)).map(({ lag }) => lag),
     [2, 1],
   );
   assert.deepEqual(requests, ["OffsetFetch 1", "OffsetFetch 1", "ListOffsets 1"]);
@@ -151,15 +158,11 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
     errors: { moved: ErrorCode.NOT_COORDINATOR },
   });
   assert.deepEqual(
-    await fetchGroupLags(
-      fake,
-      [
-        { group: "a", coordinator: 1 },
-        { group: "lost", coordinator: 2 },
-        { group: "moved", coordinator: 1 },
-      ],
-      MAX_GROUPS,
-    ),
+    await fetchLags(fake, [
+      { group: "a", coordinator: 1 },
+      { group: "lost", coordinator: 2 },
+      { group: "moved", coordinator: 1 },
+    ]),
     [
       { group: "a", lag: 2, partitions: 3, unknown: 2, problem: null },
       { group: "lost", lag: 0, partitions: 0, unknown: 0, problem: "Broker 2 is silent." },
@@ -171,7 +174,7 @@ test("if a coordinator or leader does not respond, only the lags that depend on 
 test("groups beyond a round's group or partition limit are left for the next round", async () => {
   const many = Array.from({ length: MAX_GROUPS + 1 }, (_, index) => ({ group: `g${index}`, coordinator: 1 }));
   const few = fakeAdmin({ committed: {}, ends: {} });
-  assert.equal((await fetchGroupLags(few.admin, many, MAX_GROUPS)).length, MAX_GROUPS);
+  assert.equal((await fetchLags(few.admin, many)).length, MAX_GROUPS);
   const partitions = 15_000;
   const wide = (topic: string) =>
     Object.fromEntries(Array.from({ length: partitions }, (_, index) => [`${topic}-${index}`, 0]));
@@ -179,7 +182,7 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const { admin: fake } = fakeAdmin({ committed: { a: wide("t"), b: wide("u"), c: { "t-0": 0 } }, ends });
   const wanted = ["a", "b", "c"].map((group) => ({ group, coordinator: 1 }));
   assert.deepEqual(
-    (await fetchGroupLags(fake, wanted, MAX_GROUPS)).map(({ group }) => group),
+    (await fetchLags(fake, wanted)).map(({ group }) => group),
     ["a", "c"],
   );
   // The first group is never postponed. Otherwise, a group that exceeds the limit on its own would
@@ -187,5 +190,5 @@ test("groups beyond a round's group or partition limit are left for the next rou
   const endless = { t: new Array<number>(25_000).fill(1) };
   const wider = Object.fromEntries(endless.t.map((_, index) => [`t-${index}`, 0]));
   const alone = fakeAdmin({ committed: { a: wider }, ends: endless });
-  assert.equal((await fetchGroupLags(alone.admin, [{ group: "a", coordinator: 1 }], MAX_GROUPS))[0]?.lag, 25_000);
+  assert.equal((await fetchLags(alone.admin, [{ group: "a", coordinator: 1 }]))[0]?.lag, 25_000);
 });

@@ -1,19 +1,15 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
-import type { CommittedOffset } from "./committed-offsets.js";
 import { Failure } from "./failure.js";
-import { committedOffsetsByGroup, type RequestedGroup } from "./group-lags.js";
+import { fetchGroupStates, fetchProgress, type GroupTotals, sumLags, topicsOf } from "./group-lags.js";
 import { listGroups } from "./groups.js";
 import { describeLogDirectories } from "./log-directories.js";
-import { logOffsets } from "./partition-offsets.js";
-import type { TopicFigures, TopicGroups, TopicReport } from "./reports.js";
+import { type LogOffsets, logOffsets } from "./partition-offsets.js";
+import type { TopicFigures, TopicGroup, TopicGroups, TopicReport } from "./reports.js";
 import { topicConfigs } from "./topic-configs.js";
 import { describeTopics } from "./topics.js";
 
-/**
- * Maximum number of groups whose committed offsets are read in one round of requests. The topic
- * list uses only one round, because more rounds would take too long.
- */
+/** Maximum number of groups that the topic list counts, because more would take too long. */
 const MAX_GROUPS = 1_000;
 
 /** Returns statistics for all topics. Unknown values are −1, "" or null. */
@@ -22,9 +18,9 @@ export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
   const partitionsOfTopics = topics.flatMap(({ name, partitions }) =>
     partitions.map((each) => ({ ...each, topic: name })),
   );
-  const [offsets, sizes, policies, groups] = await Promise.all([
+  const [offsets, { sizes }, policies, groups] = await Promise.all([
     logOffsets(admin, partitionsOfTopics),
-    leaderSizes(admin, topics),
+    fetchLeaderSizes(admin, topics),
     topicConfigs(
       admin,
       topics.map(({ name }) => name),
@@ -32,93 +28,88 @@ export async function topicFigures(admin: Admin): Promise<TopicFigures[]> {
     ),
     groupCounts(admin),
   ]);
-  return topics.map(({ name, partitions }) => {
-    const logs = partitions.map(({ partition }) => offsets.get(nameOf({ topic: name, partition })));
-    const known = logs.flatMap((log) => (log === undefined ? [] : [log.end - log.start]));
-    return {
-      name,
-      records: known.length === 0 ? -1 : known.reduce((sum, each) => sum + each, 0),
-      bytes: sizes.get(name) ?? -1,
-      cleanupPolicy: policies.get(name) ?? "",
-      groups: groups === null ? null : (groups.get(name) ?? 0),
-    };
-  });
+  return topics.map((topic) => ({
+    name: topic.name,
+    ...sumTopic(topic, offsets, sizes),
+    cleanupPolicy: policies.get(topic.name) ?? "",
+    groups: groups === null ? null : (groups.get(topic.name) ?? 0),
+  }));
 }
 
-/** Returns the groups that have committed offsets in a topic, with their lag in that topic. */
-export async function fetchTopicGroups(admin: Admin, topic: string): Promise<TopicGroups> {
-  const [[{ partitions }], groups] = await Promise.all([describeTopics(admin, [topic]), listGroups(admin)]);
-  const [ends, committed] = await Promise.all([
-    logOffsets(
-      admin,
-      partitions.map((each) => ({ ...each, topic })),
-      false,
-    ),
-    committedInTopic(admin, groups, topic),
-  ]);
-  const unread: TopicGroups["unread"][number][] = [];
-  const found = groups.flatMap(({ group, state }) => {
-    const inTopic = committed.get(group) ?? [];
-    if (inTopic instanceof Failure) unread.push({ group, problem: inTopic.message });
-    if (inTopic instanceof Failure || inTopic.length === 0) return [];
-    const lags = inTopic.flatMap((each) => {
-      const end = ends.get(nameOf(each))?.end;
-      return end === undefined ? [] : [Math.max(0, end - each.committed)];
-    });
-    const lag = lags.length === 0 ? -1 : lags.reduce((sum, each) => sum + each, 0);
-    return [{ group, state, lag, partitions: inTopic.length }];
-  });
-  return { groups: found, unread };
+/** Returns a topic's number of records and size, given the offsets and sizes by partition name. */
+export function sumTopic(
+  { name: topic, partitions }: TopicReport,
+  offsets: ReadonlyMap<string, LogOffsets>,
+  sizes: ReadonlyMap<string, number>,
+): Pick<TopicFigures, "records" | "bytes"> {
+  const names = partitions.map(({ partition }) => nameOf({ topic, partition }));
+  const sum = (known: readonly number[]): number => (known.length === 0 ? -1 : known.reduce((a, b) => a + b));
+  return {
+    records: sum(names.flatMap((name) => offsets.get(name) ?? []).map(({ start, end }) => end - start)),
+    bytes: sum(names.flatMap((name) => sizes.get(name) ?? [])),
+  };
 }
 
-/** Returns each group's committed offsets in a topic, or the reason why they are unknown. */
-async function committedInTopic(
+/**
+ * Returns the groups that read a topic or have committed offsets in it, with their lag in that topic.
+ * The lag is −1 if no leader responds.
+ */
+export async function fetchTopicGroups(
   admin: Admin,
-  groups: readonly RequestedGroup[],
   topic: string,
-): Promise<Map<string, CommittedOffset[] | Failure>> {
-  const found = new Map<string, CommittedOffset[] | Failure>();
-  for (let at = 0; at < groups.length; at += MAX_GROUPS) {
-    for (const [group, offsets] of await committedOffsetsByGroup(admin, groups.slice(at, at + MAX_GROUPS))) {
-      found.set(group, offsets instanceof Failure ? offsets : offsets.filter((each) => each.topic === topic));
-    }
-  }
-  return found;
+): Promise<Pick<TopicGroups, "unread"> & { readonly groups: readonly (GroupTotals & TopicGroup)[] }> {
+  const [listed] = await Promise.all([listGroups(admin), describeTopics(admin, [topic])]);
+  const states = new Map(listed.map(({ group, state }) => [group, state]));
+  const totals = (await fetchProgress(admin, listed, topic)).map(sumLags);
+  return {
+    groups: totals
+      .filter(({ partitions }) => partitions > 0)
+      .map((each) => ({
+        ...each,
+        lag: each.unknown === each.partitions ? -1 : each.lag,
+        state: states.get(each.group) ?? "",
+      })),
+    unread: totals.flatMap(({ group, problem }) => (problem === null ? [] : [{ group, problem }])),
+  };
 }
 
-/** Returns the total size of the leaders' logs for each topic, in bytes. */
-async function leaderSizes(admin: Admin, topics: readonly TopicReport[]): Promise<Map<string, number>> {
+/**
+ * Returns the size of the leader's log in bytes, by partition name. `failure` is the reason why a
+ * leader did not report its sizes.
+ */
+export async function fetchLeaderSizes(
+  admin: Admin,
+  topics: readonly TopicReport[],
+): Promise<{ sizes: Map<string, number>; failure: Failure | null }> {
   const leaders = new Map<string, number | null>();
   for (const { name, partitions } of topics)
     for (const { partition, leader } of partitions) leaders.set(nameOf({ topic: name, partition }), leader);
   const brokers = [...new Set(leaders.values())].filter((id) => id !== null);
   const sizes = new Map<string, number>();
+  let failure: Failure | null = null;
   await Promise.all(
     brokers.map(async (id) => {
       try {
         for (const { logs } of await describeLogDirectories(await admin.broker(id)))
           for (const each of logs)
-            if (!each.isFuture && leaders.get(nameOf(each)) === id)
-              sizes.set(each.topic, (sizes.get(each.topic) ?? 0) + each.bytes);
+            if (!each.isFuture && leaders.get(nameOf(each)) === id) sizes.set(nameOf(each), each.bytes);
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
+        failure = error;
       }
     }),
   );
-  return sizes;
+  return { sizes, failure };
 }
 
-/**
- * Returns the number of groups that have committed offsets in each topic; null if there are too
- * many groups.
- */
+/** Returns the number of groups that read each topic; null if there are too many groups. */
 async function groupCounts(admin: Admin): Promise<Map<string, number> | null> {
   const groups = await listGroups(admin);
   if (groups.length > MAX_GROUPS) return null;
   const counts = new Map<string, number>();
-  for (const offsets of (await committedOffsetsByGroup(admin, groups)).values()) {
-    if (offsets instanceof Failure) continue;
-    for (const topic of new Set(offsets.map((each) => each.topic))) counts.set(topic, (counts.get(topic) ?? 0) + 1);
+  for (const state of (await fetchGroupStates(admin, groups)).values()) {
+    if (state instanceof Failure) continue;
+    for (const topic of topicsOf(state)) counts.set(topic, (counts.get(topic) ?? 0) + 1);
   }
   return counts;
 }

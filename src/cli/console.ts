@@ -96,7 +96,7 @@ async function singleCluster(options: ConsoleCommandOptions): Promise<NamedClust
   const schemaRegistry = urls && (file === undefined ? { urls } : registryFromFile(urls, file));
   const commandConfig = file && resolve(file);
   const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
-  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig };
+  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig, opensOverview: true };
 }
 
 /**

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../core/base/random.js";
-import { indentJson, parseMembers, quoteLongNumbers } from "./json-text.js";
+import { indentedLines, indentJson, parseMembers, quoteLongNumbers } from "./json-text.js";
 
 test("indenting a value preserves its digits, key order and escapes", () => {
   const stored =
@@ -73,4 +73,21 @@ test("indenting random JSON preserves its meaning and is idempotent", () => {
     assert.equal(indented, JSON.stringify(made, null, 2));
     assert.deepEqual(JSON.parse(quoteLongNumbers(indented ?? "")), made);
   }
+});
+
+test("each line of indented JSON knows its parts and the line that closes it", () => {
+  const lines = indentedLines(indentJson('{"a:":[1,"}, ",{}],"a:":null}') ?? "");
+  assert.deepEqual(
+    lines.map(({ name, value, kind, comma, closedAt }) => [name, value + comma, kind, closedAt]),
+    [
+      ["", "{", "bracket", 7],
+      ['"a:"', "[", "bracket", 5],
+      ["", "1,", "literal", null],
+      ["", '"}, ",', "string", null],
+      ["", "{}", "bracket", null],
+      ["", "],", "bracket", null],
+      ['"a:"', "null", "literal", null],
+      ["", "}", "bracket", null],
+    ],
+  );
 });

@@ -35,6 +35,36 @@ export function indentJson(text: string): string | null {
   return parts.join("");
 }
 
+/** One line of indented JSON. */
+export interface JsonLine {
+  readonly indent: string;
+  /** Name of the member in quotation marks; "" if the line has none. */
+  readonly name: string;
+  readonly value: string;
+  readonly kind: "string" | "literal" | "bracket";
+  readonly comma: string;
+  /** Index of the line that closes the object or array; null if this line opens none. */
+  readonly closedAt: number | null;
+}
+
+/** Splits the result of `indentJson` into lines, and each line into its parts. */
+export function indentedLines(indented: string): JsonLine[] {
+  const lines: JsonLine[] = [];
+  const opened: number[] = [];
+  for (const line of indented.split("\n")) {
+    const tokens = [...tokenize(line)];
+    const name = tokens[1] === ":" ? tokens.splice(0, 2)[0] : "";
+    const comma = tokens.at(-1) === "," ? (tokens.pop() as string) : "";
+    const value = tokens.join("");
+    if (value === "{" || value === "[") opened.push(lines.length);
+    const start = value === "}" || value === "]" ? opened.pop() : undefined;
+    if (start !== undefined) lines[start] = { ...lines[start], closedAt: lines.length };
+    const kind = value.startsWith('"') ? "string" : /^[[\]{}]/.test(value) ? "bracket" : "literal";
+    lines.push({ indent: line.slice(0, line.search(/\S/)), name, value, kind, comma, closedAt: null });
+  }
+  return lines;
+}
+
 /** Converts JSON numbers that JavaScript cannot represent to strings. */
 export function quoteLongNumbers(text: string): string {
   const parts: string[] = [];

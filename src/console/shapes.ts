@@ -1,14 +1,22 @@
 // Types of the responses that the console's server sends to its pages. This file imports only types
 // from the server's code.
 
-import type { BrokerVersions, ClusterStatus, ConfigEntry, PartitionReport, TopicReport } from "../admin/reports.js";
+import type {
+  BrokerVersions,
+  ClusterStatus,
+  ConfigEntry,
+  TopicGroups as Groups,
+  GroupLag as LagSum,
+  PartitionReading,
+  PartitionReport,
+  TopicReport,
+} from "../admin/reports.js";
 
 export type {
   BrokerVersions,
   ConfigEntry,
   ElectionKind,
   ElectionPlan,
-  GroupLag,
   QuotaChange,
   QuotaClient,
   QuotaReport,
@@ -16,8 +24,6 @@ export type {
   Reassignment,
   RecordDeletion,
   TopicFigures,
-  TopicGroup,
-  TopicGroups,
   TopicReport as Topic,
   TransactionReport,
   TransactionsReport,
@@ -36,13 +42,15 @@ export interface Status {
   readonly noFaults: string | null;
   readonly readOnly: boolean;
   readonly engine: string | null;
+  /** Whether the brokers run within the console's own process. */
+  readonly inProcess: boolean;
   /** Address of the schema registry; null if none is configured. */
   readonly schemaRegistry: string | null;
   /** Address of Kafka Connect; null if it is not configured. */
   readonly connect: string | null;
   /** Options that curl needs to log in to each service, with placeholders for the credentials. */
   readonly curlLogins: Readonly<Record<"schemaRegistry" | "connect", readonly string[]>>;
-  /** Names of the console's clusters; empty if there is only one. */
+  /** Names of the console's clusters; empty if it has no clusters file. */
   readonly clusters: readonly string[];
 }
 
@@ -110,6 +118,84 @@ export interface TopicDetail extends TopicReport {
     readonly elr: readonly number[];
   })[];
   readonly configs: readonly ConfigEntry[];
+  /** Reason why `configs` is empty; null if the configs are known. */
+  readonly configsProblem: Problem | null;
+  /** Reason why sizes are missing; null if all leaders reported them. */
+  readonly sizesProblem: Problem | null;
+  /** Totals of all partitions, as in the topic list; −1 if unknown. */
+  readonly records: number;
+  readonly bytes: number;
+}
+
+/** The reason why a part of a response is missing, and what to do about it. */
+export interface Problem {
+  readonly error: string;
+  readonly advice: string;
+}
+
+/** A group's total lag. A partition without a committed offset counts with all its records. */
+export interface GroupLag extends LagSum {
+  /** Number of partitions that have records but no committed offset. */
+  readonly uncommitted: number;
+  readonly members: number;
+  readonly topics: readonly string[];
+}
+
+/** The lag of all groups, largest first. */
+export interface ClusterLag {
+  readonly groups: readonly GroupLag[];
+  /** Number of groups that were not measured, because there are too many. */
+  readonly omitted: number;
+}
+
+/** The groups that read a topic, with their lag in that topic. */
+export interface TopicGroups extends Pick<Groups, "unread"> {
+  readonly groups: readonly (GroupLag & { readonly state: string })[];
+}
+
+/** A group's progress in one partition. */
+export interface Reading extends PartitionReading {
+  /** Like `lag`, but the whole log if there is no committed offset. Pages show this figure. */
+  readonly unread: number;
+}
+
+/** Period that charts and rates look back on, in ms. */
+export const HISTORY_MS = 15 * 60_000;
+
+/** A value at a time in ms since 1970. */
+export type Point = readonly [at: number, value: number];
+
+/** The rates at which records arrive in a partition and are read, per second. */
+export interface Rates {
+  readonly arrivalRate: number;
+  readonly consumptionRate: number;
+  readonly trend: "grows" | "shrinks" | "steady";
+  /** Time without a commit while records were waiting, in ms. */
+  readonly stuckMs: number;
+  /** Whether all records that arrived more than a few seconds ago have been read. */
+  readonly isKeepingUp: boolean;
+}
+
+/** The history of a group's lag. */
+export interface GroupTrends {
+  readonly totals: readonly Point[];
+  /** Rates and lag history by partition name. `rates` is null until there is enough data. */
+  readonly partitions: Readonly<Record<string, { readonly rates: Rates | null; readonly trail: readonly Point[] }>>;
+}
+
+export interface TopicEndOffsets {
+  readonly name: string;
+  readonly isInternal: boolean;
+  /** Sum of the end offsets of the topic's partitions. */
+  readonly ends: number;
+  /** Number of partitions included in `ends`. */
+  readonly counted: number;
+}
+
+/** Records per second: the history of all topics together, and the current rate of each. */
+export interface Throughput {
+  readonly points: readonly Point[];
+  readonly topics: readonly { readonly name: string; readonly rate: number }[];
 }
 
 /** A record field formatted for display: text if it is valid UTF-8, otherwise hex. */

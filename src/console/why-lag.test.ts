@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import {
-  addReadings,
-  explainLag,
-  formatDuration,
-  type History,
-  lagText,
-  measureRates,
-  type Reading,
-} from "./why-lag.js";
+import { partitionLag } from "../admin/partition-lag.js";
+import { LagHistory } from "./lag-history.js";
+import { type GroupTrends, HISTORY_MS, type Reading } from "./shapes.js";
+import { formatDuration } from "./units.js";
+import { explainLag, lagText } from "./why-lag.js";
 
 const ORDERS: Reading = {
   topic: "orders",
@@ -17,6 +13,7 @@ const ORDERS: Reading = {
   start: 0,
   end: 0,
   lag: 0,
+  unread: 0,
   owners: ["m1"],
   next: null,
 };
@@ -25,21 +22,26 @@ type Change = Partial<Reading>;
 
 function reading(change: Change): Reading {
   const each = { ...ORDERS, ...change };
-  return { ...each, lag: each.committed < 0 || each.end < 0 ? -1 : Math.max(0, each.end - each.committed) };
+  return { ...each, unread: partitionLag(each) };
 }
 
-/**
- * Returns the page's sentence about a group after `seconds`, with new data every 2 s. Each function
- * in `at` returns the state of one partition at a given second.
- */
-function explanationAfter(seconds: number, ...at: readonly ((second: number) => Change)[]): string {
-  let history: History = new Map();
-  let readings: Reading[] = [];
-  for (let second = 0; second <= seconds; second += 2) {
-    readings = at.map((each) => reading(each(second)));
-    history = addReadings(history, 1_000_000 + second * 1000, readings);
+/** A function that returns the state of one partition at a given second. */
+type Course = (second: number) => Change;
+
+/** Returns a group's readings and trends after `seconds`, with new data every 2 s. */
+function stateAfter(seconds: number, ...at: readonly Course[]): { readings: Reading[]; trends: GroupTrends } {
+  const history = new LagHistory();
+  for (let second = 0; ; second += 2) {
+    const readings = at.map((each) => reading(each(second)));
+    if (second + 2 > seconds) return { readings, trends: history.observe("g", 1_000_000 + second * 1000, readings) };
+    history.add("g", 1_000_000 + second * 1000, readings);
   }
-  return explainLag(readings, history, (id) => `client-${id}`).text;
+}
+
+/** Returns the page's sentence about a group after `seconds`. */
+function explanationAfter(seconds: number, ...at: readonly Course[]): string {
+  const { readings, trends } = stateAfter(seconds, ...at);
+  return explainLag(readings, trends.partitions, (id) => `client-${id}`).text;
 }
 
 /** Returns the committed offset of a consumer that commits only every few seconds. */
@@ -114,33 +116,52 @@ test("a record that has just arrived in a quiet partition does not count as lag"
   assert.equal(text, "The group is keeping up.");
 });
 
-test("the explanation names the worst partition and the number of other lagging partitions", () => {
+test("the explanation names the worst partition, and the state of each other lagging partition", () => {
   const stuck = (partition: number, end: number) => () => ({ partition, end, committed: 0 });
-  const text = explanationAfter(40, stuck(0, 5), stuck(1, 70), (s) => ({
-    end: 100 * s,
-    committed: committedAt(s, 10),
-  }));
-  assert.match(text, /^Partition 1 of orders is stuck: .* 2 more partitions lag\.$/);
+  const slow: Course = (s) => ({ end: 500 + 100 * s, committed: committedAt(s, 10) });
+  assert.match(
+    explanationAfter(40, stuck(0, 5), stuck(1, 70), slow),
+    /^Partition 1 of orders is stuck: .* Also stuck: orders-0\. Falling behind: orders-2\.$/,
+  );
+  assert.match(
+    explanationAfter(10, slow, stuck(0, 5)),
+    /^Partition 0 of orders is not being read: client-m1 has committed nothing for 10 seconds.* Falling behind: orders-2\.$/,
+  );
+});
+
+test("the lag of a partition that is being kept up with never counts as growing", () => {
+  // After a burst, records arrive more slowly than before, so the two rates differ.
+  const end = (s: number): number => (s === 0 ? 0 : 1000 + s);
+  for (let seconds = 10; seconds <= 70; seconds += 2) {
+    const { trends } = stateAfter(seconds, (s) => ({ end: end(s), committed: end(s) }));
+    assert.equal(trends.partitions["orders-2"].rates?.trend, "steady", `after ${seconds} s`);
+  }
 });
 
 test("read rates are measured over the last minute or since the last offset reset", () => {
-  let history: History = new Map();
-  for (let second = 0; second <= 200; second += 2)
-    history = addReadings(history, second * 1000, [reading({ end: 1000, committed: second })]);
-  const { samples } = history.get("orders-2") ?? { samples: [] };
-  assert.equal(samples.length, 31);
-  assert.equal(measureRates(samples)?.consumptionRate, 1);
-  history = addReadings(history, 202_000, [reading({ end: 1000, committed: 0 })]);
-  assert.equal(measureRates(history.get("orders-2")?.samples ?? []), null);
+  const course: Course = (s) => ({ end: 9000, committed: s > 200 ? 0 : Math.min(s, 130) * 20 + s });
+  assert.equal(stateAfter(200, course).trends.partitions["orders-2"].rates?.consumptionRate, 1);
+  assert.equal(stateAfter(202, course).trends.partitions["orders-2"].rates, null);
 });
 
-test("the next unread record is remembered until the committed offset changes", () => {
-  const next = { offset: 5, timestamp: 77 };
-  let history = addReadings(new Map(), 0, [reading({ end: 9, committed: 5, next })]);
-  history = addReadings(history, 2000, [reading({ end: 9, committed: 5 })]);
-  assert.deepEqual(history.get("orders-2")?.next, next);
-  history = addReadings(history, 4000, [reading({ end: 9, committed: 6 })]);
-  assert.equal(history.get("orders-2")?.next, null);
+test("the history of a group covers 15 minutes in a bounded number of samples", () => {
+  const { totals, partitions } = stateAfter(3600, (s) => ({ end: s })).trends;
+  for (const points of [totals, partitions["orders-2"].trail]) {
+    const spanMs = (points.at(-1)?.[0] ?? 0) - points[0][0];
+    assert.ok(
+      spanMs <= HISTORY_MS && spanMs >= HISTORY_MS - 60_000 && points.length <= 70,
+      `${spanMs} ms, ${points.length}`,
+    );
+    assert.equal(points.at(-1)?.[1], 3600);
+  }
+});
+
+test("a full history makes room only for a group that a page shows", () => {
+  const history = new LagHistory(4);
+  const readings = [reading({ end: 5 })];
+  for (const group of ["a", "b", "c"]) history.add(group, 0, readings);
+  const samples = (group: string): number => history.observe(group, 10_000, readings).totals.length;
+  assert.deepEqual(["a", "c", "b"].map(samples), [2, 1, 1]);
 });
 
 test("time spans are shown in a suitable unit", () => {
@@ -157,12 +178,7 @@ test("time spans are shown in a suitable unit", () => {
 });
 
 test("a group's lag is a lower bound while a partition has no leader", () => {
-  const known = [reading({ committed: 5, end: 25 }), reading({ committed: -1, start: 10, end: 50 })];
-  const silent = reading({ committed: 5, end: -1, start: -1 });
-  assert.equal(lagText(known), "lag 60");
-  assert.equal(lagText([...known, silent]), "lag at least 60; no leader is responding for 1 partition");
-  assert.equal(
-    lagText([silent, reading({ committed: -1, start: -1, end: -1 })]),
-    "lag unknown: no leader is responding",
-  );
+  assert.equal(lagText({ lag: 60, partitions: 2, unknown: 0 }), "60");
+  assert.equal(lagText({ lag: 60, partitions: 3, unknown: 1 }), "at least 60; no leader is responding for 1 partition");
+  assert.equal(lagText({ lag: 0, partitions: 2, unknown: 2 }), "unknown: no leader is responding");
 });

@@ -68,6 +68,7 @@ export class Stage {
   readonly server: ConsoleServer;
   readonly browser: Browser;
   private readonly refreshesQuickly: boolean;
+  private shared: Page | null = null;
 
   private constructor(cluster: LocalCluster, server: ConsoleServer, browser: Browser, refreshesQuickly: boolean) {
     this.refreshesQuickly = refreshesQuickly;
@@ -102,6 +103,22 @@ export class Stage {
     return page;
   }
 
+  /**
+   * Shows `path` in a window that the stage's tests share, without loading the console again. This
+   * costs a fraction of `page`, but cached responses and routes survive. Do not close the window.
+   */
+  async visit(path: string, options: Pick<PageOptions, "theme" | "width" | "height"> = {}): Promise<Page> {
+    if (this.shared === null) {
+      this.shared = await this.page(path, options);
+      return this.shared;
+    }
+    const page = this.shared;
+    await page.setViewportSize({ width: options.width ?? 1280, height: options.height ?? 900 });
+    await page.emulateMedia({ colorScheme: options.theme ?? "dark" });
+    await navigate(page, path);
+    return page;
+  }
+
   /** Opens the console's first page, and shows its controls for experiments. */
   async breakdown(options: PageOptions = {}): Promise<Page> {
     const page = await this.page("", options);
@@ -109,6 +126,15 @@ export class Stage {
     await openLab(page);
     return page;
   }
+}
+
+/** Shows another path without loading the console again. The previous page loses its state. */
+export async function navigate(page: Page, path: string): Promise<void> {
+  const empty = page.getByRole("heading", { name: "No such page" });
+  await page.evaluate("history.pushState(null, '', '/empty')");
+  await empty.waitFor();
+  await page.evaluate(`history.replaceState(null, "", ${JSON.stringify(`/${path}`)})`);
+  await empty.waitFor({ state: "detached" });
 }
 
 /**

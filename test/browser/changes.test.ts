@@ -16,7 +16,7 @@ import { kafkaJs } from "../support/kafkajs.js";
 import { axe, Stage } from "./browser.js";
 import { Clicks } from "./clicks.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { checkLooks, runShownCommand } from "./operations.js";
+import { checkLooks, openTopicTab, runShownCommand } from "./operations.js";
 import { shoot } from "./pages.js";
 
 // Tests the changes that operators make to topics, records and brokers in the console.
@@ -52,7 +52,7 @@ test("Topics: partitions can be added and records deleted on a topic's page", as
   await withAdmin(stage.cluster, (admin) =>
     commitOffsets(admin, "billing", [{ topic: name, partition: 0, before: null, after: 2 }]),
   );
-  const page = await stage.page(`topics?q=${name}`);
+  const page = await stage.visit(`topics?q=${name}`);
   const row = page.locator(`[data-topic='${name}']`);
   // These cells show the number of records, the cleanup policy, the number of groups and the size.
   await row.getByRole("cell", { name: "5", exact: true }).waitFor();
@@ -61,8 +61,10 @@ test("Topics: partitions can be added and records deleted on a topic's page", as
   await row.getByRole("cell", { name: /^[1-9]\d+ B$/ }).waitFor();
   await row.getByRole("link").click();
 
+  await openTopicTab(page, "Groups");
   const groups = page.getByRole("region", { name: "Consumer groups" });
-  await groups.getByRole("row", { name: /^billing Empty 1 3$/ }).waitFor();
+  await groups.getByRole("row", { name: /^billing Empty 0 1 3$/ }).waitFor();
+  await openTopicTab(page, "Partitions");
   const clicks = await Clicks.on(page);
 
   // The focus moves to the dialog's field, and returns to the button when the dialog closes.
@@ -93,11 +95,10 @@ test("Topics: partitions can be added and records deleted on a topic's page", as
   await dialog.waitFor({ state: "detached" });
   await page.locator("[data-partition='0']").getByRole("cell", { name: "3", exact: true }).first().waitFor();
   await clicks.end("Deleting records up to an offset");
-  await page.context().close();
 });
 
 test("Topics: deleting records removes only those that the preview shows", async () => {
-  const page = await stage.page("topics");
+  const page = await stage.visit("topics");
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Create a topic" }).click();
   const dialog = page.getByRole("dialog");
@@ -111,9 +112,11 @@ test("Topics: deleting records removes only those that the preview shows", async
   });
   await dialog.getByLabel("Other configs").fill("segment.ms=7200000");
   await dialog.getByRole("button", { name: "Create", exact: true }).click();
-  await page.locator(".config-line", { hasText: "retention.ms-1" }).waitFor();
-  await page.locator(".config-line", { hasText: "segment.ms7200000" }).waitFor();
   await clicks.end("Creating a topic with configs");
+  await openTopicTab(page, "Configs");
+  await page.locator(".config-line", { hasText: /^retention.ms-1/ }).waitFor();
+  await page.locator(".config-line", { hasText: "segment.ms7200000" }).waitFor();
+  await clicks.begin();
 
   await untilInSync(stage.cluster, "dated");
   await produce("dated", ["2020-01-01", "2020-02-01", "2020-03-01"].map(Date.parse));
@@ -137,12 +140,11 @@ test("Topics: deleting records removes only those that the preview shows", async
     await produce("dated", [Date.now()]);
   });
   assert.deepEqual(afterAll, [3]);
-  await page.context().close();
 });
 
 test("Topics: the list shows the rate at which a topic grows", async () => {
   const name = await makeTopic(stage.cluster, "growing:1:3");
-  const page = await stage.page(`topics?q=${name}`);
+  const page = await stage.visit(`topics?q=${name}`);
   const row = page.locator(`[data-topic='${name}']`);
   await row.waitFor();
   const column = (await page.getByRole("columnheader").allTextContents()).findIndex((each) =>
@@ -152,12 +154,11 @@ test("Topics: the list shows the rate at which a topic grows", async () => {
     await produce(name, Array(100).fill(Date.now()));
     return /^[1-9]/.test((await row.locator("td, th").allTextContents())[column]);
   });
-  await page.context().close();
 });
 
 test("Topics: replicas can be reassigned away from a broker after a preview", async () => {
   const name = await makeTopic(stage.cluster, "moved:2:2");
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Move replicas" }).click();
   const dialog = page.getByRole("dialog");
@@ -177,12 +178,11 @@ test("Topics: replicas can be reassigned away from a broker after a preview", as
         replicas.length === 2 && !replicas.includes(emptied) && leader !== null && replicas.includes(leader),
     );
   });
-  await page.context().close();
 });
 
 test("Topics: a reassignment to too few brokers is blocked with an explanation", async () => {
   const name = await makeTopic(stage.cluster, "narrow:1:3");
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   await page.getByRole("button", { name: "Move replicas" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("checkbox", { name: "1" }).uncheck();
@@ -190,16 +190,14 @@ test("Topics: a reassignment to too few brokers is blocked with an explanation",
   await expect(dialog.getByRole("button", { name: "Move", exact: true })).toBeDisabled();
   await dialog.getByLabel("Replicas").fill("2");
   await dialog.getByText("Records stay available meanwhile").waitFor();
-  await page.context().close();
 });
 
 test("Messages: several copies of a record can be sent with headers and compression", async () => {
   const name = await makeTopic(stage.cluster, "produced:2:3");
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
-  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
-  // The form is below all records, so this button moves the keyboard focus there.
-  await clicks.detour(() => page.getByRole("button", { name: "Produce" }).press("Enter"));
+  await page.getByRole("button", { name: "Produce" }).press("Enter");
+  await expect(page.getByLabel("Value", { exact: true })).toBeFocused();
   await page.keyboard.type("hello");
   await page.getByLabel("To partition").fill("1");
   await page.getByLabel("Compression").selectOption("gzip");
@@ -215,27 +213,26 @@ test("Messages: several copies of a record can be sent with headers and compress
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await page.getByText("Acknowledged at offset 0.").waitFor();
   await clicks.end("Sending a record several times with a partition, headers and compression");
+  await page.getByRole("button", { name: "Close" }).click();
   await page.locator(".record").nth(2).waitFor();
   await page.locator("[data-offset='2'] button").first().click();
-  await page.getByText("source").first().waitFor();
-  await page.context().close();
+  await page.locator(".record-headers").getByText("source").waitFor();
 });
 
 test("Messages: a record is sent again from its line in the list", async () => {
   const name = await makeTopic(stage.cluster, "repeated:1:3");
   await produce(name, [Date.now()]);
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
-  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
-  await page.getByRole("button", { name: "Repeat this record" }).click();
+  await openTopicTab(page, "Messages");
+  await page.getByRole("button", { name: "Resend" }).click();
   await page.getByRole("button", { name: "Send it" }).click();
-  await page.getByText("Acknowledged at offset 1.").waitFor();
+  await page.getByText(`Acknowledged at offset 1 of ${name}, partition 0.`).waitFor();
   await clicks.end("Sending a record again");
   assert.deepEqual(
     (await sliceOf(name)).records.map(({ value }) => value?.text),
     ["a", "a"],
   );
-  await page.context().close();
 });
 
 test("Messages: the produce form and the command that it shows send identical records", async (t) => {
@@ -243,10 +240,10 @@ test("Messages: the produce form and the command that it shows send identical re
   const folder = await mkdtemp(join(tmpdir(), "holdfast-files-"));
   t.after(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, "a b.png"), Buffer.from("89504eff000a", "hex"));
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
-  await page.locator(".page-do").getByRole("link", { name: "Messages" }).click();
-  const form = page.getByRole("region", { name: "Produce" });
+  await page.getByRole("button", { name: "Produce" }).click();
+  const form = page.getByRole("dialog", { name: "Produce" });
   const send = async (offset: number): Promise<void> => {
     await form.getByRole("button", { name: "Send", exact: true }).click();
     await form.getByText(`Acknowledged at offset ${offset}.`).waitFor();
@@ -271,7 +268,7 @@ test("Messages: the produce form and the command that it shows send identical re
   await send(4);
   await page.locator("[data-offset='2'] button").first().click();
   await page.getByRole("button", { name: "Send again" }).click();
-  await runShownCommand(stage, page.getByRole("dialog"));
+  await runShownCommand(stage, page.getByRole("dialog", { name: "again" }));
 
   const ms = new Date("2020-02-15T12:00").getTime();
   const [plain, binary, lines] = [
@@ -288,14 +285,13 @@ test("Messages: the produce form and the command that it shows send identical re
     ]),
     [plain, plain, binary, binary, lines, lines, lines, lines, binary],
   );
-  await page.context().close();
 });
 
 test("Brokers: a broker's config can be changed and reset on a phone", async () => {
   const topic = await makeTopic(stage.cluster, "led:3:1");
-  const page = await stage.page(`topics?topic=${topic}`, { width: 390 });
+  const page = await stage.visit(`topics?topic=${topic}`, { width: 390 });
   const clicks = await Clicks.on(page);
-  await page.getByRole("link", { name: "Configs of broker 2" }).click();
+  await page.getByRole("link", { name: "Broker 2" }).click();
   await page.locator("section:focus", { hasText: "Configs of broker 2" }).waitFor();
   const { y = -1 } = (await page.locator("section:focus").boundingBox()) ?? {};
   assert.ok(y >= 0 && y < 900, `the configs begin at ${y} px`);
@@ -317,7 +313,6 @@ test("Brokers: a broker's config can be changed and reset on a phone", async () 
   await page.getByRole("button", { name: "Reset it" }).click();
   await page.locator("button:focus", { hasText: "Change log.retention.ms" }).waitFor();
   await page.getByText("this broker (dynamic)").waitFor({ state: "detached" });
-  await page.context().close();
 });
 
 test("Brokers: a config change event omits the value, which may be a password", async () => {
@@ -328,11 +323,10 @@ test("Brokers: a config change event omits the value, which may be a password", 
     body: JSON.stringify({ key, value: "canary" }),
   });
   assert.equal(response.status, 200, await response.text());
-  const page = await stage.page("events");
+  const page = await stage.visit("events");
   await page.getByLabel("Kind").selectOption("action");
   await page.getByText(`set ${key} of broker 1`).waitFor();
   assert.ok(!(await page.content()).includes("canary"));
-  await page.context().close();
 });
 
 test("Topics: all groups of a topic are listed, even if there are more than 1,000", async () => {
@@ -356,14 +350,14 @@ test("Topics: a topic's page names the groups whose offsets cannot be fetched", 
     }
     return fetchTopicGroups(admin, "popular");
   });
-  const page = await stage.page("topics?topic=popular");
+  const page = await stage.visit("topics?topic=popular");
   await page.route("**/popular/groups?*", (route) => route.fulfill({ json: { ...report, offlinePartitions: 0 } }));
+  await openTopicTab(page, "Groups");
   await page
     .getByText(/the offsets of billing, reader-0, reader-1 and 1,048 more cannot be read. The connection was closed/)
     .waitFor();
-  await page.getByText("No other group has committed offsets in this topic.").waitFor();
+  await page.getByText("No other group reads this topic.").waitFor();
   await checkLooks(page, "missing-groups");
-  await page.context().close();
 });
 
 // This test must run last, because it stops a broker.
@@ -377,9 +371,11 @@ test("Topics: a stuck reassignment can be cancelled", async () => {
   assert.ok(target !== undefined);
   await target.stop();
   await withAdmin(stage.cluster, (admin) => reassign(admin, name, [{ partition: 0, replicas: [target.plan.id] }]));
-  const page = await stage.page(`topics?topic=${name}`, { theme: "light" });
+  const page = await stage.visit(`topics?topic=${name}`, { theme: "light" });
   await page.getByText("1 partition is being copied to other brokers.").waitFor();
+  await openTopicTab(page, "Groups");
   await page.getByText("they have no coordinator: 1 partition of __consumer_offsets is offline.").waitFor();
+  await openTopicTab(page, "Partitions");
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Cancel the move" }).click();
   await page.getByRole("dialog").getByText(`holdfast topic reassign ${name} --cancel`).waitFor();
@@ -393,5 +389,4 @@ test("Topics: a stuck reassignment can be cancelled", async () => {
     20_000,
     async () => (await replicas()).join() === before.join(),
   );
-  await page.context().close();
 });

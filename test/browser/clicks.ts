@@ -7,7 +7,8 @@ const MAX_CLICKS = 3;
  * Script that counts each mouse or keyboard activation of a link, button, checkbox, radio button,
  * disclosure, drop-down list or file field. Typing in a field does not count.
  */
-const COUNTER = `{
+const COUNTER = `if (!globalThis.countsClicks) {
+  globalThis.countsClicks = true;
   const count = (selector) => ({ target }) => {
     if (target.closest(selector) !== null) sessionStorage.clicks = Number(sessionStorage.clicks ?? 0) + 1;
   };
@@ -26,7 +27,9 @@ export class Clicks {
   static async on(page: Page): Promise<Clicks> {
     await page.addInitScript(COUNTER);
     await page.evaluate(COUNTER);
-    return new Clicks(page);
+    const clicks = new Clicks(page);
+    await clicks.begin();
+    return clicks;
   }
 
   /** Begins a task. Earlier clicks do not count. */

@@ -48,7 +48,10 @@ after(async () => {
 });
 
 test("the cluster selector opens the current page for another cluster", async () => {
-  const page = await stage.page("topics", { server, width: 390 });
+  const page = await stage.page("", { server, width: 390 });
+  await page.getByRole("heading", { name: "The cluster is healthy" }).waitFor();
+  await expect(page.getByLabel("Cluster", { exact: true })).toHaveValue("production");
+  await page.getByRole("link", { name: "Topics", exact: true }).click();
   await page.getByRole("link", { name: "live" }).first().waitFor();
   await page.getByText("Read-only").first().waitFor();
   const clicks = await Clicks.on(page);
@@ -72,7 +75,7 @@ test("the cluster selector opens the current page for another cluster", async ()
   await page.goto(`${new URL(server.url).origin}/clusters/staging/messages?topic=trial`);
   await page.locator(".record .value", { hasText: "tea" }).waitFor();
   await page.getByLabel("Cluster", { exact: true }).selectOption("production");
-  await page.waitForURL(/\/clusters\/production\/messages/);
+  await page.waitForURL(/\/clusters\/production\/topics/);
   await page.context().close();
 });
 

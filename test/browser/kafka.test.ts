@@ -156,7 +156,7 @@ async function checkOperatorPages(page: Page): Promise<void> {
   await page.getByRole("link", { name: "Messages" }).last().click();
   await page.locator(".record .value", { hasText: "Dear future me" }).first().waitFor();
   await page.goto(new URL("/messages?topic=__consumer_offsets", page.url()).href);
-  await page.getByText(/the 3 partitions have [1-9][0-9]* offsets/).waitFor();
+  await page.getByText(/^(The newest 100 of about )?[1-9][0-9,]* records?\.$/).waitFor();
   await page.locator(".record[data-partition]").first().waitFor();
   await open("Groups");
   await page.locator("tr", { hasText: "breakdown-reader" }).locator("[data-lag]").waitFor();

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
-import { readFile, stat } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
+import type { Page } from "playwright-core";
 import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
 import { GroupReader } from "../../src/admin/group-reader.js";
 import { commitOffsets } from "../../src/admin/groups.js";
@@ -16,29 +14,43 @@ import { RELEASE } from "../../src/runtime/release.js";
 import { makeTopic, until, untilInSync, withAdmin } from "../support/cluster.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";
 import { kafkaJs } from "../support/kafkajs.js";
-import { axe, Stage, scriptsOf } from "./browser.js";
+import { axe, navigate, Stage, scriptsOf } from "./browser.js";
 import { Clicks } from "./clicks.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
-import { sweep } from "./operations.js";
+import { openTopicTab, sweep } from "./operations.js";
 import { shoot } from "./pages.js";
 
 let stage: Stage;
+let firstPage: Page;
 
 checkPagesAfterEachTest();
 before(async () => {
   stage = await Stage.open({ refreshesQuickly: true });
   await makeTopic(stage.cluster, "orders:3:3");
   await makeTopic(stage.cluster, "counted:1:3");
+  await makeTopic(stage.cluster, "strict:1:3", { "min.insync.replicas": "3" });
 });
 after(() => stage.close());
 
 test("the first page loads only its own JavaScript, at most 250 kB gzipped", async () => {
   const page = await stage.breakdown();
+  firstPage = page;
   const scripts = await scriptsOf(page);
   const sum = scripts.reduce((total, { bytes }) => total + bytes, 0);
   assert.ok(sum > 50_000 && sum < 250_000, JSON.stringify(scripts));
   assert.ok(!scripts.some(({ path }) => /(topics|messages|overview)/.test(path)));
-  await page.context().close();
+  // The test of groups uses the group that this creates.
+  await page.getByRole("button", { name: "Run", exact: true }).first().click();
+  await page.waitForSelector("[data-row='2'][data-light=lit]");
+  await page.getByRole("button", { name: "Read it", exact: true }).click();
+  await page.waitForSelector("[data-station='7'][data-light=lit]");
+});
+
+test("the first page does not send a message of several megabytes", async () => {
+  await firstPage.getByRole("region", { name: "Producer" }).getByLabel("message").fill("x".repeat(2_000_000));
+  await firstPage.locator("section[aria-label=Producer]").getByRole("alert").getByText("2,000,000 bytes").waitFor();
+  await expect(firstPage.locator("section[aria-label='Producer'] > .primary")).toBeDisabled();
+  await firstPage.context().close();
 });
 
 test("the page shows its header in the saved theme before any script or stylesheet loads", async () => {
@@ -54,12 +66,13 @@ test("the page shows its header in the saved theme before any script or styleshe
 });
 
 test("Overview: the cluster's health reflects a killed broker and its recovery", async () => {
-  const page = await stage.page("overview");
+  const page = await stage.visit("overview");
   await page.getByText(/All 3 brokers are up/).waitFor();
   await stage.cluster.broker(3).kill();
+  await page.getByRole("heading", { name: "1 partition rejects acks=all" }).waitFor();
   await page
-    .getByText(/are under-replicated/)
-    .first()
+    .getByRole("region", { name: "Voters" })
+    .getByRole("row", { name: /^3 ✕ down/ })
     .waitFor();
   await page.getByRole("heading", { name: "Problems" }).waitFor();
   await page.locator(".lede", { hasText: "Broker 3 is not in the cluster (SIGKILL)." }).waitFor();
@@ -69,8 +82,17 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
     .getByRole("listitem")
     .filter({ hasText: /^orders 0–/ })
     .waitFor();
-  await stage.cluster.broker(3).start();
+  await navigate(page, "topics?sort=in+sync");
+  await page.locator("[data-index='0'][data-topic=strict]", { hasText: "✕ 1 rejecting acks=all" }).waitFor();
+  await page.locator("[data-topic=orders]", { hasText: "! 3 under-replicated" }).waitFor();
+  await page.getByRole("link", { name: "strict" }).click();
+  await page.getByRole("status").getByText("1 partition rejects acks=all.").waitFor();
+  await page.getByRole("link", { name: "Check the brokers" }).click();
+  await page.getByRole("heading", { name: "2 of 3 brokers are up" }).waitFor();
+  await page.locator("[data-broker='3']", { hasText: /ended at .* \(SIGKILL\).*holdfast fault heal 3/ }).waitFor();
+  await page.getByRole("button", { name: "Start broker 3" }).click();
   await untilInSync(stage.cluster, "orders");
+  await navigate(page, "overview");
   await page.getByText(/All 3 brokers are up/).waitFor();
   let busiest: string[] = [];
   await withAdmin(stage.cluster, async (admin) => {
@@ -82,6 +104,16 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
     }
   });
   assert.equal(busiest[0], "counted");
+  // The chart's line has the text colour, so it must be drawn again for the other theme.
+  const hasPixel = (red: number) =>
+    page.evaluate(`{
+      const canvas = document.querySelector(".chart canvas");
+      canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data
+        .some((value, at, all) => at % 4 === 0 && value === ${red} && all[at + 3] === 255);
+    }`);
+  await expect.poll(() => hasPixel(0xf3)).toBe(true);
+  await page.emulateMedia({ colorScheme: "light" });
+  await expect.poll(() => hasPixel(0x18)).toBe(true);
   await page.route("**/api/status", (route) => route.abort());
   await page.getByRole("alert").getByText("The console's server is not responding.").waitFor();
   await page.getByText(/The data below is from/).waitFor();
@@ -89,11 +121,10 @@ test("Overview: the cluster's health reflects a killed broker and its recovery",
   await page.unroute("**/api/status");
   await page.getByRole("alert").waitFor({ state: "detached" });
   await shoot(page, "overview");
-  await page.context().close();
 });
 
 test("Topics: a topic can be created, configured and deleted", async () => {
-  const page = await stage.page("topics");
+  const page = await stage.visit("topics");
   await page.getByRole("button", { name: "Create a topic" }).click();
   await page.getByLabel("Name").fill("not allowed!");
   await page.getByRole("button", { name: "Create", exact: true }).click();
@@ -110,14 +141,16 @@ test("Topics: a topic can be created, configured and deleted", async () => {
   await page.getByRole("columnheader", { name: "ELR" }).waitFor();
 
   const clicks = await Clicks.on(page);
-  await page.getByLabel("include defaults").check();
-  await page.waitForURL(/all=yes/);
-  await page.reload();
+  await openTopicTab(page, "Configs");
+  await page.waitForURL(/tab=configs/);
+  await navigate(page, "topics?topic=made-here&all=yes");
   await page.getByRole("button", { name: "Change retention.ms" }).click();
   await page.getByLabel("New value for retention.ms").fill("3600000");
   await page.getByRole("button", { name: "Set" }).click();
   await page.getByRole("button", { name: "Reset retention.ms" }).waitFor();
   await clicks.end("Changing a topic's config");
+  await expect(page.locator(".config-line").first()).toContainText("retention.ms3600000 (1 hour)");
+  await expect(page.locator(".topic-summary")).toContainText("Retention1 hour");
   const configs = await withAdmin(stage.cluster, (admin) =>
     describeConfigs(admin, { type: "topic", name: "made-here" }),
   );
@@ -132,7 +165,24 @@ test("Topics: a topic can be created, configured and deleted", async () => {
     const topics = await withAdmin(stage.cluster, (admin) => describeTopics(admin, null));
     return !topics.some((each) => each.name === "made-here");
   });
-  await page.context().close();
+});
+
+test("a wrong address leads to the topic that was probably meant", async () => {
+  const page = await stage.visit("topic/ordrs");
+  await page.getByRole("alert").getByText("Topic ordrs does not exist.").waitFor();
+  await expect(page.getByRole("button", { name: "Delete" })).toHaveCount(0);
+  await page.getByRole("link", { name: "orders" }).click();
+  await expect(page.getByRole("heading", { name: "orders" })).toBeFocused();
+  await expect(page).toHaveTitle("orders · Topics · Holdfast");
+  await openTopicTab(page, "Access");
+  await page.getByRole("heading", { name: "Access control is off" }).waitFor();
+  await navigate(page, "access");
+  await page.getByRole("heading", { name: "Access control is off" }).waitFor();
+  await expect(page.getByRole("alert")).toHaveCount(0);
+  await navigate(page, "topics");
+  await page.getByRole("link", { name: "__consumer_offsets" }).waitFor();
+  await page.getByLabel("Hide internal topics").check();
+  await page.getByRole("link", { name: "__consumer_offsets" }).waitFor({ state: "detached" });
 });
 
 test("Topics: preferred and unclean leader elections can be run after confirmation", async () => {
@@ -142,7 +192,7 @@ test("Topics: preferred and unclean leader elections can be run after confirmati
   const leads = (id: number | null) =>
     until(`broker ${id} leads`, 60_000, async () => (await partition()).leader === id);
   const [first, second] = (await partition()).replicas;
-  const page = await stage.page(`topics?topic=${name}`);
+  const page = await stage.visit(`topics?topic=${name}`);
   const clicks = await Clicks.on(page);
   const dialog = page.getByRole("dialog");
 
@@ -176,276 +226,16 @@ test("Topics: preferred and unclean leader elections can be run after confirmati
   await clicks.end("Forcing a leader");
   await stage.cluster.broker(first).start();
   await untilInSync(stage.cluster, name);
-  await page.context().close();
-});
-
-test("Messages: produced records can be browsed, filtered and tailed", async () => {
-  const page = await stage.page("messages?topic=orders&partition=0");
-  await page.getByText("The partition is empty.").waitFor();
-  for (const value of ['{"id":1}', "second"]) {
-    await page.getByLabel("Value", { exact: true }).fill(value);
-    await page.getByRole("button", { name: "Send" }).click();
-    await page.locator(".record .value", { hasText: value }).waitFor();
-  }
-  await page.locator("[data-offset='0'] button").first().click();
-  await page.getByRole("button", { name: "json", exact: true }).click();
-  await page.getByText('"id": 1').waitFor();
-  await page.getByRole("searchbox").fill("second");
-  await page.getByText("1 of 2 loaded records match").waitFor();
-  await page.getByRole("searchbox").fill("");
-  await page.getByRole("button", { name: "Live tail" }).click();
-  await page.getByLabel("Value", { exact: true }).fill("while live");
-  await page.getByRole("button", { name: "Send" }).click();
-  await page.locator(".record .value", { hasText: "while live" }).waitFor();
-  await page.getByText("3 records").waitFor();
-  await shoot(page, "messages");
-  await page.goto(`${stage.server.url}messages?topic=orders&from=999`);
-  await page
-    .locator("div.field", { hasText: "Offset" })
-    .getByRole("alert")
-    .getByText(/999 is out of range/)
-    .waitFor();
-  const offset = page.getByRole("textbox", { name: "Offset" });
-  await expect(offset).toHaveValue("999");
-  await expect(offset).toHaveAttribute("aria-invalid", "true");
-  await offset.fill("1");
-  await offset.press("Enter");
-  await page.locator(".record .value", { hasText: "second" }).waitFor();
-  await page.context().close();
-});
-
-test("Messages: records that match a JavaScript filter can be exported and resent", async () => {
-  const page = await stage.page("messages?topic=orders&partition=0", { theme: "light" });
-  await page.getByLabel("Filter by").selectOption("javascript");
-  const expression = page.getByLabel("Expression");
-  await expression.fill("json?.id === 1");
-  await page.getByText("1 of 3 loaded records match").waitFor();
-  const bad = [
-    ["json.id === 1", /The filter failed at offset 2 of partition 0: TypeError/],
-    ["json.id ===", /Invalid JavaScript expression/],
-    ["(() => { for (;;); })()", /did not finish within 2 s/],
-  ] as const;
-  for (const [text, message] of bad) {
-    await expression.fill(text);
-    await page.getByRole("alert").getByText(message).waitFor();
-    await expect(expression).toHaveValue(text);
-  }
-  await expression.fill("value.length > 6");
-  await page.getByText("2 of 3 loaded records match").waitFor();
-  await page.getByRole("button", { name: "Search offsets 0 to 2" }).click();
-  await page.getByText("Searched: 3 of 3 offsets from 0; 2 match.").waitFor();
-  const saving = page.waitForEvent("download");
-  await page.getByRole("button", { name: "Export 2 as JSON lines" }).click();
-  const lines = (await readFile(await (await saving).path(), "utf8")).trim().split("\n");
-  assert.deepEqual(
-    lines.map((line) => (JSON.parse(line) as { value: { text: string } }).value.text),
-    ['{"id":1}', "while live"],
-  );
-  await page.locator("[data-offset='0'] button").first().click();
-  await page.getByRole("button", { name: "Send again" }).click();
-  await page.getByRole("dialog").getByLabel("To partition").fill("9");
-  await page.getByRole("button", { name: "Send it" }).click();
-  await page.getByRole("dialog").getByRole("alert").getByText("has no partition 9").waitFor();
-  assert.equal(await axe(page), "");
-  await page.getByRole("dialog").getByLabel("To partition").fill("2");
-  await page.getByRole("button", { name: "Send it" }).click();
-  await page.getByText("Acknowledged at offset 0.").waitFor();
-  await page.goto(`${stage.server.url}messages?topic=orders&partition=2`);
-  await page.locator(".record .value", { hasText: '{"id":1}' }).waitFor();
-  await page.context().close();
-});
-
-test("Messages: records from all partitions are merged in timestamp order", async () => {
-  // The records have old timestamps, so retention would delete them 30 s after the cluster starts.
-  await makeTopic(stage.cluster, "spread:3:3", { "retention.ms": "-1" });
-  const day = Date.UTC(2026, 0, 2);
-  // Record n of 240 is in partition n mod 3, one minute after the previous record.
-  await withAdmin(stage.cluster, async (admin) => {
-    const sender = new RecordSender(admin, "spread", await recordPorts(), 0);
-    await sender.open();
-    for (const partition of [0, 1, 2]) {
-      const records = Array.from({ length: 80 }, (_, at) => ({
-        key: null,
-        value: new TextEncoder().encode(`n-${at * 3 + partition}`),
-        timestamp: day + (at * 3 + partition) * 60_000,
-      }));
-      await sender.sendTo(partition, records);
-    }
-  });
-  const page = await stage.page("messages?topic=spread", { theme: "light" });
-  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-  const lines = page.locator(".record");
-  const seen = async (from: number, step: 1 | -1) => {
-    await lines.first().locator(".value").getByText(`n-${from}`, { exact: true }).waitFor();
-    for (let at = 0; at < 8; at++) {
-      const number = from + at * step;
-      await expect(lines.nth(at).locator(".value")).toHaveText(`n-${number}`);
-      await expect(lines.nth(at)).toHaveAttribute("data-partition", String(number % 3));
-    }
-  };
-  await page.getByText("100 of 100 loaded records match; the 3 partitions have 240 offsets.").waitFor();
-  await expect(page.getByLabel(/^Partition/)).toHaveValue("all");
-  await seen(239, -1);
-  assert.equal(await axe(page), "");
-  await shoot(page, "messages-all");
-  await page.getByRole("button", { name: "Copy 100 as a table" }).click();
-  await page.getByText("Copied 100").waitFor();
-  const table = (await page.evaluate<string>("navigator.clipboard.readText()")).split("\n");
-  assert.deepEqual(table.slice(0, 2), [
-    "partition\toffset\ttime\tkey\tvalue",
-    `2\t79\t${new Date(day + 239 * 60_000).toISOString()}\t\tn-239`,
-  ]);
-  await page.getByRole("button", { name: "Older" }).click();
-  await seen(139, -1);
-  // The page's link contains the offset of each partition, so a reload must show the same records.
-  await page.reload();
-  await seen(139, -1);
-  await page.getByRole("button", { name: "Newer" }).click();
-  await seen(140, 1);
-  await page.getByLabel(/^From/).selectOption("oldest");
-  await seen(0, 1);
-  const time = new Date(day + 200 * 60_000);
-  await page.goto(`${stage.server.url}messages?topic=spread&from=time:${time.getTime()}`);
-  await seen(200, 1);
-  await page.getByRole("searchbox").fill("n-7");
-  await page.getByText("0 of 40 loaded records match").waitFor();
-  await page.getByRole("button", { name: "Search all partitions from here" }).click();
-  await page.getByText("Searched: 40 of 40 offsets of 3 partitions; 0 match.").waitFor();
-  await page.getByRole("button", { name: "Back" }).click();
-  await page.getByLabel(/^From/).selectOption("newest");
-  await page.getByRole("button", { name: "Search all 240 offsets of 3 partitions" }).click();
-  await page.getByText("Searched: 240 of 240 offsets of 3 partitions; 11 match.").waitFor();
-  await expect(lines.locator(".value")).toHaveText(
-    [7, ...Array.from({ length: 10 }, (_, at) => 70 + at)].map((n) => `n-${n}`),
-  );
-  await page.getByRole("searchbox").fill("");
-  await page.getByLabel(/^From/).selectOption("offset");
-  await page.getByText("Offsets belong to one partition. Choose a partition first.").waitFor();
-  await page.getByRole("button", { name: "Live tail" }).click();
-  await page.getByText("240 records, the newest 240 shown, 0 skipped.").waitFor();
-  await withAdmin(stage.cluster, async (admin) => {
-    const sender = new RecordSender(admin, "spread", await recordPorts(), 0);
-    await sender.open();
-    for (const partition of [2, 0, 1])
-      await sender.sendTo(partition, [{ key: null, value: new TextEncoder().encode(`live ${partition}`) }]);
-  });
-  await page.getByText("243 records, the newest 243 shown, 0 skipped.").waitFor();
-  for (const partition of [0, 1, 2])
-    await page.locator(`[data-partition='${partition}'] .value`, { hasText: `live ${partition}` }).waitFor();
-  await page.getByLabel("Key (optional)").fill("a key");
-  await page.getByLabel("Value", { exact: true }).fill("by its key");
-  await page.getByRole("button", { name: "Send", exact: true }).click();
-  await page.getByText(/Acknowledged at offset 81 of partition [012]\./).waitFor();
-  await page.locator(".record .value", { hasText: "by its key" }).waitFor();
-  await page.context().close();
-});
-
-test("Messages: values are decoded with their schemas from the registry", async () => {
-  const schema = JSON.stringify({ type: "record", name: "Order", fields: [{ name: "total", type: "int" }] });
-  const guid = "89791762-2336-4186-9674-299b90a802e2";
-  const registry = createServer((request, response) => {
-    const isKnown = request.url === "/schemas/ids/1" || request.url === `/schemas/guids/${guid}`;
-    response.writeHead(isKnown ? 200 : 404, { "Content-Type": "application/json" });
-    response.end(JSON.stringify(isKnown ? { schema } : { error_code: 40403 }));
-  });
-  await new Promise<void>((resolve) => registry.listen(0, "127.0.0.1", resolve));
-  const { port } = registry.address() as AddressInfo;
-  const server = await serveConsole(stage.cluster, "127.0.0.1", 0, {
-    schemaRegistry: new URL(`http://127.0.0.1:${port}`),
-  });
-  await makeTopic(stage.cluster, "typed:1:3");
-  await withAdmin(stage.cluster, async (admin) => {
-    const sender = new RecordSender(admin, "typed", await recordPorts(), 0);
-    await sender.open();
-    const long = new TextEncoder().encode(`${"x".repeat(100_000)} the needle`);
-    const values = [Uint8Array.of(0, 0, 0, 0, 1, 0xac, 0x02), Uint8Array.of(0, 0, 0, 0, 99, 1), long];
-    await sender.sendTo(
-      0,
-      values.map((value) => ({ key: null, value })),
-    );
-    const key = new TextEncoder().encode("__value_schema_id");
-    const named = (...bytes: number[]) => ({
-      key: null,
-      value: Uint8Array.of(0x0e),
-      headers: [{ key, value: Uint8Array.from(bytes) }],
-    });
-    await sender.sendTo(0, [named(1, ...Buffer.from(guid.replaceAll("-", ""), "hex")), named(1, 2, 3)]);
-  });
-  const page = await stage.page("messages?topic=typed", { server });
-  await page.locator("[data-offset='0'] .value", { hasText: '{"total":150}' }).waitFor();
-  await page.locator("[data-offset='0'] button").first().click();
-  await page.getByText("The value: Avro, schema 1, Order.").waitFor();
-  await page.locator("[data-offset='1'] button", { hasText: "not decoded" }).click();
-  await page.locator("[data-offset='1'] .note", { hasText: `127.0.0.1:${port} has no schema 99.` }).waitFor();
-  await page.locator("[data-offset='3'] button", { hasText: '{"total":7}' }).click();
-  await page.getByText(`The value: Avro, schema ${guid}, Order, named by a header.`).waitFor();
-  await page.locator("[data-offset='4'] button", { hasText: "not decoded" }).click();
-  await page
-    .locator("[data-offset='4'] .note", { hasText: "The header __value_schema_id has no valid schema id" })
-    .waitFor();
-  assert.equal(await axe(page), "");
-  await shoot(page, "messages-decoded");
-  await page.getByLabel("Filter by").selectOption("javascript");
-  await page.getByLabel("Expression").fill("json?.total > 100");
-  await page.getByText("1 of 5 loaded records match").waitFor();
-  await page.getByLabel("Filter by").selectOption("contains");
-  await page.getByRole("searchbox").fill("the needle");
-  await page.getByText("1 of 5 loaded records match").waitFor();
-  await page.locator("[data-offset='2']").waitFor();
-  await page.getByRole("button", { name: "Search offsets 0 to 4" }).click();
-  await page.getByText("Searched: 5 of 5 offsets from 0; 1 match.").waitFor();
-  await page.context().close();
-  await server.close();
-  registry.close();
-});
-
-test("Messages: the page handles values of several megabytes", async () => {
-  const size = 20 * 1024 * 1024;
-  await makeTopic(stage.cluster, "big:1:3", { "max.message.bytes": String(size + 1024 * 1024) });
-  const value = new TextEncoder().encode(`begin ${"0123456789\n".repeat(size / 11 - 2)} the very end`);
-  await withAdmin(stage.cluster, async (admin) => {
-    const sender = new RecordSender(admin, "big", await recordPorts(), 0);
-    await sender.open();
-    await sender.sendTo(0, [{ key: null, value }]);
-  });
-  const page = await stage.page("messages?topic=big");
-  await page.locator("[data-offset='0'] button").first().click();
-  await page.getByRole("button", { name: "Show all 20 MB" }).click();
-  const text = page.getByRole("region", { name: "The value as text" });
-  await text.getByText("begin 0123456789").waitFor();
-  await page.evaluate("document.querySelector('.long-text').scrollTo(0, 1e9)");
-  await text.getByText("the very end").waitFor();
-  const saving = page.waitForEvent("download");
-  await page.getByRole("link", { name: "Download" }).click();
-  assert.equal((await stat(await (await saving).path())).size, value.length);
-
-  await page.goto(`${stage.server.url}messages?topic=orders&partition=0`);
-  const field = page.getByLabel("Value", { exact: true });
-  await field.fill("x".repeat(2_000_000));
-  await page.getByRole("button", { name: "Send", exact: true }).click();
-  await page.locator("section[aria-label=Produce]").getByRole("alert").getByText("MESSAGE_TOO_LARGE").waitFor();
-  await expect.poll(async () => (await field.inputValue()).length).toBe(2_000_000);
-  await page.context().close();
-  const story = await stage.breakdown();
-  await story.getByRole("region", { name: "Producer" }).getByLabel("message").fill("x".repeat(2_000_000));
-  await story.locator("section[aria-label=Producer]").getByRole("alert").getByText("2,000,000 bytes").waitFor();
-  await expect(story.locator("section[aria-label='Producer'] > .primary")).toBeDisabled();
-  await story.context().close();
 });
 
 test("Groups: a group's offsets can be reset after a dry run", async () => {
-  const story = await stage.breakdown();
-  await story.getByRole("button", { name: "Run", exact: true }).first().click();
-  await story.waitForSelector("[data-row='2'][data-light=lit]");
-  await story.getByRole("button", { name: "Read it", exact: true }).click();
-  await story.waitForSelector("[data-station='7'][data-light=lit]");
-  await story.context().close();
-  const page = await stage.page("groups");
+  const page = await stage.visit("groups");
   await page.getByRole("link", { name: "breakdown-reader" }).click();
-  await page.locator("[data-lag]", { hasText: "0" }).waitFor();
+  await page.locator("td [data-lag]", { hasText: "0" }).waitFor();
   const clicks = await Clicks.on(page);
   await page.getByRole("button", { name: "Dry run" }).click();
   await page.getByText("breakdown-0: 1 → 0").waitFor();
+  await page.getByText("The group will read about 1 record again.").waitFor();
   await page.getByRole("button", { name: "Reset", exact: true }).click();
   await page.getByText("Done.").waitFor();
   await clicks.end("Resetting a group's offsets");
@@ -456,7 +246,7 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
     group.partitions.map(({ committed, lag }) => ({ committed, lag })),
     [{ committed: 0, lag: 1 }],
   );
-  await page.locator("[data-lag]", { hasText: "1" }).waitFor();
+  await page.locator("td [data-lag]", { hasText: "1" }).waitFor();
   await page.locator("[data-rebalance]", { hasText: "The group has not rebalanced since" }).waitFor();
   await page.getByRole("combobox", { name: "To", exact: true }).selectOption("time");
   await page.getByRole("button", { name: "Dry run" }).click();
@@ -479,7 +269,7 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   });
   await commitOf("far", 0);
   await commitOf("near", 3);
-  await page.goto(`${stage.server.url}groups?sort=-lag`);
+  await navigate(page, `groups?sort=-lag`);
   await page.locator("tr", { hasText: "breakdown-reader" }).locator("[data-lag='1']").waitFor();
   const names = page.locator("td.name");
   await page.locator("tr[data-index='0']", { hasText: "far" }).locator("[data-lag]").waitFor();
@@ -490,7 +280,10 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
   await expect(names).toHaveText(["breakdown-reader", "near", "far"]);
   await commitOf("far", lag);
   await page.locator("tr[data-index='0']", { hasText: "far" }).locator("[data-lag='0']").waitFor();
-  await page.goto(`${stage.server.url}groups?group=sharing`);
+  await page.getByRole("row", { name: /^far .* counted 0 0$/ }).waitFor();
+  await navigate(page, "overview");
+  await page.getByRole("region", { name: "Groups with the largest lag" }).getByRole("link", { name: "near" }).waitFor();
+  await navigate(page, `groups?group=sharing`);
   await page.getByRole("alert").getByText("Group sharing does not exist.").waitFor();
   await withAdmin(stage.cluster, async (admin) => {
     const options = { follow: true, fromBeginning: false, assignors: ["range"] } as const;
@@ -500,14 +293,13 @@ test("Groups: a group's offsets can be reset after a dry run", async () => {
     reader.stop();
     await reading;
     await sendHeartbeat(admin, "modern", "ann", 0, ["counted"]);
-    await page.goto(`${stage.server.url}groups?group=modern`);
+    await navigate(page, `groups?group=modern`);
     await page.locator("[data-rebalance]", { hasText: /Last rebalanced at .*: ann joined/ }).waitFor();
     await page.getByRole("row", { name: /counted: 0.* 2 ann$/ }).waitFor();
     await sendHeartbeat(admin, "modern", "ben", 0, ["counted"]);
     await page.locator("[data-rebalance]", { hasText: /Last rebalanced at .*: ben joined/ }).waitFor();
     await page.locator(".lede", { hasText: /2 members .* epoch 3$/ }).waitFor();
   });
-  await page.context().close();
   const readOnly = await serveConsole(stage.cluster, "127.0.0.1", 0, { readOnly: true });
   const watching = await stage.page("groups?q=near", { server: readOnly });
   await watching.getByText("Read-only", { exact: true }).waitFor();
@@ -528,14 +320,15 @@ test("Groups: the page explains why a group is lagging", async () => {
     await sender.sendTo(0, new Array(7).fill(record));
     await sender.sendTo(1, new Array(3).fill(record));
   });
-  const page = await stage.page("groups?group=slow");
-  // A consumer counts as stuck after 15 s, so advance the server time in each response.
+  const page = await stage.visit("groups?group=slow");
+  // A consumer counts as stuck after 15 s, so advance the time in each response. Without the server's
+  // trends, the page keeps the history itself, as it does for brokers in a tab.
   let aheadMs = 0;
   await page.route("**/api/groups/slow", async (route) => {
     const response = await route.fetch();
     const group = (await response.json()) as { at: number };
     aheadMs += 4000;
-    await route.fulfill({ response, json: { ...group, at: group.at + aheadMs } });
+    await route.fulfill({ response, json: { ...group, at: group.at + aheadMs, trends: undefined } });
   });
   const why = page.locator("[data-why]");
   const deleteIt = async () => {
@@ -550,9 +343,10 @@ test("Groups: the page explains why a group is lagging", async () => {
   await consumer.run({ autoCommit: false, eachMessage: async () => {} });
   await why
     .getByText(
-      /^Partition 0 of paced is stuck: holdfast-test has committed nothing for .*, and about 7 records are waiting\. 1 more/,
+      /^Partition 0 of paced is stuck: holdfast-test has committed nothing for .*, and about 7 records are waiting\. Also stuck: paced-1/,
     )
     .waitFor();
+  await expect(page.locator(".lede")).toContainText("lag 10 ! no commit in 2 partitions");
   await deleteIt();
   await page.getByRole("alert").getByText("Group slow has active members, so it cannot be deleted.").waitFor();
   await page.keyboard.press("Escape");
@@ -573,7 +367,7 @@ test("Groups: the page explains why a group is lagging", async () => {
   await form.getByRole("button", { name: "Reset", exact: true }).click();
   await why.getByText("and about 2 records are waiting.").waitFor();
   await page.getByRole("region", { name: "Lag per partition" }).getByRole("link", { name: "5" }).click();
-  await page.waitForURL(/messages\?topic=paced/);
+  await page.waitForURL(/topic=paced&tab=messages/);
   await page.waitForSelector("[data-offset='5']");
   await expect(page.locator("[data-offset]")).toHaveCount(2);
   await page.goBack();
@@ -581,7 +375,6 @@ test("Groups: the page explains why a group is lagging", async () => {
   await page.waitForURL(/groups$/);
   await page.getByRole("link", { name: "slow" }).waitFor({ state: "detached" });
   await page.unrouteAll({ behavior: "wait" });
-  await page.context().close();
 });
 
 async function commitOf(group: string, after: number): Promise<void> {
@@ -596,7 +389,7 @@ async function partitionLagsOf(group: string): Promise<{ lag: number }[]> {
 }
 
 test("Brokers: the page shows the directories and configs of each broker", async () => {
-  const page = await stage.page("brokers");
+  const page = await stage.visit("brokers");
   await page.waitForSelector("[data-broker='3']");
   await page.getByText(stage.cluster.broker(2).plan.dataDir).waitFor();
   await page
@@ -611,6 +404,8 @@ test("Brokers: the page shows the directories and configs of each broker", async
     .first()
     .waitFor();
   await page.getByRole("link", { name: "Configs and versions of broker 2" }).click();
+  await page.getByRole("button", { name: /^Show the \d+ defaults/ }).waitFor();
+  await expect(page.locator(".configs li:not(.is-changed)")).toHaveCount(0);
   await page.getByPlaceholder("Find").fill("insync");
   await page.getByText("min.insync.replicas", { exact: true }).first().waitFor();
   await page.waitForURL(/q=insync/);
@@ -628,12 +423,11 @@ test("Brokers: the page shows the directories and configs of each broker", async
   await other.getByText("Restart history unknown").first().waitFor();
   await other.context().close();
   await outside.close();
-  await page.context().close();
 });
 
 test("Brokers: the restart history of a broker does not grow when another broker is restarted", async () => {
   const { cluster } = stage;
-  const page = await stage.page("brokers");
+  const page = await stage.visit("brokers");
   const starts = (id: number) => page.locator(`[data-history='${id}'] li`, { hasText: "running" });
   await starts(2).first().waitFor({ state: "attached" });
   const before = [await starts(1).count(), await starts(2).count()];
@@ -641,11 +435,10 @@ test("Brokers: the restart history of a broker does not grow when another broker
   await executeCommand(cluster, { verb: "heal", broker: null });
   await expect(starts(2)).toHaveCount(before[1] + 1);
   await expect(starts(1)).toHaveCount(before[0]);
-  await page.context().close();
 });
 
 test("Events: the page shows both broker events and console actions", async () => {
-  const page = await stage.page("events");
+  const page = await stage.visit("events");
   await page.waitForSelector("[data-feed=live]");
   await makeTopic(stage.cluster, "later:1:3");
   await page.locator("tr[data-kind=topic]", { hasText: "later" }).first().waitFor();
@@ -657,7 +450,6 @@ test("Events: the page shows both broker events and console actions", async () =
   await page.getByLabel("Kind").selectOption("action");
   await page.locator("tr[data-kind=action]", { hasText: "deleted topic made-here" }).waitFor();
   await shoot(page, "events");
-  await page.context().close();
 });
 
 test("Events: the page marks the gap in its events after reconnecting to the console's server", async () => {
@@ -687,42 +479,13 @@ test("Events: the page marks the gap in its events after reconnecting to the con
   await second.close();
 });
 
-test("a topic and its records can be browsed with the keyboard alone", async () => {
-  const page = await stage.page("overview");
-  await page.getByRole("heading", { name: "Quorum" }).waitFor();
-  const { keyboard } = page;
-  const reach = async (holds: () => Promise<boolean>): Promise<void> => {
-    for (let steps = 0; steps < 60 && !(await holds()); steps++) await keyboard.press("Tab");
-    assert.ok(await holds());
-  };
-  const focused = (selector: string) => async () => (await page.locator(`${selector}:focus`).count()) === 1;
-  await reach(focused("a[href='/topics']"));
-  await keyboard.press("Enter");
-  await page.getByRole("link", { name: "orders", exact: true }).waitFor();
-  await reach(focused("input[type=search]"));
-  await keyboard.type("order");
-  await reach(focused("td a"));
-  await keyboard.press("Enter");
-  await page.waitForSelector("[data-partition='2']");
-  await reach(focused("a.button"));
-  await keyboard.press("Enter");
-  await page.waitForSelector("[data-offset='0']");
-  await reach(focused(".record-line"));
-  await keyboard.press("Enter");
-  await page.waitForSelector(".record-open");
-  await keyboard.press("Enter");
-  await page.waitForSelector(".record-open", { state: "detached" });
-  await page.context().close();
-});
-
 test("the operator pages are accessible and fit the window at desktop and phone widths", async () => {
-  const paths = [
+  await sweep(stage, [
     "overview",
     "topics",
     "topics?topic=orders",
-    "messages?topic=orders",
-    "messages?topic=spread",
     "groups?group=breakdown-reader",
-  ];
-  await sweep(stage, [...paths, "brokers?broker=2", "events"]);
+    "brokers?broker=2",
+    "events",
+  ]);
 });

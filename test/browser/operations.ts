@@ -5,7 +5,8 @@ import { promisify } from "node:util";
 import type { Locator, Page } from "playwright-core";
 import { formatShellCommand } from "../../src/console/command-line.js";
 import { repositoryRoot } from "../support/repository.js";
-import { axe, type Stage } from "./browser.js";
+import { sample } from "../support/variants.js";
+import { axe, navigate, type Stage } from "./browser.js";
 import { shoot } from "./pages.js";
 
 // Helpers for testing the operator pages.
@@ -17,12 +18,12 @@ const LOOKS = [
 ] as const;
 
 /**
- * Asserts that a page passes axe's checks and fits the window's width, on a phone and on a wide
- * screen. `shot` names the screenshots for `shoot`. Restores the window's size afterwards.
+ * Asserts that a page passes axe's checks and fits the window's width, on a phone and, with all
+ * variants, on a wide screen. `shot` names the screenshots for `shoot`. Restores the window's size afterwards.
  */
 export async function checkLooks(page: Page, shot?: string): Promise<void> {
   const size = page.viewportSize();
-  for (const { colorScheme, width } of LOOKS) {
+  for (const { colorScheme, width } of sample(LOOKS)) {
     await page.setViewportSize({ width, height: 900 });
     await page.emulateMedia({ colorScheme });
     const look = `${page.url()}, ${colorScheme}, ${width} pixels`;
@@ -35,14 +36,20 @@ export async function checkLooks(page: Page, shot?: string): Promise<void> {
 
 /** Opens each path in the same window, and checks each with `checkLooks`. */
 export async function sweep(stage: Stage, paths: readonly string[], server = stage.server): Promise<void> {
-  const page = await stage.page(paths[0], { server });
+  const isShared = server === stage.server;
+  const page = await (isShared ? stage.visit(paths[0]) : stage.page(paths[0], { server }));
   for (const path of paths) {
-    if (path !== paths[0]) await page.goto(`${server.url}${path}`);
+    if (path !== paths[0]) await navigate(page, path);
     await page.locator("h1").waitFor();
     await page.locator(".loading").first().waitFor({ state: "detached" });
     await checkLooks(page);
   }
-  await page.context().close();
+  if (!isShared) await page.context().close();
+}
+
+/** Opens a tab of a topic's page. */
+export function openTopicTab(page: Page, name: string): Promise<void> {
+  return page.getByRole("navigation", { name: "Topic", exact: true }).getByRole("link", { name }).click();
 }
 
 /** Runs the command shown in `form` against the stage's cluster, using a shell. */

@@ -105,7 +105,7 @@ for (const { type, reference, line, order } of TYPES) {
     await page.getByRole("row", { name: `${subject} ${type} 2` }).waitFor();
 
     const value = '{"line":{"sku":"tea"},"note":"green"}';
-    await page.goto(`${server.url}messages?topic=${topic}`);
+    await page.goto(`${server.url}messages?topic=${topic}&produce=yes`);
     await page.getByLabel("Value", { exact: true }).fill(value.replace('"tea"', "7"));
     await page.getByRole("button", { name: "Send", exact: true }).click();
     await page.getByRole("alert").getByText("sku").waitFor();

@@ -6,7 +6,7 @@ import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";
-import { Stage } from "./browser.js";
+import { navigate, Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkLooks } from "./operations.js";
 
@@ -18,6 +18,7 @@ checkPagesAfterEachTest();
 before(async () => {
   // The broker must accept a batch from a transaction that no coordinator knows about.
   stage = await Stage.open({
+    brokers: 1,
     refreshesQuickly: true,
     properties: { "transaction.partition.verification.enable": "false" },
   });
@@ -48,9 +49,9 @@ function cell(page: Page, transaction: string, text: string) {
 }
 
 test("a hanging transaction that blocks consumers can be aborted", async () => {
-  const page = await stage.page("transactions", PHONE);
+  const page = await stage.visit("transactions", PHONE);
   await page.getByRole("heading", { name: "No open transactions" }).waitFor();
-  const topic = await makeTopic(stage.cluster, "payments:1:3", { "retention.ms": "-1" });
+  const topic = await makeTopic(stage.cluster, "payments:1:1", { "retention.ms": "-1" });
   const id = "billing";
   const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
     transactionalId: id,
@@ -82,11 +83,10 @@ test("a hanging transaction that blocks consumers can be aborted", async () => {
   await page.keyboard.press("Enter");
   await dialog.waitFor({ state: "detached" });
   await page.getByRole("heading", { name: "No open transactions" }).waitFor();
-  await page.context().close();
 });
 
 test("the Why page names the open transaction that blocks a record", async () => {
-  const topic = await makeTopic(stage.cluster, "refunds:1:3");
+  const topic = await makeTopic(stage.cluster, "refunds:1:1");
   const group = "accounts";
   const transactionalId = "refunder";
   const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
@@ -101,7 +101,7 @@ test("the Why page names the open transaction that blocks a record", async () =>
     commitOffsets(admin, group, [{ topic, partition: 0, before: null, after: 0 }]),
   );
 
-  const page = await stage.page(`groups?group=${group}`, PHONE);
+  const page = await stage.visit(`groups?group=${group}`, PHONE);
   await page.getByRole("link", { name: "Ask why a record has not arrived" }).click();
   await page.locator("[data-reason=transaction-open]", { hasText: `the transaction of ${transactionalId}` }).waitFor();
   await page.getByRole("cell", { name: "the committed offset is 0" }).waitFor();
@@ -110,20 +110,19 @@ test("the Why page names the open transaction that blocks a record", async () =>
   await transaction.commit();
   await producer.disconnect();
   await page.getByRole("link", { name: "Show the record" }).click();
-  await page.locator("[data-offset='0'] .record-line").click();
+  await page.locator("[data-offset='0']").click();
   await page.getByRole("link", { name: "Ask why it has not arrived" }).click();
   await page.getByLabel("Group", { exact: true }).fill("misspelt");
   await page.keyboard.press("Enter");
   await page.locator("[data-reason=no-group]").waitFor();
-  await page.goto(`${stage.server.url}why?group=${group}&topic=${topic}&offset=x`);
+  await navigate(page, `why?group=${group}&topic=${topic}&offset=x`);
   await page.getByRole("alert").getByText("offset must be a whole number.").waitFor();
-  await page.context().close();
 });
 
 test("Events: the page shows why a transaction was aborted", async () => {
-  const page = await stage.page("events?kind=transaction");
+  const page = await stage.visit("events?kind=transaction");
   await page.waitForSelector("[data-feed=live]");
-  const topic = await makeTopic(stage.cluster, "ledger:1:3");
+  const topic = await makeTopic(stage.cluster, "ledger:1:1");
   const producer = kafkaJs(stage.cluster.bootstrapServers).producer({
     transactionalId: "ledger",
     maxInFlightRequests: 1,
@@ -140,5 +139,4 @@ test("Events: the page shows why a transaction was aborted", async () => {
     return (await row.count()) > 0;
   });
   await producer.disconnect();
-  await page.context().close();
 });

@@ -4,6 +4,7 @@ import { Hono } from "hono";
 import type { Admin } from "../../src/admin/admin.js";
 import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
 import { ConsoleFeed } from "../../src/console/server/feed.js";
+import { HistoryRecorder } from "../../src/console/server/history-recorder.js";
 import { ProcessHistory } from "../../src/console/server/process-history.js";
 import { addRoutes } from "../../src/console/server/routes.js";
 import { ClientWorld } from "../../src/learn/tab/client-world.js";
@@ -18,11 +19,14 @@ const LIMIT_US = 120_000_000;
 export class SimulatedConsole {
   private readonly world = new ClientWorld(1, () => setImmediate());
   private readonly app = new Hono();
+  /** The history of throughput and lag. It samples in the background only after `start`. */
+  readonly recorder = new HistoryRecorder(this.world.target);
 
   private constructor() {
     const { target } = this.world;
     const feed = new ConsoleFeed(target, true);
-    addRoutes(this.app, { target, feed, registry: null, connect: null, history: new ProcessHistory(target) });
+    const history = new ProcessHistory(target);
+    addRoutes(this.app, { target, feed, registry: null, connect: null, history, recorder: this.recorder });
   }
 
   static async start(): Promise<SimulatedConsole> {

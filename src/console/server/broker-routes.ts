@@ -1,7 +1,8 @@
 import type { Hono } from "hono";
 import { connectToBroker } from "../../admin/admin.js";
 import { fetchVersions } from "../../admin/broker-versions.js";
-import { alterConfigs, configEntries } from "../../admin/configs.js";
+import { configsWithFallbacks } from "../../admin/config-fallbacks.js";
+import { alterConfigs } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
 import { clusterStatus } from "../../admin/status.js";
 import type { Status } from "../shapes.js";
@@ -35,7 +36,7 @@ export function addBrokerRoutes(app: Hono, cluster: ServedCluster): void {
   });
   app.get("/api/brokers/:id/configs", async (context) => {
     const name = context.req.param("id");
-    return context.json(await target.ask((admin) => configEntries(admin, { type: "broker", name }, null, true)));
+    return context.json(await target.ask((admin) => configsWithFallbacks(admin, { type: "broker", name })));
   });
   app.post("/api/brokers/:id/config", async (context) => {
     const name = context.req.param("id");

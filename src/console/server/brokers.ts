@@ -44,17 +44,16 @@ async function describeBroker(
   id: number,
   target: Pick<Target, "local" | "http">,
 ): Promise<Pick<BrokerReport, "dirs" | "problem" | "software" | "features">> {
+  let known: Pick<BrokerReport, "software" | "features"> = { software: null, features: null };
   try {
     const link = await connectToBroker(admin, id);
-    const [dirs, software, { features }] = await Promise.all([
-      fetchLogDirs(link),
-      detectSoftware(admin, id, target),
-      fetchVersions(link),
-    ]);
-    return { dirs, problem: null, software, features };
+    const [software, { features }] = await Promise.all([detectSoftware(admin, id, target), fetchVersions(link)]);
+    // Every user may see these, but the log directories require a right.
+    known = { software, features };
+    return { ...known, dirs: await fetchLogDirs(link), problem: null };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { dirs: [], problem: error.message, software: null, features: null };
+    return { ...known, dirs: [], problem: error.message };
   }
 }
 

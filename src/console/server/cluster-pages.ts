@@ -3,6 +3,7 @@ import type { HttpAddress } from "../../admin/broker-link.js";
 import type { ClientRuntime } from "../../admin/client-runtime.js";
 import { courseRoutes } from "../../learn/server/routes.js";
 import { Scratch } from "../../learn/server/scratch.js";
+import { CLUSTERS_PATH } from "../shapes.js";
 import { addAccessRoutes } from "./access-routes.js";
 import { addPages } from "./built-files.js";
 import { ConnectClient } from "./connect/connect-client.js";
@@ -10,6 +11,7 @@ import { addConnectRoutes } from "./connect-routes.js";
 import { eventStream } from "./event-response.js";
 import { ConsoleFeed } from "./feed.js";
 import { type GuardOptions, guard } from "./guard.js";
+import { HistoryRecorder } from "./history-recorder.js";
 import { ProcessHistory } from "./process-history.js";
 import type { RegistryAccess } from "./registry/registry-access.js";
 import { SchemaRegistry } from "./registry/schema-registry.js";
@@ -21,6 +23,8 @@ import type { Target } from "./target.js";
 export interface ClusterOptions {
   /** Whether the console rejects all changes. */
   readonly readOnly?: boolean;
+  /** Whether the console's root address opens the overview instead of the course. Default: true for a named cluster. */
+  readonly opensOverview?: boolean;
   /** Address of the schema registry for keys and values. It may include credentials. */
   readonly schemaRegistry?: URL | RegistryAccess | undefined;
   /** Address of Kafka Connect. It may include credentials. */
@@ -39,12 +43,16 @@ export class ClusterPages {
   private readonly scratch: Scratch;
 
   /**
-   * Creates the pages and routes. `clusters` lists the names of the console's clusters, if there
-   * are several. `before` adds routes that take precedence over the standard routes.
+   * Creates the pages and routes. `clusters` lists the names of the console's clusters, if it
+   * has a clusters file. `before` adds routes that take precedence over the standard routes.
    */
   constructor(
     target: Target,
-    options: ClusterOptions & { readonly clusters: readonly string[]; readonly guard: GuardOptions },
+    options: ClusterOptions & {
+      readonly name?: string;
+      readonly clusters: readonly string[];
+      readonly guard: GuardOptions;
+    },
     before: (app: Hono) => void = () => {},
   ) {
     const { schemaRegistry, connect, clusters } = options;
@@ -62,8 +70,19 @@ export class ClusterPages {
       registry: schemaRegistry === undefined ? null : new SchemaRegistry(schemaRegistry),
       connect: connect === undefined ? null : new ConnectClient(connect),
       history: new ProcessHistory(target),
+      recorder: new HistoryRecorder(target),
       clusters,
     };
+    // Brokers within a test's process get no background requests until somebody opens the console,
+    // because those requests would use up the faults that the test injects.
+    if ((target.local?.subscribe ?? null) === null) cluster.recorder.start();
+    app.get("/api/status", (_context, next) => {
+      cluster.recorder.start();
+      return next();
+    });
+    const overview = `${options.name ? `${CLUSTERS_PATH}/${options.name}` : ""}/overview`;
+    if (options.opensOverview ?? Boolean(options.name))
+      app.get("/", async (context, next) => (context.req.url.includes("?") ? next() : context.redirect(overview)));
     addRoutes(app, cluster, () => {
       addRegistryRoutes(app, cluster);
       addConnectRoutes(app, cluster);

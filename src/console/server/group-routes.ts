@@ -4,26 +4,37 @@ import { fetchGroupLags, type RequestedGroup } from "../../admin/group-lags.js";
 import { deleteGroup } from "../../admin/groups.js";
 import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
-import { describeGroup, describeReset, listGroups, parseReset, resetGroup } from "./groups.js";
+import { describeGroup, describeReset, fetchClusterLag, listGroups, parseReset, resetGroup } from "./groups.js";
 import { requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
+import { suggestingNames } from "./unknown-name.js";
 
 /** Adds the routes that list, show, delete and reset consumer groups. */
-export function addGroupRoutes(app: Hono, { target, feed }: ServedCluster): void {
+export function addGroupRoutes(app: Hono, { target, feed, recorder }: ServedCluster): void {
   const rebalances = new GroupRebalances(target, feed);
   app.get("/api/groups", async (context) => context.json(await target.ask(listGroups)));
   app.post("/api/group-lags", async (context) => {
     const { groups } = await context.req.json<{ groups: RequestedGroup[] }>();
     if (!Array.isArray(groups)) throw new Failure("`groups` must be a list.");
-    const wanted = groups.map(({ group, coordinator }) => ({ group: String(group), coordinator: Number(coordinator) }));
+    const wanted = groups.map(({ group, coordinator, state }) => ({
+      group: String(group),
+      coordinator: Number(coordinator),
+      state: String(state),
+    }));
     return context.json(await target.ask((admin) => fetchGroupLags(admin, wanted, MAX_GROUPS_PER_ROUND)));
   });
+  app.get("/api/cluster-lag", async (context) => context.json(await target.ask(fetchClusterLag)));
   app.get("/api/groups/:group", async (context) => {
     const group = context.req.param("group");
     // Start observing rebalances first, because one may begin while the group is being described.
     if (feed.source === "events") feed.rebalanceOf(group);
-    const found = await target.ask((admin) => describeGroup(admin, group, target.recordPorts()));
-    return context.json({ ...found, rebalance: await rebalances.lastOf(found) });
+    const found = await suggestingNames(
+      group,
+      () => target.ask((admin) => describeGroup(admin, group, target.recordPorts())),
+      async () => (await target.ask(listGroups)).map((each) => each.group),
+    );
+    const trends = recorder?.lags.observe(group, found.at, found.partitions);
+    return context.json({ ...found, trends, rebalance: await rebalances.lastOf(found) });
   });
   app.post("/api/groups/:group/delete", async (context) => {
     const group = context.req.param("group");

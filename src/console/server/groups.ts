@@ -1,6 +1,12 @@
 import type { Admin } from "../../admin/admin.js";
 import { describeGroupWithoutLags } from "../../admin/group-description.js";
-import { fetchGroupProgress } from "../../admin/group-reading.js";
+import {
+  comparePartitions,
+  fetchProgress,
+  type GroupProgress,
+  measureProgress,
+  sumLags,
+} from "../../admin/group-lags.js";
 import {
   commitOffsets,
   committedOffsets,
@@ -9,8 +15,11 @@ import {
   planResets,
   type ResetTarget,
 } from "../../admin/groups.js";
+import { partitionLag } from "../../admin/partition-lag.js";
 import type { PartitionReading } from "../../admin/reports.js";
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
+import type { ClusterLag, Reading } from "../shapes.js";
+import { fetchNextUnread } from "./next-unread.js";
 import { FieldFailure } from "./request-fields.js";
 
 export interface GroupSummary {
@@ -27,13 +36,34 @@ export async function listGroups(admin: Admin): Promise<GroupSummary[]> {
   });
 }
 
+/** Maximum number of groups that the overview and the history measure. */
+const MAX_MEASURED_GROUPS = 1_000;
+
+/** Returns the lag of all groups, and the number of groups that were omitted because there are too many. */
+export async function fetchAllProgress(admin: Admin): Promise<{ groups: GroupProgress[]; omitted: number }> {
+  const listed = await groupsOf(admin);
+  const activeFirst = listed.toSorted((a, b) => Number(a.state === "Empty") - Number(b.state === "Empty"));
+  const groups = await fetchProgress(admin, activeFirst.slice(0, MAX_MEASURED_GROUPS));
+  return { groups, omitted: listed.length - groups.length };
+}
+
+export async function fetchClusterLag(admin: Admin): Promise<ClusterLag> {
+  const { groups, omitted } = await fetchAllProgress(admin);
+  return { groups: groups.map(sumLags).sort((a, b) => b.lag - a.lag), omitted };
+}
+
 /**
  * Describes a group's members and its offset and lag in each partition. The result's `at` field is
  * the time at which the data was read, in ms since 1970.
  */
 export async function describeGroup(admin: Admin, group: string, ports = admin.runtime.recordPorts()) {
   const { state, protocol, epoch, members, committed } = await describeGroupWithoutLags(admin, group);
+  const [progress] = await measureProgress(admin, new Map([[group, { committed, members }]]), { withStarts: true });
   const at = admin.runtime.wallMs();
+  const next = await fetchNextUnread(admin, progress.partitions, await ports, at);
+  const owners = new Map<string, string[]>();
+  for (const { memberId, partitions } of members)
+    for (const each of partitions) owners.set(nameOf(each), [...(owners.get(nameOf(each)) ?? []), memberId]);
   return {
     group,
     at,
@@ -62,7 +92,16 @@ export async function describeGroup(admin: Admin, group: string, ports = admin.r
         assigned: otherBytes > 0 ? `unknown format (${otherBytes} bytes)` : assigned,
       };
     }),
-    partitions: await fetchGroupProgress(admin, committed, members, await ports, at),
+    partitions: progress.partitions.map(
+      ({ leader: _, ...each }): Reading => ({
+        ...each,
+        lag: each.committed < 0 ? -1 : each.unread,
+        owners: owners.get(nameOf(each)) ?? [],
+        next: next.records.get(nameOf(each)) ?? null,
+      }),
+    ),
+    totals: sumLags(progress),
+    nextProblem: next.problem,
   };
 }
 
@@ -127,11 +166,11 @@ export function describeReset(group: string, { plan }: ResetPlan): string {
  */
 export async function resetGroup(admin: Admin, group: string, reset: Reset): Promise<ResetPlan> {
   const committed = await committedOffsets(admin, group);
-  const places = reset.only === undefined ? committedPartitions(committed) : [reset.only];
+  const places = reset.only === undefined ? committedPartitions(committed).sort(comparePartitions) : [reset.only];
   const moves = await planResets(admin, group, committed, places, toResetTarget(reset));
   const plan = moves.map(({ topic, partition, before, after: target, start, end }) => {
     const at = before ?? start;
-    return { topic, partition, committed: at, end, start, lag: Math.max(0, end - at), target };
+    return { topic, partition, committed: at, end, start, lag: partitionLag({ committed: at, start, end }), target };
   });
   if (!reset.dryRun && moves.length > 0) await commitOffsets(admin, group, moves);
   return { plan, done: !reset.dryRun };

@@ -4,7 +4,6 @@ import { Failure } from "../../admin/failure.js";
 import { fetchRecord } from "../../admin/fetch-records.js";
 import { type LogOffsets, logOffsets, offsetsAt } from "../../admin/partition-offsets.js";
 import { RecordSender } from "../../admin/record-sender.js";
-import { describeTopics } from "../../admin/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
@@ -27,7 +26,7 @@ const WHOLE_SLICE_BYTES = 4 * 1024 * 1024;
 const WHOLE_SHOWN_BYTES = 1024 * 1024;
 const MAX_SLICE_RECORDS = 500;
 
-/** Adds the routes for messages and for the end offsets of topics. */
+/** Adds the routes that read and send messages. */
 export function addMessageRoutes(
   app: Hono,
   { target, registry }: { target: Target; registry: SchemaRegistry | null },
@@ -108,14 +107,14 @@ export function addMessageRoutes(
   app.on("POST", ["/api/messages/resend", "/api/messages/again"], async (context) => {
     const { from, to } = await context.req.json<{
       from: { topic: string; partition: number; offset: number };
-      to: { topic: string; partition: number };
+      to: { topic: string; partition?: number | null };
     }>();
     const record = await target.ask((admin) => recordAt(target, admin, from));
-    const sent = await send(target, String(to.topic), Number(to.partition), [record], 0);
-    audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${to.partition}@${sent.offset}`);
+    const partition = to.partition === undefined || to.partition === null ? null : Number(to.partition);
+    const sent = await send(target, String(to.topic), partition, [record], 0);
+    audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
     return context.json(sent);
   });
-  app.get("/api/ends", async (context) => context.json(await target.ask(sumEndOffsetsByTopic)));
 }
 
 const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before", "after"];
@@ -156,14 +155,23 @@ async function send(
 ): Promise<{ topic: string; partition: number; offset: number }> {
   const ports = await target.recordPorts();
   return target.as("holdfast-console", async (admin) => {
-    const sender = new RecordSender(admin, topic, ports, codec);
+    const sender = new RecordSender(admin, topic, ports, codec, { onProblem: throwIfOutage });
     await sender.open();
-    if (partition !== null && !(partition >= 0 && partition < sender.partitionCount))
+    if (partition !== null && !(Number.isInteger(partition) && partition >= 0 && partition < sender.partitionCount))
       throw new Failure(`${topic} has no partition ${partition}; its last partition is ${sender.partitionCount - 1}.`);
     if (partition === null && records[0].key === null) partition = target.runtime.below(sender.partitionCount);
     const [sent] = await (partition === null ? sender.send(records) : sender.sendTo(partition, records));
     return { topic, partition: sent.partition, offset: sent.baseOffset };
   });
+}
+
+/** Stops a send that cannot succeed until a broker returns, because a person is waiting for it. */
+function throwIfOutage(problem: string): void {
+  if (!/\(NOT_ENOUGH_REPLICAS\)|has no leader/.test(problem)) return;
+  const advice = problem.includes("has no leader")
+    ? "Start a broker that has a replica."
+    : "Fewer replicas are in sync than min.insync.replicas. Start the missing brokers.";
+  throw new Failure(`Not acknowledged. ${problem.replace(/\.?$/, ".")}`, advice);
 }
 
 async function recordAt(
@@ -200,25 +208,4 @@ async function offsetAt(admin: Admin, topic: string, partition: number, ms: numb
 function outOfRange(name: string, start: number, end: number, offset: number): Failure {
   const range = start === end ? `is empty, and its next offset is ${end}` : `has offsets ${start} to ${end - 1}`;
   return new FieldFailure("offset", `Offset ${offset} is out of range: ${name} ${range}.`);
-}
-
-/**
- * Returns the sum of the end offsets of each topic's partitions, and the number of partitions in
- * the sum. Pages compute rates from two such sums.
- */
-async function sumEndOffsetsByTopic(admin: Admin): Promise<object[]> {
-  const topics = await describeTopics(admin, null);
-  const places = topics.flatMap(({ name, partitions }) => partitions.map((each) => ({ ...each, topic: name })));
-  const offsets = await logOffsets(admin, places);
-  return topics.map(({ name, isInternal, partitions }) => {
-    let ends = 0;
-    let counted = 0;
-    for (const { partition } of partitions) {
-      const end = offsets.get(nameOf({ topic: name, partition }))?.end;
-      if (end === undefined) continue;
-      ends += end;
-      counted++;
-    }
-    return { name, isInternal, ends, counted };
-  });
 }

@@ -9,6 +9,7 @@ import { FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { addTopicRoutes } from "./topic-routes.js";
 import { addTransactionRoutes } from "./transaction-routes.js";
+import { UnknownNameFailure } from "./unknown-name.js";
 import { addWhyRoute } from "./why-route.js";
 
 /** A function that adds more routes for the same cluster, such as the lessons' routes. */
@@ -23,14 +24,16 @@ const READ_ONLY_ADVICE =
 
 /**
  * Adds the console's API. All responses are JSON. Errors have the form `{error, advice, field}`,
- * where `field` is present only if the error concerns a single request field.
+ * where `field` is present only if the error concerns a single request field. An error about
+ * an unknown topic or group also has `similar`: the name that the user probably meant, or null.
  */
 export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes = () => {}): void {
   const { target, feed } = cluster;
   app.onError((error, context) => {
     if (error instanceof Failure) {
       const field = error instanceof FieldFailure ? error.field : undefined;
-      return context.json({ error: error.message, advice: error.advice, field }, 409);
+      const similar = error instanceof UnknownNameFailure ? error.similar : undefined;
+      return context.json({ error: error.message, advice: error.advice, field, similar }, 409);
     }
     if (error instanceof SyntaxError) return context.json({ error: "The request is not valid JSON.", advice: "" }, 400);
     return context.json({ error: `Internal error in the console: ${messageOf(error)}`, advice: "" }, 500);

@@ -81,7 +81,7 @@ async function serveTargets(served: readonly ClusterTarget[], host: string, port
   // Every user of this machine can reach a loopback address, and must not borrow the console's login.
   const isOpen = isCanonicalLoopbackHost(host) && !served.some(holdsCredentials);
   const token = isOpen ? null : randomBytes(18).toString("base64url");
-  const clusters = served.length === 1 ? [] : served.map(({ name }) => name);
+  const clusters = served.map(({ name }) => name).filter((name) => name !== "");
   const common = { clusters, guard: { host, token } };
   const others = served.slice(1).map((each) => new ClusterPages(each.target, { ...each, ...common }));
   // The first cluster is also available at the paths without a cluster name.

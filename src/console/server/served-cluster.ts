@@ -2,6 +2,7 @@ import { FAULTS } from "../../cluster/faults.js";
 import type { Process } from "../shapes.js";
 import type { ConnectClient } from "./connect/connect-client.js";
 import type { ConsoleFeed } from "./feed.js";
+import type { HistoryRecorder } from "./history-recorder.js";
 import type { ProcessHistory } from "./process-history.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import type { Target } from "./target.js";
@@ -21,7 +22,9 @@ export interface ServedCluster {
   readonly registry: SchemaRegistry | null;
   /** Kafka Connect client; null if none is configured. */
   readonly connect: ConnectClient | null;
-  /** Names of the console's clusters, if there are several. */
+  /** History of throughput and lag. Brokers in a browser tab have none, so their page keeps it. */
+  readonly recorder?: HistoryRecorder;
+  /** Names of the console's clusters, if it has a clusters file. */
   readonly clusters?: readonly string[];
 }
 

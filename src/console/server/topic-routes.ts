@@ -8,13 +8,15 @@ import { fetchTopicGroups, topicFigures } from "../../admin/topic-figures.js";
 import { addPartitions, createTopic, deleteTopicAndWait, describeTopics } from "../../admin/topics.js";
 import { counted } from "../../core/base/text.js";
 import { GROUP_COORDINATOR } from "../../core/metadata/coordinator-types.js";
-import type { ElectionKind, RecordDeletion, Topic } from "../shapes.js";
+import type { ElectionKind, RecordDeletion, Topic, TopicGroups } from "../shapes.js";
+import { sumEndOffsetsByTopic } from "./end-offsets.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";
 import { fetchTopicDetail } from "./topic-detail.js";
+import { suggestingNames } from "./unknown-name.js";
 
 /** Adds the routes that list, show and change topics, and elect their leaders. */
-export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void {
+export function addTopicRoutes(app: Hono, { target, feed, recorder }: ServedCluster): void {
   app.get("/api/topics", async (context) => {
     const topics: readonly Topic[] = await target.ask((admin) => describeTopics(admin, null));
     return context.json(topics);
@@ -22,8 +24,13 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   app.get("/api/topic-figures", async (context) => context.json(await target.ask(topicFigures)));
   app.get("/api/topics/:name", async (context) => {
     const name = context.req.param("name");
-    return context.json(await target.ask((admin) => fetchTopicDetail(admin, name)));
+    const listNames = async () => (await target.ask((admin) => describeTopics(admin, null))).map((each) => each.name);
+    return context.json(
+      await suggestingNames(name, () => target.ask((admin) => fetchTopicDetail(admin, name)), listNames),
+    );
   });
+  app.get("/api/ends", async (context) => context.json(await target.ask(sumEndOffsetsByTopic)));
+  if (recorder !== undefined) app.get("/api/throughput", async (context) => context.json(await recorder.throughput()));
   app.post("/api/topics", async (context) => {
     const body = await context.req.json<{
       name: string;
@@ -38,7 +45,7 @@ export function addTopicRoutes(app: Hono, { target, feed }: ServedCluster): void
   });
   app.get("/api/topics/:name/groups", async (context) => {
     const name = context.req.param("name");
-    const found = await target.ask((admin) => fetchTopicGroups(admin, name));
+    const found: TopicGroups = await target.ask((admin) => fetchTopicGroups(admin, name));
     if (context.req.query("problems") !== "1") return context.json(found.groups);
     return context.json({ ...found, offlinePartitions: await target.ask(countOfflineOffsetsPartitions) });
   });

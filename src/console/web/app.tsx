@@ -5,10 +5,12 @@ import {
   lazyRouteComponent,
   type RouterHistory,
   RouterProvider,
+  redirect,
 } from "@tanstack/react-router";
 import { type ComponentType, type ReactNode, useState } from "react";
 import { createRoot, type Root } from "react-dom/client";
 import { Breakdown } from "../../learn/web/breakdown/breakdown";
+import { NotFound, redirectGuessedPath } from "./not-found";
 import { Shell } from "./shell";
 import { QueryClientContext } from "./ui/query-client";
 import { type Tools, ToolsContext } from "./ui/tools";
@@ -18,26 +20,6 @@ const text = (search: Record<string, unknown>, name: string): string | undefined
   const value = search[name];
   return value === undefined || value === "" ? undefined : String(value);
 };
-interface PageSearch {
-  q?: string;
-  topic?: string;
-  partition?: string;
-  from?: string;
-  offset?: string;
-  group?: string;
-  broker?: string;
-  kind?: string;
-  cluster?: string;
-  mode?: string;
-  predict?: string;
-  sort?: string;
-  all?: string;
-  chapter?: string;
-  way?: string;
-  subject?: string;
-  connector?: string;
-  term?: string;
-}
 const SEARCH = [
   "q",
   "topic",
@@ -57,7 +39,12 @@ const SEARCH = [
   "subject",
   "connector",
   "term",
+  "tab",
+  "record",
+  "produce",
+  "search",
 ] as const;
+type PageSearch = Partial<Record<(typeof SEARCH)[number], string>>;
 const pageSearch = (search: Record<string, unknown>): PageSearch => {
   const found: PageSearch = {};
   for (const name of SEARCH) {
@@ -81,7 +68,16 @@ const routes = root.addChildren([
   createRoute({ ...page, path: "/learn", component: pollingPage(() => import("../../learn/web/lessons/page")) }),
   createRoute({ ...page, path: "/overview", component: pollingPage(() => import("./pages/overview")) }),
   createRoute({ ...page, path: "/topics", component: pollingPage(() => import("./pages/topics")) }),
-  createRoute({ ...page, path: "/messages", component: pollingPage(() => import("./pages/messages")) }),
+  createRoute({
+    ...page,
+    path: "/messages",
+    // A topic's messages are a tab of its page.
+    beforeLoad: ({ search }): void => {
+      if (search.topic !== undefined)
+        throw redirect({ to: "/topics", search: { ...search, tab: "messages" }, replace: true });
+    },
+    component: pollingPage(() => import("./pages/messages")),
+  }),
   createRoute({ ...page, path: "/groups", component: pollingPage(() => import("./pages/groups")) }),
   createRoute({
     ...page,
@@ -95,6 +91,12 @@ const routes = root.addChildren([
   createRoute({ ...page, path: "/connect", component: pollingPage(() => import("./pages/connect")) }),
   createRoute({ ...page, path: "/events", component: pollingPage(() => import("./pages/events")) }),
   createRoute({ ...page, path: "/glossary", component: pollingPage(() => import("./pages/glossary")) }),
+  createRoute({
+    ...page,
+    path: "$",
+    beforeLoad: ({ params }): void => redirectGuessedPath(params._splat ?? ""),
+    component: NotFound,
+  }),
 ]);
 const routerOn = (history: RouterHistory, basepath: string) =>
   createRouter({ routeTree: routes, defaultPreload: "intent", history, basepath });

@@ -1,11 +1,12 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { type ComponentType, useContext, useState } from "react";
+import { type ComponentType, useContext } from "react";
+import { outageHeadline } from "../outage";
 import { backend } from "./ui/backend";
 import { CHOSEN_CLUSTER, openCluster } from "./ui/chosen-cluster";
 import { QueryClientContext } from "./ui/query-client";
 import { useStatus } from "./ui/status";
-import { currentTheme, saveTheme, type Theme } from "./ui/theme";
+import { saveTheme, useTheme } from "./ui/theme";
 
 // Parts shared by every page except the first: polling, the end of the header, and the footer.
 
@@ -23,10 +24,20 @@ export function withQueryClient<Props extends object>(Component: ComponentType<P
 }
 
 export const HeaderEnd = withQueryClient(() => {
-  const [theme, setTheme] = useState<Theme>(currentTheme);
+  const theme = useTheme();
   const status = useStatus(3000);
   const clusters = status.data?.clusters ?? [];
-  const health = status.isError ? "lost" : status.data?.status?.healthy ? "good" : status.data ? "bad" : "unknown";
+  const found = status.data?.status;
+  const isOutage = found && outageHeadline(found) !== null;
+  const [health, label] = status.isError
+    ? ["lost", "Console lost"]
+    : status.data === undefined
+      ? ["unknown", "…"]
+      : isOutage
+        ? ["lost", "Outage"]
+        : found?.healthy
+          ? ["good", "Healthy"]
+          : ["bad", "Degraded"];
   return (
     <>
       {clusters.length > 1 ? (
@@ -39,21 +50,15 @@ export const HeaderEnd = withQueryClient(() => {
             <option key={name}>{name}</option>
           ))}
         </select>
+      ) : clusters.length === 1 ? (
+        <b className="small">{clusters[0]}</b>
       ) : null}
       {status.data?.readOnly ? <span className="tag">Read-only</span> : null}
       <span className={`health is-${health}`} title={status.data?.status?.health ?? status.data?.problem ?? ""}>
         <i aria-hidden="true" />
-        {health === "good" ? "Healthy" : health === "bad" ? "Degraded" : health === "lost" ? "Console lost" : "…"}
+        {label}
       </span>
-      <button
-        type="button"
-        className="quiet"
-        onClick={() => {
-          const next = theme === "dark" ? "light" : "dark";
-          saveTheme(next);
-          setTheme(next);
-        }}
-      >
+      <button type="button" className="quiet" onClick={() => saveTheme(theme === "dark" ? "light" : "dark")}>
         {theme === "dark" ? "Light" : "Dark"}
       </button>
     </>

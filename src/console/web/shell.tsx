@@ -1,4 +1,4 @@
-import { Link, Outlet, useLocation } from "@tanstack/react-router";
+import { Link, Outlet, useLocation, useRouter } from "@tanstack/react-router";
 import { lazy, Suspense, useContext, useEffect } from "react";
 import { ToolsContext } from "./ui/tools";
 
@@ -6,7 +6,6 @@ const HeaderEnd = lazy(() => import("./operations").then(({ HeaderEnd }) => ({ d
 const Footer = lazy(() => import("./operations").then(({ Footer }) => ({ default: Footer })));
 
 const PAGES = [
-  ["/", "Breakdown"],
   ["/overview", "Overview"],
   ["/topics", "Topics"],
   ["/messages", "Messages"],
@@ -17,9 +16,11 @@ const PAGES = [
   ["/schemas", "Schemas"],
   ["/connect", "Connect"],
   ["/events", "Events"],
+  ["/", "Course"],
 ] as const;
-/** Pages that the navigation does not list. */
+/** Titles of pages that the navigation does not list, or lists under another name. */
 const UNLISTED_PAGES = [
+  ["/", "Breakdown"],
   ["/learn", "Learn"],
   ["/glossary", "Glossary"],
   ["/why", "Why"],
@@ -31,28 +32,55 @@ const UNLISTED_PAGES = [
  */
 const CLUSTER = document.documentElement.dataset.cluster;
 
-export function Shell() {
-  const { pathname } = useLocation();
-  const isLearning = pathname === "/learn";
-  const name = [...PAGES, ...UNLISTED_PAGES].find(([path]) => path === pathname)?.[1] ?? "Holdfast";
+/** Moves the focus to a new page's heading if the link that had the focus has disappeared. */
+function useHeadingFocus(isEnabled: boolean): void {
+  const router = useRouter();
   useEffect(() => {
-    document.title = `${name} · Holdfast`;
+    if (!isEnabled) return;
+    return router.subscribe("onRendered", ({ fromLocation }) => {
+      const heading = document.querySelector<HTMLElement>("main h1");
+      if (fromLocation === undefined || heading === null || document.activeElement !== document.body) return;
+      heading.tabIndex = -1;
+      heading.focus({ preventScroll: true });
+    });
+  }, [router, isEnabled]);
+}
+
+export function Shell() {
+  const { pathname, search } = useLocation();
+  const isLearning = pathname === "/learn";
+  const name = [...UNLISTED_PAGES, ...PAGES].find(([path]) => path === pathname)?.[1] ?? "Not found";
+  const { topic, group, broker, subject, connector } = search;
+  const item = {
+    Topics: topic,
+    Groups: group,
+    Brokers: broker && `Broker ${broker}`,
+    Schemas: subject,
+    Connect: connector,
+  }[name as string];
+  useEffect(() => {
+    document.title = `${item === undefined ? "" : `${item} · `}${name} · Holdfast`;
     // On a phone, the navigation is wider than the window, so scroll to the current page's link.
     document.querySelector(".nav-link.active")?.scrollIntoView({ inline: "center", block: "nearest" });
-  }, [name]);
+  }, [name, item]);
   const isFirst = pathname === "/";
   /**
    * Whether the page is the first page or a lesson, whose header needs only a link to the console.
    */
   const isStage = isFirst || isLearning;
   const tools = useContext(ToolsContext);
+  useHeadingFocus(!isStage);
   return (
     <>
       <a className="skip" href="#content">
         Skip to content
       </a>
       <header className={isStage ? "top is-first" : "top"}>
-        <Link to="/" className="brand" aria-label="Holdfast, Breakdown">
+        <Link
+          to={isStage ? "/" : "/overview"}
+          className="brand"
+          aria-label={`Holdfast, ${isStage ? "Breakdown" : "home"}`}
+        >
           <span className="brand-mark" aria-hidden="true">
             <i />
             <i />

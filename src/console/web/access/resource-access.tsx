@@ -2,8 +2,10 @@ import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { ask } from "../ui/api";
+import { ErrorNote } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { CreateAclDialog } from "./create-acl";
+import { hasNoAuthorizer, NoAuthorizer } from "./no-authorizer";
 import { refetchInterval } from "./refetch-interval";
 
 /**
@@ -24,8 +26,8 @@ interface ResourceAccessProps {
 }
 
 /**
- * Shows who can access a topic or group, and lets the user grant access. Shows nothing if the
- * cluster has no authorizer.
+ * Shows who can access a topic or group, and lets the user grant access. A group's page omits
+ * this section if the cluster has no authorizer.
  */
 export function ResourceAccess({ type, name }: ResourceAccessProps) {
   const readOnly = useStatus().data?.readOnly ?? false;
@@ -36,7 +38,8 @@ export function ResourceAccess({ type, name }: ResourceAccessProps) {
     retry: false,
     refetchInterval,
   });
-  if (access.data === undefined) return null;
+  if (hasNoAuthorizer(access.error)) return type === "topic" ? <NoAuthorizer /> : null;
+  if (access.data === undefined) return <ErrorNote error={access.error} />;
   return (
     <section className="card" aria-label="Access">
       <header>

@@ -1,6 +1,7 @@
-import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import type { RebalanceReport } from "../../../admin/group-rebalance-report";
-import { addReadings, type History, type Reading } from "../../why-lag";
+import { LagHistory } from "../../lag-history";
+import type { GroupLag, GroupTrends, Reading } from "../../shapes";
 import { ask } from "../ui/api";
 
 export interface Member {
@@ -22,25 +23,28 @@ export interface Group {
   readonly epoch: number | null;
   readonly members: readonly Member[];
   readonly partitions: readonly Reading[];
+  readonly totals: GroupLag;
+  /** Reason why the next unread records could not be read; null if there was no error. */
+  readonly nextProblem: string | null;
   readonly rebalance: RebalanceReport;
 }
 
-/** A group with its offset history for the last minute. */
+/** A group with the history of its lag. */
 export interface WatchedGroup extends Group {
-  readonly history: History;
+  readonly trends: GroupTrends;
 }
 
 const EVERY_MS = 2000;
 
+/** Brokers that run in the page have no server to keep their history. */
+const historyInPage = new LagHistory();
+
 export function useGroup(name: string) {
-  const client = useQueryClient();
-  const queryKey = ["group", name];
   return useQuery({
-    queryKey,
+    queryKey: ["group", name],
     queryFn: async (): Promise<WatchedGroup> => {
-      const report = await ask<Group>(`/api/groups/${encodeURIComponent(name)}`);
-      const before = client.getQueryData<WatchedGroup>(queryKey)?.history ?? new Map();
-      return { ...report, history: addReadings(before, report.at, report.partitions) };
+      const report = await ask<Group & Partial<WatchedGroup>>(`/api/groups/${encodeURIComponent(name)}`);
+      return { ...report, trends: report.trends ?? historyInPage.observe(name, report.at, report.partitions) };
     },
     refetchInterval: EVERY_MS,
   });

@@ -6,6 +6,7 @@ import { command } from "../ui/api";
 interface GroupRef {
   readonly group: string;
   readonly coordinator: number;
+  readonly state: string;
 }
 
 export interface Lags {
@@ -45,7 +46,7 @@ export function useLags(others: readonly GroupRef[]): Lags {
       if (!isOver) timer = setTimeout(round, groups.length === MAX_GROUPS_PER_ROUND ? BETWEEN_ROUNDS_MS : IDLE_MS);
     };
     const ask = async (groups: readonly GroupRef[]): Promise<void> => {
-      const requested = groups.map(({ group, coordinator }) => ({ group, coordinator }));
+      const requested = groups.map(({ group, coordinator, state }) => ({ group, coordinator, state }));
       try {
         const lags = await command<readonly GroupLag[]>("/api/group-lags", { groups: requested });
         if (isOver) return;

@@ -1,9 +1,10 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import { partitionName, type Reading } from "../../why-lag";
+import type { Reading } from "../../shapes";
+import { partitionName } from "../../why-lag";
 import { command } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { ErrorNote, FieldError, findFieldError } from "../ui/parts";
+import { counted, ErrorNote, FieldError, findFieldError } from "../ui/parts";
 import type { Group } from "./group";
 
 /** Value of the option for all partitions. No partition can have this name. */
@@ -107,7 +108,7 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
       {reset.data === undefined ? null : (
         <>
           <p role="status" className="after-form">
-            {reset.data.done ? "Done." : "Nothing has changed yet. Preview:"}
+            {reset.data.done ? "Done." : "Nothing has changed yet."} {describeEffect(reset.data)}
           </p>
           <ul className="plan">
             {reset.data.plan.map((each) => (
@@ -127,6 +128,18 @@ export function ResetForm({ group, readOnly }: { group: Group; readOnly: boolean
       )}
     </section>
   );
+}
+
+/** Says how many records the group will read again or skip. Some offsets may have no record. */
+function describeEffect({ plan }: Plan): string {
+  const sum = (sign: number): number =>
+    plan.reduce((all, each) => all + Math.max(0, sign * (each.committed - each.target)), 0);
+  const [again, skipped] = [sum(1), sum(-1)];
+  const effects = [
+    again === 0 ? "" : `read about ${counted(again, "record")} again`,
+    skipped === 0 ? "" : `skip about ${counted(skipped, "record")}`,
+  ].filter((effect) => effect !== "");
+  return effects.length === 0 ? "No offset moves." : `The group will ${effects.join(" and ")}.`;
 }
 
 /** Returns the `holdfast group reset` options for the form's target. */

@@ -1,31 +1,24 @@
 import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
-import {
-  explainLag,
-  formatDuration,
-  formatRate,
-  type LagState,
-  measureRates,
-  type PartitionHistory,
-  partitionName,
-  type Rates,
-  type Reading,
-} from "../../why-lag";
+import type { Point, Rates, Reading } from "../../shapes";
+import { formatDuration } from "../../units";
+import { explainLag, formatRate, type LagState, partitionName } from "../../why-lag";
 import { count } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
+import { TimeChart } from "../ui/time-chart";
 import type { WatchedGroup } from "./group";
 
 interface LagRow extends Reading {
   readonly owner: string;
   readonly rates: Rates | null;
-  readonly history: PartitionHistory | undefined;
+  readonly trail: readonly Point[];
   /**
    * Age of the next unread record, in ms; null if there is no such record or its age is unknown.
    */
   readonly behindMs: number | null;
 }
 
-const BROKEN: ReadonlySet<LagState> = new Set(["silent", "outside", "unowned", "stuck", "behind"]);
+const BROKEN: ReadonlySet<LagState> = new Set(["silent", "outside", "unowned", "stuck", "idle", "behind"]);
 const TRENDS = { grows: "↗ grows", shrinks: "↘ shrinks", steady: "→ steady" };
 
 const COLUMNS: readonly Column<LagRow>[] = [
@@ -44,20 +37,24 @@ const COLUMNS: readonly Column<LagRow>[] = [
   {
     title: "Lag",
     isNumber: true,
-    cell: ({ lag, end }) => (
-      <span data-lag>{end < 0 ? "no leader is responding" : lag < 0 ? "no committed offset" : count(lag)}</span>
+    cell: ({ unread, committed }) => (
+      <>
+        <span data-lag>{unread < 0 ? "no leader is responding" : count(unread)}</span>
+        {committed < 0 && unread > 0 ? <span className="warn lag-flag"> ! no commit</span> : null}
+      </>
     ),
   },
   {
     title: "Behind",
     isNumber: true,
-    cell: ({ behindMs, lag }) => (lag === 0 ? "not" : behindMs === null ? "–" : formatDuration(behindMs)),
+    cell: ({ behindMs, unread }) =>
+      unread === 0 ? "up to date" : behindMs === null ? "unknown" : formatDuration(behindMs),
   },
   {
     title: "Trend",
-    cell: ({ rates, history }) => (
+    cell: ({ rates, trail }) => (
       <span className="trend" data-trend={rates?.trend}>
-        <LagSparkline history={history} />
+        <LagSparkline trail={trail} />
         {rates === null ? "…" : TRENDS[rates.trend]}
       </span>
     ),
@@ -65,11 +62,11 @@ const COLUMNS: readonly Column<LagRow>[] = [
   {
     title: "Next unread",
     isNumber: true,
-    cell: ({ topic, partition, committed, lag, next }) => {
+    cell: ({ topic, partition, committed, unread, next }) => {
       const offset = next?.offset ?? committed;
-      if (offset < 0 || lag === 0) return count(offset);
+      if (offset < 0 || unread === 0) return count(offset);
       return (
-        <Link to="/messages" search={{ topic, partition: String(partition), from: String(offset) }}>
+        <Link to="/topics" search={{ topic, tab: "messages", partition: String(partition), from: String(offset) }}>
           {count(offset)}
         </Link>
       );
@@ -80,19 +77,18 @@ const COLUMNS: readonly Column<LagRow>[] = [
 
 /** Explains why the group lags, and shows the lag by partition. */
 export function WhyLag({ group }: { group: WatchedGroup }) {
-  const { at, partitions, members, history } = group;
+  const { at, partitions, members, trends, nextProblem } = group;
   const { answer, lines } = useMemo(() => {
     const clients = new Map(members.map(({ id, client }) => [id, client]));
     const nameOf = (id: string): string => clients.get(id) || id;
     const found = partitions.map((each): LagRow => {
-      const own = history.get(partitionName(each));
-      const next = own?.next ?? null;
+      const { next } = each;
       const behindMs = next === null || next.timestamp < 0 ? null : Math.max(0, at - next.timestamp);
       const owner = each.owners.map(nameOf).join(", ");
-      return { ...each, next, owner, rates: measureRates(own?.samples ?? []), history: own, behindMs };
+      return { ...each, ...trends.partitions[partitionName(each)], owner, behindMs };
     });
-    return { answer: explainLag(partitions, history, nameOf), lines: found };
-  }, [at, partitions, members, history]);
+    return { answer: explainLag(partitions, trends.partitions, nameOf), lines: found };
+  }, [at, partitions, members, trends]);
   return (
     <section className="card" aria-label="Why it lags">
       <header>
@@ -101,9 +97,11 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
       <p className={BROKEN.has(answer.kind) ? "why is-broken" : "why"} data-why={answer.kind}>
         {answer.text}
       </p>
+      {trends.totals.length < 2 ? null : <TimeChart points={trends.totals} label="Total lag in the last 15 minutes" />}
       {lines.length === 0 ? null : (
         <Table label="Lag per partition" columns={COLUMNS} rows={lines} isStacked rowKey={partitionName} />
       )}
+      {nextProblem === null ? null : <p className="small muted">The age of unread records is unknown. {nextProblem}</p>}
       <p>
         <Link to="/why" search={{ group: group.group, ...nextUnread(lines) }}>
           Ask why a record has not arrived
@@ -115,27 +113,29 @@ export function WhyLag({ group }: { group: WatchedGroup }) {
 
 /** Returns a link to the first record that the group has not read, if there is one. */
 function nextUnread(lines: readonly LagRow[]) {
-  const line = lines.find(({ lag }) => lag > 0);
+  const line = lines.find(({ unread }) => unread > 0);
   if (line === undefined) return {};
-  return { topic: line.topic, partition: String(line.partition), offset: String(line.next?.offset ?? line.committed) };
+  return {
+    topic: line.topic,
+    partition: String(line.partition),
+    offset: String(line.next?.offset ?? Math.max(line.committed, line.start)),
+  };
 }
 
 const WIDTH = 56;
 const HEIGHT = 16;
 
 /**
- * Draws the lag of a partition over the last minute, on a scale from zero to the maximum lag. The
+ * Draws the lag of a partition over time, on a scale from zero to the maximum lag. The
  * text next to the chart gives the same information.
  */
-function LagSparkline({ history }: { history: PartitionHistory | undefined }) {
-  const samples = history?.samples ?? [];
-  const first = samples[0]?.at ?? 0;
-  const spanMs = Math.max(1, (samples.at(-1)?.at ?? 0) - first);
-  const lags = samples.map(({ committed, end }) => Math.max(0, end - committed));
-  const maxLag = Math.max(1, ...lags);
-  const points = samples.map(({ at }, index) => {
+function LagSparkline({ trail }: { trail: readonly Point[] }) {
+  const first = trail[0]?.[0] ?? 0;
+  const spanMs = Math.max(1, (trail.at(-1)?.[0] ?? 0) - first);
+  const maxLag = Math.max(1, ...trail.map(([, lag]) => lag));
+  const points = trail.map(([at, lag]) => {
     const x = ((at - first) / spanMs) * (WIDTH - 2) + 1;
-    return `${x.toFixed(1)},${(HEIGHT - 1 - (lags[index] / maxLag) * (HEIGHT - 2)).toFixed(1)}`;
+    return `${x.toFixed(1)},${(HEIGHT - 1 - (lag / maxLag) * (HEIGHT - 2)).toFixed(1)}`;
   });
   return (
     <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} width={WIDTH} height={HEIGHT} aria-hidden="true">

@@ -1,14 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import {
-  MAX_MERGED_PARTITIONS,
-  MAX_SEARCH_RECORDS,
-  type MergedRequest,
-  type MergedSlice,
-  type PartitionOffset,
-  type SearchRange,
-} from "../../shapes";
+import { MAX_MERGED_PARTITIONS, type MergedRequest, type MergedSlice, type PartitionOffset } from "../../shapes";
 import { command } from "../ui/api";
-import type { ScanSource, ScanStep } from "./scan";
 import { EMPTY_TAIL, MAX_TAIL_RECORDS, type Tail } from "./tail";
 
 /** Value of `partition` in the page's URL that means all partitions. */
@@ -39,6 +31,16 @@ export function parseMergedFrom(text: string): From {
   if (name === "time" && Number.isFinite(Number(rest))) return { from: "time", time: Number(rest) };
   if (name === "before" || name === "after") return { from: name, positions: parsePositions(rest) };
   return { from: "newest" };
+}
+
+/** Returns whether `from` names offsets, which are meaningless in other partitions. */
+export function isPositioned(from: string): boolean {
+  return /^(\d+$|before:|after:)/.test(from);
+}
+
+/** Returns whether the list and the search begin with the newest record. */
+export function isNewestFirst(from: string): boolean {
+  return from === "newest" || from.startsWith("before:");
 }
 
 /** Returns the `from` value for a URL that shows the same records again. */
@@ -137,72 +139,4 @@ function countSkipped(slice: MergedSlice, positions: ReadonlyMap<number, number>
   for (const [partition, end] of slice.high)
     sum += Math.max(0, (low.get(partition) ?? end) - (positions.get(partition) ?? 0));
   return sum;
-}
-
-/** Searches all partitions of a topic, in batches that are small enough to be merged. */
-export function mergedScan(topic: string, from: From): ScanSource {
-  return {
-    async *steps(contains) {
-      const { ranges, problems } = await command<SearchRange>("/api/messages/range", { topic, ...from, limit: 1 });
-      const total = ranges.reduce((sum, [, first, end]) => sum + end - first, 0);
-      const where = `of ${ranges.length} partition${ranges.length === 1 ? "" : "s"}`;
-      const isSorted = ranges.length <= MAX_MERGED_PARTITIONS;
-      let before = 0;
-      yield { records: [], done: 0, total, where, problems, isSorted };
-      for (let first = 0; first < ranges.length; first += MAX_MERGED_PARTITIONS) {
-        const group = ranges.slice(first, first + MAX_MERGED_PARTITIONS);
-        for await (const step of scanGroup(topic, group, contains)) {
-          yield {
-            ...step,
-            done: before + step.done,
-            total,
-            where,
-            isSorted,
-            problems: [...problems, ...step.problems],
-          };
-        }
-        before += group.reduce((sum, [, start, end]) => sum + end - start, 0);
-      }
-    },
-  };
-}
-
-async function* scanGroup(
-  topic: string,
-  group: SearchRange["ranges"],
-  contains: string,
-): AsyncGenerator<Pick<ScanStep, "records" | "done" | "problems">> {
-  const ends = new Map(group.map(([partition, , end]) => [partition, end]));
-  const left = new Map(group.map(([partition, first]) => [partition, first]));
-  const starts = new Map(left);
-  const problems: string[] = [];
-  let done = 0;
-  while (left.size > 0) {
-    const slice = await fetchMerged({
-      topic,
-      from: "after",
-      positions: [...left],
-      limit: MAX_SEARCH_RECORDS,
-      whole: true,
-      contains,
-    });
-    for (const each of slice.problems) if (!problems.includes(each)) problems.push(each);
-    let hasProgress = false;
-    for (const [partition, offset] of slice.high) {
-      const at = left.get(partition);
-      const end = ends.get(partition) ?? 0;
-      if (at === undefined) continue;
-      if (offset > at) hasProgress = true;
-      done += Math.max(0, Math.min(offset, end) - at);
-      if (offset >= end) left.delete(partition);
-      else left.set(partition, Math.max(at, offset));
-    }
-    // Give up on partitions that cannot be read. `problems` reports them.
-    for (const partition of slice.unread) left.delete(partition);
-    const records = slice.records.filter(
-      ({ partition, offset }) => offset < (ends.get(partition) ?? 0) && offset >= (starts.get(partition) ?? 0),
-    );
-    yield { records, done, problems };
-    if (!hasProgress && slice.unread.length === 0) return;
-  }
 }

@@ -6,6 +6,7 @@ import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../../s
 import { command } from "../ui/api";
 import { EquivalentLine, useHoldfastCommand } from "../ui/equivalent";
 import { count, ErrorNote, FieldError, findFieldError, formatBytes } from "../ui/parts";
+import { SidePanel } from "../ui/side-panel";
 import { FormatField, SchemaText, useDefaultFormats } from "./format";
 import { type BinaryFile, readValueFile } from "./value-file";
 
@@ -15,12 +16,14 @@ interface SendResult {
 }
 
 interface ProduceProps {
+  readonly isOpen: boolean;
   readonly topic: string;
   /** Partition that the page shows; null if it shows all partitions. */
   readonly partition: number | null;
   /** Whether a schema registry is configured. */
   readonly hasRegistry: boolean;
   onSent(): void;
+  onClose(): void;
 }
 
 const BY_KEY = "";
@@ -29,7 +32,14 @@ const BY_KEY = "";
  * Renders a form for sending a record. Only the value is required; key, headers, timestamp,
  * partition and compression are optional.
  */
-export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps) {
+export function Produce(props: ProduceProps) {
+  // Once opened, the form stays mounted, so that its input survives a look at a record.
+  const [wasOpened, setWasOpened] = useState(false);
+  if (props.isOpen && !wasOpened) setWasOpened(true);
+  return wasOpened ? <ProduceForm {...props} /> : null;
+}
+
+function ProduceForm({ isOpen, topic, partition, hasRegistry, onSent, onClose }: ProduceProps) {
   const id = useId();
   const [value, setValue] = useState("");
   const [binaryFile, setBinaryFile] = useState<BinaryFile | null>(null);
@@ -72,21 +82,18 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
   });
   const usesSchema = (key !== "" && typeof keyFormat !== "string") || (!isTombstone && typeof valueFormat !== "string");
   return (
-    <section className="card" aria-label="Produce">
-      <header>
-        <h2>Produce</h2>
-        <span className="tag">
-          to {selectedPartition === BY_KEY ? `${topic}, partition chosen by the key` : `${topic}-${selectedPartition}`},
-          acks=all
-        </span>
-      </header>
+    <SidePanel title="Produce" isOpen={isOpen} onClose={onClose}>
       <form
-        className="form"
+        className="side-body form"
         onSubmit={(event) => {
           event.preventDefault();
           work.mutate();
         }}
       >
+        <p className="tag">
+          To {selectedPartition === BY_KEY ? `${topic}, partition chosen by the key` : `${topic}-${selectedPartition}`},
+          with acks=all
+        </p>
         <div className="field-row">
           <FormatField part="key" topic={topic} format={keyFormat} hasRegistry={hasRegistry} onChange={setKeyFormat} />
           <FormatField
@@ -112,7 +119,8 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
             <label htmlFor="produced-value">Value</label>
             <textarea
               id="produced-value"
-              rows={valueFormat === "text" ? 1 : 4}
+              data-autofocus
+              rows={6}
               value={value}
               disabled={isTombstone}
               aria-describedby={`${id}-value`}
@@ -218,7 +226,7 @@ export function Produce({ topic, partition, hasRegistry, onSent }: ProduceProps)
           <EquivalentLine line={produceCommand(request, file?.name ?? null, holdfast)} />
         )}
       </form>
-    </section>
+    </SidePanel>
   );
 }
 

@@ -4,11 +4,8 @@ import { MAX_LISTED, TypedChoice } from "../ui/typed-choice";
 
 interface TopicFieldProps {
   readonly label: string;
-  /** Name of the chosen topic; "" if none is chosen. */
   readonly value: string;
   readonly topics: readonly Topic[];
-  /** Whether the list includes an option to choose no topic. */
-  readonly isOptional?: boolean;
   onChange(topic: string): void;
 }
 
@@ -16,14 +13,13 @@ interface TopicFieldProps {
  * Renders a field for choosing a topic from a list or, if there are many topics, by typing part of
  * its name.
  */
-export function TopicField({ label, value, topics, isOptional, onChange }: TopicFieldProps) {
+export function TopicField({ label, value, topics, onChange }: TopicFieldProps) {
   const names = useMemo(() => topics.map(({ name }) => name), [topics]);
   if (names.length > MAX_LISTED) return <TypedChoice label={label} value={value} names={names} onChange={onChange} />;
   return (
     <label className="field">
       <span>{label}</span>
       <select value={value} onChange={(event) => onChange(event.target.value)}>
-        {isOptional ? <option value="">–</option> : null}
         {names.map((name) => (
           <option key={name}>{name}</option>
         ))}

@@ -4,6 +4,7 @@ import { useState } from "react";
 import type { Acl, User } from "../../shapes";
 import { aclOptions, RESOURCE_TYPES } from "../access/acl-options";
 import { CreateAclDialog } from "../access/create-acl";
+import { hasNoAuthorizer, NoAuthorizer } from "../access/no-authorizer";
 import { Quotas } from "../access/quotas";
 import { refetchInterval } from "../access/refetch-interval";
 import { ask, command } from "../ui/api";
@@ -77,7 +78,7 @@ export function Page() {
           </button>
         </header>
         {acls.isPending ? <Loading what="access control lists" /> : null}
-        <ErrorNote error={acls.error} />
+        {hasNoAuthorizer(acls.error) ? <NoAuthorizer /> : <ErrorNote error={acls.error} />}
         {acls.data === undefined ? null : shown.length === 0 ? (
           <Empty title={acls.data.length === 0 ? "No entries yet" : "No matching entries"} />
         ) : (

@@ -1,13 +1,14 @@
 import { useQuery } from "@tanstack/react-query";
-import { Link, useNavigate, useSearch } from "@tanstack/react-router";
+import { Link, useSearch } from "@tanstack/react-router";
 import { useEffect, useRef } from "react";
 import type { BrokerReport, BrokerVersions, ConfigEntry, Process, ProcessChange, Software } from "../../shapes";
 import { ask } from "../ui/api";
-import { ConfigLine } from "../ui/config-line";
-import { BrokerTag, Copy, count, ErrorNote, formatBytes, Loading } from "../ui/parts";
+import { ConfigList } from "../ui/config-list";
+import { BrokerTag, Copy, count, counted, ErrorNote, formatBytes, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { BrokerHistory } from "./broker-history";
+import { MissingBroker } from "./missing-broker";
 
 interface ProcessWithHistory extends Process {
   readonly history: readonly ProcessChange[];
@@ -20,10 +21,15 @@ export function Page() {
     queryFn: () => ask<{ brokers: readonly BrokerReport[]; processes: readonly ProcessWithHistory[] }>("/api/brokers"),
     refetchInterval: 3000,
   });
-  const known = report.data?.brokers ?? [];
-  const gone = (report.data?.processes ?? []).filter((each) => !known.some((broker) => broker.id === each.broker));
+  const missing = useStatus().data?.status?.missingBrokers ?? [];
+  const processes = report.data?.processes ?? [];
+  // Without a controller, the metadata still lists brokers whose processes have ended.
+  const isStopped = (id: number): boolean => processes.some((each) => each.broker === id && each.state !== "running");
+  const known = (report.data?.brokers ?? []).filter(({ id }) => !isStopped(id));
+  const all = [...known.map(({ id }) => id), ...processes.map((each) => each.broker), ...missing.map(({ id }) => id)];
+  const ids = report.data === undefined ? [] : [...new Set(all)].sort((a, b) => a - b);
   const releases = new Set(known.flatMap(({ software }) => softwareText(software) ?? []));
-  const responding = known.filter(({ problem }) => problem === null).length;
+  const up = known.filter(({ features }) => features !== null).length;
   return (
     <div className="page">
       <header className="page-head">
@@ -32,11 +38,10 @@ export function Page() {
           <h1>
             {report.data === undefined
               ? "Brokers"
-              : `${responding} ${responding === 1 ? "broker responds" : "brokers respond"}`}
+              : up === ids.length
+                ? counted(up, "broker")
+                : `${up} of ${counted(ids.length, "broker")} ${up === 1 ? "is" : "are"} up`}
           </h1>
-          {gone.length === 0 ? null : (
-            <p className="lede bad">Not in the cluster now: {gone.map((each) => each.broker).join(", ")}.</p>
-          )}
           {releases.size < 2 ? null : (
             <p className="lede">The brokers run different releases: {[...releases].join(", ")}.</p>
           )}
@@ -45,8 +50,18 @@ export function Page() {
       {report.isPending ? <Loading what="brokers" /> : null}
       <ErrorNote error={report.error} />
       <div className="broker-cards">
-        {known.map((each) => {
-          const process = report.data?.processes.find((one) => one.broker === each.id);
+        {ids.map((id) => {
+          const each = known.find((one) => one.id === id);
+          const process = processes.find((one) => one.broker === id);
+          if (each === undefined)
+            return (
+              <MissingBroker
+                key={id}
+                id={id}
+                replicas={missing.find((one) => one.id === id)?.replicas}
+                history={process?.history}
+              />
+            );
           return (
             <section className="card" key={each.id} aria-label={`Broker ${each.id}`} data-broker={each.id}>
               <header>
@@ -204,14 +219,11 @@ function Versions({ id }: { id: string }) {
 }
 
 function Configs({ id }: { id: string }) {
-  const { q = "" } = useSearch({ from: "/brokers" });
-  const navigate = useNavigate({ from: "/brokers" });
   const configs = useQuery({
     queryKey: ["broker-configs", id],
     queryFn: () => ask<readonly ConfigEntry[]>(`/api/brokers/${id}/configs`),
   });
   const readOnly = useStatus().data?.readOnly ?? false;
-  const shown = (configs.data ?? []).filter((entry) => entry.name.includes(q.toLowerCase()));
   const section = useRef<HTMLElement>(null);
   const isLoaded = configs.data !== undefined;
   // Scroll to the section, because on a phone the broker cards push it out of view.
@@ -223,55 +235,18 @@ function Configs({ id }: { id: string }) {
   }, [id, isLoaded]);
   return (
     <section className="card is-target" aria-label={`Configs of broker ${id}`} ref={section} tabIndex={-1}>
-      <header>
-        <h2>Configs of broker {id}</h2>
-        <label className="field">
-          <span className="visually-hidden">Find a config</span>
-          <input
-            type="search"
-            placeholder="Find"
-            value={q}
-            onChange={({ target: { value } }) =>
-              void navigate({
-                search: ({ q: _, ...rest }) => (value === "" ? rest : { ...rest, q: value }),
-                replace: true,
-                resetScroll: false,
-              })
-            }
-          />
-        </label>
-      </header>
       {configs.isPending ? <Loading what="configs" /> : null}
       <ErrorNote error={configs.error} />
-      {configs.data === undefined ? null : shown.length === 0 ? (
-        <p className="muted">No config has {q} in its name.</p>
-      ) : (
-        <ul className="configs">
-          {shown.map((entry) => (
-            <ConfigLine
-              key={entry.name}
-              entry={entry}
-              isOwn={entry.source === THIS_BROKER}
-              readOnly={readOnly}
-              resource={`broker/${id}`}
-              path={`/api/brokers/${id}/config`}
-              source={SOURCES[entry.source] ?? "default"}
-              onChanged={async () => void (await configs.refetch())}
-            />
-          ))}
-        </ul>
+      {configs.data === undefined ? null : (
+        <ConfigList
+          title={`Configs of broker ${id}`}
+          type="broker"
+          name={id}
+          entries={configs.data}
+          readOnly={readOnly}
+          onChanged={configs.refetch}
+        />
       )}
     </section>
   );
 }
-
-/** Value of `ConfigEntry.source` if the broker has its own dynamic config. */
-const THIS_BROKER = 2;
-
-const SOURCES: Record<number, string> = {
-  1: "topic",
-  2: "this broker (dynamic)",
-  3: "all brokers (dynamic)",
-  4: "config file",
-  5: "default",
-};

@@ -2,7 +2,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo } from "react";
 import type { ConsoleEvent } from "../../event";
 import { type KeyedEvent, MAX_EVENTS, useEvents } from "../events/stream";
-import { BrokerTag, clockTime, count, Empty, Loading, SearchField } from "../ui/parts";
+import { BrokerTag, clockTime, count, counted, Empty, Loading, SearchField } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
 /** Lists the changes in the cluster, each with its cause if the broker reported one. */
@@ -22,7 +22,7 @@ export function Page() {
   }, [events, kind, q]);
   const columns = useMemo((): readonly Column<KeyedEvent>[] => {
     const when = ({ event }: KeyedEvent): string => clockTime(hello.ms - (hello.tNs - event.tNs) / 1e6);
-    return [{ title: "When", className: "mono", cell: when }, ...COLUMNS];
+    return [{ title: "When", className: "mono unbroken", cell: when }, ...COLUMNS];
   }, [hello]);
   return (
     <div className="page">
@@ -73,10 +73,11 @@ export function Page() {
         </p>
       ) : null}
       {shown.length > 0 ? (
-        <div className="card list">
+        <div className="card list events">
           <Table
             label="Events, newest first"
             columns={columns}
+            isStacked
             rows={shown}
             rowKey={({ key }) => key}
             rowProps={({ event }) => ({ "data-kind": event.kind })}
@@ -87,7 +88,7 @@ export function Page() {
         </div>
       ) : events.length > 0 ? (
         <Empty title="No matching events">
-          <p>There are {count(events.length)} other events.</p>
+          <p>The filter hides {counted(events.length, "event")}.</p>
         </Empty>
       ) : state === "connecting" ? (
         <Loading what="events" />
@@ -103,8 +104,8 @@ export function Page() {
 const COLUMNS: readonly Column<KeyedEvent>[] = [
   { title: "Kind", cell: ({ event }) => event.kind },
   { title: "About", cell: ({ event }) => describeSubject(event) },
-  { title: "What", cell: ({ event }) => describeChange(event) },
-  { title: "Cause", cell: ({ event }) => describeCause(event) },
+  { title: "What", className: "wraps", cell: ({ event }) => describeChange(event) },
+  { title: "Cause", className: "wraps", cell: ({ event }) => describeCause(event) },
   {
     title: "Reported by",
     isWideOnly: true,
@@ -141,6 +142,7 @@ function describeChange({ kind, leader, epoch, isr, detail = {}, offset, cause }
     return detail.proposed === true ? `requested: ${detail.names} of ${of}` : `configs of ${of}`;
   }
   if (kind === "transaction") return `aborted in ${String(detail.partitions).replaceAll(",", ", ")}`;
-  if (kind === "group") return `${detail.state}, generation ${detail.generation}, ${detail.members} members`;
+  if (kind === "group")
+    return `${detail.state}, generation ${detail.generation}, ${counted(Number(detail.members), "member")}`;
   return offset === undefined ? "" : `offset ${offset}`;
 }

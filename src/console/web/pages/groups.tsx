@@ -3,9 +3,9 @@ import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import { rebalanceText } from "../../../admin/group-rebalance-report";
 import type { GroupLag } from "../../shapes";
-import { lagText } from "../../why-lag";
 import { ResourceAccess } from "../access/resource-access";
 import { type Member, useGroup } from "../groups/group";
+import { LagFigure } from "../groups/lag-figure";
 import { useLags } from "../groups/lags";
 import { ResetForm } from "../groups/reset-form";
 import { WhyLag } from "../groups/why-lag";
@@ -15,6 +15,7 @@ import { DeleteDialog } from "../ui/delete-dialog";
 import { BrokerTag, clockTime, count, counted, Empty, ErrorNote, Loading, SearchField } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
+import { findUnknownName, UnknownName } from "../ui/unknown-name";
 
 interface GroupRow {
   readonly group: string;
@@ -49,30 +50,54 @@ const LIST_COLUMNS: readonly Column<GroupRow>[] = [
   },
 ];
 
-function lagColumn(known: ReadonlyMap<string, GroupLag>): Column<GroupRow> {
-  return {
-    title: "Lag",
-    isNumber: true,
-    sortKey: ({ group }) => {
-      const found = known.get(group);
-      return found === undefined || found.problem !== null || found.partitions === 0 ? null : found.lag;
-    },
-    cell: ({ group }) => <LagCell found={known.get(group)} />,
+/** Maximum number of topics that a row names. */
+const MAX_TOPICS = 3;
+
+/** Returns the columns whose values are loaded a few groups at a time. */
+function loadedColumns(known: ReadonlyMap<string, GroupLag>): Column<GroupRow>[] {
+  const of = ({ group }: GroupRow): GroupLag | undefined => {
+    const found = known.get(group);
+    return found?.problem === null ? found : undefined;
   };
+  return [
+    {
+      title: "Topics",
+      isWideOnly: true,
+      className: "place",
+      cell: (row) => <TopicLinks topics={of(row)?.topics ?? []} />,
+    },
+    {
+      title: "Members",
+      isNumber: true,
+      isWideOnly: true,
+      sortKey: (row) => of(row)?.members ?? null,
+      cell: (row) => count(of(row)?.members ?? -1),
+    },
+    {
+      title: "Lag",
+      isNumber: true,
+      sortKey: (row) => (of(row)?.partitions ? (of(row)?.lag ?? null) : null),
+      cell: ({ group }) => {
+        const found = known.get(group);
+        return found === undefined ? <span className="muted">not loaded yet</span> : <LagFigure found={found} />;
+      },
+    },
+  ];
 }
 
-function LagCell({ found }: { found: GroupLag | undefined }) {
-  if (found === undefined) return <span className="muted">not loaded yet</span>;
-  const { lag, partitions, unknown, problem } = found;
-  if (problem !== null) return <span className="warn">! {problem}</span>;
-  if (partitions === 0) return <span className="muted">no offsets</span>;
-  if (unknown === partitions) return <span className="warn">! no leader is responding</span>;
+function TopicLinks({ topics }: { topics: readonly string[] }) {
   return (
-    <span data-lag={lag}>
-      {unknown === 0
-        ? count(lag)
-        : `at least ${count(lag)}; no leader is responding for ${counted(unknown, "partition")}`}
-    </span>
+    <>
+      {topics.slice(0, MAX_TOPICS).map((topic, index) => (
+        <span key={topic}>
+          {index === 0 ? "" : ", "}
+          <Link to="/topics" search={{ topic, tab: "groups" }}>
+            {topic}
+          </Link>
+        </span>
+      ))}
+      {topics.length > MAX_TOPICS ? ` and ${count(topics.length - MAX_TOPICS)} more` : ""}
+    </>
   );
 }
 
@@ -106,10 +131,10 @@ function List() {
     () => (groups.data ?? []).filter(({ group }) => group.toLowerCase().includes(q.toLowerCase())),
     [groups.data, q],
   );
-  // When the list is sorted by lag, the lags of hidden groups are loaded too, a few at a time.
-  const isByLag = sort === "lag" || sort === "-lag";
+  // When the list is sorted by lag or members, hidden groups are loaded too, a few at a time.
+  const isByLag = /^-?(lag|members)$/.test(sort ?? "");
   const { known, problem, onVisible } = useLags(isByLag ? shown : NONE);
-  const columns = useMemo(() => [...LIST_COLUMNS, lagColumn(known)], [known]);
+  const columns = useMemo(() => [...LIST_COLUMNS, ...loadedColumns(known)], [known]);
   const loaded = isByLag ? shown.filter(({ group }) => known.has(group)).length : shown.length;
   return (
     <div className="page">
@@ -134,7 +159,7 @@ function List() {
       <ErrorNote error={groups.error ?? problem} />
       {groups.data?.length === 0 ? (
         <Empty title="No groups yet">
-          <p>A group appears when a consumer subscribes, or when you press “Read it” on the Breakdown page.</p>
+          <p>A group appears when a consumer subscribes, or when you press “Read it” in the course.</p>
         </Empty>
       ) : null}
       {groups.data === undefined || groups.data.length === 0 ? null : shown.length === 0 ? (
@@ -157,7 +182,7 @@ function List() {
           />
           {loaded < shown.length ? (
             <p className="list-foot" role="status">
-              Sorted by the lags loaded so far: {count(loaded)} of {count(shown.length)} groups.
+              Sorted by the values loaded so far: {count(loaded)} of {count(shown.length)} groups.
             </p>
           ) : null}
         </div>
@@ -171,6 +196,8 @@ function Detail({ name }: { name: string }) {
   const status = useStatus();
   const readOnly = status.data?.readOnly ?? false;
   const [isDeleting, setIsDeleting] = useState(false);
+  const unknown = findUnknownName(group.error);
+  if (unknown !== null) return <UnknownName kind="group" error={unknown} />;
   return (
     <div className="page">
       <header className="page-head">
@@ -184,8 +211,9 @@ function Detail({ name }: { name: string }) {
           <h1>{name}</h1>
           {group.data === undefined ? null : (
             <p className="lede">
-              {group.data.state} · {count(group.data.members.length)}{" "}
-              {group.data.members.length === 1 ? "member" : "members"} · {lagText(group.data.partitions)}
+              {group.data.state} · {counted(group.data.members.length, "member")} ·{" "}
+              {group.data.totals.partitions === 0 ? "" : "lag "}
+              <LagFigure found={group.data.totals} />
               {group.data.protocol === "" ? "" : ` · ${group.data.protocol}`}
               {group.data.epoch === null ? "" : ` · epoch ${group.data.epoch}`}
             </p>

@@ -1,15 +1,18 @@
 import { Link } from "@tanstack/react-router";
+import { outageHeadline } from "../../outage";
 import { groupByTopic } from "../../partition-ranges";
 import type { Status } from "../../shapes";
 import { Damage } from "../overview/damage";
-import { BusiestTopics, RateChart, useRates } from "../overview/rates";
-import { BrokerTag, clockTime, count, ErrorNote, Loading } from "../ui/parts";
+import { LargestLags } from "../overview/lag";
+import { CurrentRates, useThroughput } from "../overview/rates";
+import { BrokerTag, clockTime, count, counted, ErrorNote, Loading } from "../ui/parts";
 import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
+import { TimeChart } from "../ui/time-chart";
 
 export function Page() {
   const status = useStatus(2000);
-  const rates = useRates();
+  const throughput = useThroughput();
   if (status.data === undefined) {
     return (
       <div className="page">
@@ -34,7 +37,7 @@ export function Page() {
               ? "No response"
               : found.healthy
                 ? "The cluster is healthy"
-                : "The cluster needs attention"}
+                : (outageHeadline(found) ?? "The cluster needs attention")}
           </h1>
           <p className="lede">
             {status.isError ? `The data below is from ${clockTime(status.dataUpdatedAt)}.` : (found?.health ?? problem)}
@@ -51,7 +54,12 @@ export function Page() {
               of={processes.length || found.brokers.length + found.missingBrokers.length}
               bad={found.missingBrokers.length > 0}
             />
-            <Figure label="controller" value={found.controller === null ? "none" : String(found.controller)} />
+            <Figure
+              label="controller"
+              value={
+                found.controller === null ? (found.hasController ? "unknown" : "none") : `Node ${found.controller}`
+              }
+            />
             <Figure label="topics" value={count(found.topics)} />
             <Figure label="partitions" value={count(found.partitions)} />
             <Figure
@@ -61,7 +69,19 @@ export function Page() {
             />
             <Figure label="offline" value={count(found.offline.length)} bad={found.offline.length > 0} />
           </dl>
+          <PartitionProblems found={found} />
           <Damage found={found} />
+          <div className="two">
+            <section className="card">
+              <header>
+                <h2>Throughput</h2>
+                <span className="tag">records per second, up to 15 minutes</span>
+              </header>
+              <TimeChart points={throughput.points} label="Records per second in all topics" />
+              <CurrentRates throughput={throughput} />
+            </section>
+            <LargestLags />
+          </div>
           <div className="two">
             <section className="card">
               <header>
@@ -72,12 +92,18 @@ export function Page() {
                   </span>
                 )}
               </header>
-              {found.quorum === null ? (
+              {found.quorum === null && found.hasController ? (
+                <p className="muted">
+                  {found.missingRights.length === 0
+                    ? "These brokers do not report a quorum."
+                    : `To see the controller, the quorum and damaged replicas, this user needs ${found.missingRights.join(" and ")}.`}
+                </p>
+              ) : found.quorum === null ? (
                 <p className="note is-red">There is no active controller, so topics and brokers cannot be changed.</p>
               ) : (
                 <Table
                   label="Voters"
-                  columns={voterColumns(found.quorum.leader)}
+                  columns={voterColumns(found.quorum.leader, found.missingBrokers)}
                   rows={found.quorum.voters}
                   rowKey={({ id }) => id}
                 />
@@ -85,23 +111,14 @@ export function Page() {
             </section>
             <section className="card">
               <header>
-                <h2>Throughput</h2>
-                <span className="tag">records per second in all topics, based on high watermarks</span>
+                <h2>Brokers</h2>
+                <Link to="/brokers" search={{}}>
+                  more
+                </Link>
               </header>
-              <RateChart rates={rates} />
-              <BusiestTopics rates={rates} />
+              <Table label="Brokers" columns={BROKER_COLUMNS} rows={brokerRows(found)} rowKey={({ id }) => id} />
             </section>
           </div>
-          <section className="card">
-            <header>
-              <h2>Brokers</h2>
-              <Link to="/brokers" search={{}}>
-                more
-              </Link>
-            </header>
-            <Table label="Brokers" columns={BROKER_COLUMNS} rows={brokerRows(found)} rowKey={({ id }) => id} />
-          </section>
-          <PartitionProblems found={found} />
         </>
       )}
     </div>
@@ -128,7 +145,7 @@ function PartitionProblems({ found }: { found: ClusterStatus }) {
       {kinds.map(({ title, names, className }) => (
         <div key={title} className="missing">
           <h3 className={className}>
-            {title}: {count(names.length)} of {count(found.partitions)} partitions
+            {title}: {count(names.length)} of {counted(found.partitions, "partition")}
           </h3>
           <ul className="chips">
             {groupByTopic(names).map(({ topic, ranges }) => (
@@ -191,10 +208,18 @@ const BROKER_COLUMNS: readonly Column<BrokerRow>[] = [
   { title: "Replicas", isNumber: true, isWideOnly: true, cell: ({ replicas }) => count(replicas) },
 ];
 
-function voterColumns(leader: number): readonly Column<NonNullable<ClusterStatus["quorum"]>["voters"][number]>[] {
+function voterColumns(
+  leader: number,
+  missing: ClusterStatus["missingBrokers"],
+): readonly Column<NonNullable<ClusterStatus["quorum"]>["voters"][number]>[] {
+  const isMissing = (id: number): boolean => id !== leader && missing.some((each) => each.id === id);
   return [
     { title: "Voter", cell: ({ id }) => <BrokerTag id={id} /> },
-    { title: "Role", cell: ({ id }) => (id === leader ? "leads" : "follows") },
+    {
+      title: "Role",
+      className: ({ id }) => (isMissing(id) ? "bad" : ""),
+      cell: ({ id }) => (id === leader ? "leads" : isMissing(id) ? "✕ down" : "follows"),
+    },
     { title: "End offset", isNumber: true, cell: ({ logEndOffset }) => count(logEndOffset) },
     { title: "Lag", isNumber: true, className: ({ lag }) => (lag > 1000 ? "bad" : ""), cell: ({ lag }) => count(lag) },
   ];

@@ -5,7 +5,7 @@ import type { Explanation } from "../../../admin/reports";
 import type { Topic } from "../../shapes";
 import { ask } from "../ui/api";
 import { Equivalent } from "../ui/equivalent";
-import { ErrorNote } from "../ui/parts";
+import { ErrorNote, withCode } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 import { MAX_LISTED } from "../ui/typed-choice";
 
@@ -54,9 +54,7 @@ export function Page() {
         ) : null}
         {explanation === undefined ? null : (
           <p className="why" data-reason={explanation.reason}>
-            {explanation.message
-              .split("`")
-              .map((text, index) => (index % 2 === 0 ? text : <code key={text}>{text}</code>))}
+            {withCode(explanation.message)}
           </p>
         )}
       </div>
@@ -147,7 +145,7 @@ function Evidence({ question, findings }: { question: Question; findings: readon
       </header>
       <Table label="Requests and what they found" columns={COLUMNS} rows={findings} rowKey={({ found }) => found} />
       <p>
-        <Link to="/messages" search={{ topic, partition, from: offset }}>
+        <Link to="/topics" search={{ topic, tab: "messages", partition, from: offset }}>
           Show the record
         </Link>
         {" · "}

@@ -2,9 +2,11 @@ import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
 import type { Topic, TopicFigures } from "../../shapes";
-import { useRates } from "../overview/rates";
+import { useThroughput } from "../overview/rates";
 import { ask } from "../ui/api";
+import { loadPreference, savePreference } from "../ui/keep";
 import { count, counted, Empty, ErrorNote, formatBytes, Loading, SearchField } from "../ui/parts";
+import { useStatus } from "../ui/status";
 import { type Column, Table } from "../ui/table";
 import { CreateDialog } from "./create-dialog";
 
@@ -12,7 +14,10 @@ interface TopicRow extends Topic {
   readonly figures: TopicFigures | undefined;
   /** Rate of new records, per second; undefined if not measured yet. */
   readonly rate: number | undefined;
+  readonly sync: SyncState;
 }
+
+const HIDE_INTERNAL = "hide-internal-topics";
 
 /** Lists all topics with their size, records, rate, cleanup policy and number of groups. */
 export function TopicList({ readOnly }: { readOnly: boolean }) {
@@ -31,18 +36,28 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
     // With thousands of topics, the figures take seconds to load, so the names are shown first.
     enabled: topics.data !== undefined,
   });
-  const rates = useRates(topics.data !== undefined).at(-1)?.topics;
+  const rates = useThroughput(topics.data !== undefined).topics;
+  const underMinIsr = useStatus().data?.status?.underMinIsr;
+  const [hidesInternal, setHidesInternal] = useState(() => loadPreference(HIDE_INTERNAL) === "yes");
   const lines = useMemo(() => {
     const byName = new Map(figures.data?.map((each) => [each.name, each]));
-    const rateOf = new Map(rates?.map((each) => [each.name, each.rate]));
+    const rateOf = new Map(rates.map((each) => [each.name, each.rate]));
+    const rejecting = new Set(underMinIsr);
     return (topics.data ?? []).map(
-      (topic): TopicRow => ({ ...topic, figures: byName.get(topic.name), rate: rateOf.get(topic.name) }),
+      (topic): TopicRow => ({
+        ...topic,
+        figures: byName.get(topic.name),
+        rate: rateOf.get(topic.name),
+        sync: syncState(topic, rejecting),
+      }),
     );
-  }, [topics.data, figures.data, rates]);
+  }, [topics.data, figures.data, rates, underMinIsr]);
   const shown = useMemo(() => {
     const wanted = q.toLowerCase();
-    return wanted === "" ? lines : lines.filter(({ name }) => name.toLowerCase().includes(wanted));
-  }, [lines, q]);
+    return lines.filter(
+      ({ name, isInternal }) => !(hidesInternal && isInternal) && name.toLowerCase().includes(wanted),
+    );
+  }, [lines, q, hidesInternal]);
   return (
     <div className="page">
       <header className="page-head">
@@ -51,6 +66,17 @@ export function TopicList({ readOnly }: { readOnly: boolean }) {
           <h1>{topics.data === undefined ? "Topics" : counted(topics.data.length, "topic")}</h1>
         </div>
         <div className="page-do">
+          <label className="check">
+            <input
+              type="checkbox"
+              checked={hidesInternal}
+              onChange={({ target: { checked } }) => {
+                setHidesInternal(checked);
+                savePreference(HIDE_INTERNAL, checked ? "yes" : "no");
+              }}
+            />
+            Hide internal topics
+          </label>
           <SearchField
             value={q}
             onChange={(next) =>
@@ -120,8 +146,10 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   },
   {
     title: "In sync",
-    className: (topic) => SYNC_CLASSES[syncStatus(topic).state],
-    cell: (topic) => syncStatus(topic).text,
+    className: ({ sync }) => sync.className,
+    // The first click lists the worst topics first.
+    sortKey: ({ sync }) => -sync.rank,
+    cell: ({ sync }) => sync.text,
   },
   {
     title: "Records",
@@ -162,13 +190,22 @@ function nullIfUnknown(value: number | undefined): number | null {
   return value === undefined || value < 0 ? null : value;
 }
 
-const SYNC_CLASSES = { offline: "bad", incomplete: "warn", all: "good" } as const;
+/** A topic's worst replication problem. */
+interface SyncState {
+  /** Sort key, which is higher for a worse state and for more partitions. */
+  readonly rank: number;
+  readonly className: string;
+  readonly text: string;
+}
 
-function syncStatus({ partitions }: Topic): { state: keyof typeof SYNC_CLASSES; text: string } {
-  const offline = partitions.filter((each) => each.leader === null).length;
-  if (offline > 0) return { state: "offline", text: `✕ ${count(offline)} offline` };
-  const incomplete = partitions.filter((each) => each.isr.length < each.replicas.length).length;
-  return incomplete > 0
-    ? { state: "incomplete", text: `! ${count(incomplete)} incomplete` }
-    : { state: "all", text: "✓ all" };
+/** `rejecting` contains the names of the partitions that are below `min.insync.replicas`. */
+function syncState({ name, partitions }: Topic, rejecting: ReadonlySet<string>): SyncState {
+  const offline = partitions.filter(({ leader }) => leader === null).length;
+  if (offline > 0) return { rank: 3e6 + offline, className: "bad", text: `✕ ${count(offline)} offline` };
+  const short = partitions.filter(({ isr, replicas }) => isr.length < replicas.length);
+  const below = short.filter(({ partition }) => rejecting.has(`${name}-${partition}`)).length;
+  if (below > 0) return { rank: 2e6 + below, className: "bad", text: `✕ ${count(below)} rejecting acks=all` };
+  if (short.length > 0)
+    return { rank: 1e6 + short.length, className: "warn", text: `! ${count(short.length)} under-replicated` };
+  return { rank: 0, className: "good", text: "✓ all" };
 }

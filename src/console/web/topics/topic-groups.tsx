@@ -1,11 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import type { TopicGroups as Groups, TopicGroup } from "../../shapes";
+import type { TopicGroups as Groups } from "../../shapes";
+import { LagFigure } from "../groups/lag-figure";
 import { ask } from "../ui/api";
 import { count, counted, ErrorNote, Loading } from "../ui/parts";
 import { type Column, Table } from "../ui/table";
 
-const COLUMNS: readonly Column<TopicGroup>[] = [
+const COLUMNS: readonly Column<Groups["groups"][number]>[] = [
   {
     title: "Group",
     className: "name",
@@ -16,8 +17,9 @@ const COLUMNS: readonly Column<TopicGroup>[] = [
     ),
   },
   { title: "State", cell: ({ state }) => state },
+  { title: "Members", isNumber: true, isWideOnly: true, cell: ({ members }) => count(members) },
   { title: "Partitions", isNumber: true, isWideOnly: true, cell: ({ partitions }) => count(partitions) },
-  { title: "Lag", isNumber: true, cell: ({ lag }) => (lag < 0 ? "unknown" : count(lag)) },
+  { title: "Lag", isNumber: true, cell: (found) => <LagFigure found={found} /> },
 ];
 
 /** Maximum number of groups listed by name in a note. */
@@ -49,7 +51,7 @@ export function TopicGroups({ topic }: { topic: string }) {
         </p>
       ))}
       {groups.data === undefined ? null : groups.data.groups.length === 0 ? (
-        <p className="muted">No {notes.length === 0 ? "" : "other "}group has committed offsets in this topic.</p>
+        <p className="muted">No {notes.length === 0 ? "" : "other "}group reads this topic.</p>
       ) : (
         <Table
           label="Groups with their lag"

@@ -8,17 +8,21 @@ export interface ErrorBody {
    * not concern a particular field.
    */
   readonly field?: string;
+  /** Present if a topic or group does not exist: the name that was probably meant, or null. */
+  readonly similar?: string | null;
 }
 
 /** An error returned by the server, with the server's advice. */
 export class ApiError extends Error {
   readonly advice: string;
   readonly field: string | null;
+  readonly similar: ErrorBody["similar"];
 
-  constructor({ error, advice, field }: ErrorBody) {
+  constructor({ error, advice, field, similar }: ErrorBody) {
     super(error);
     this.advice = advice;
     this.field = field ?? null;
+    this.similar = similar;
   }
 }
 

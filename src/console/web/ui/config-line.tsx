@@ -1,9 +1,10 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useRef, useState } from "react";
 import type { ConfigEntry } from "../../shapes";
+import { configQuantity } from "../../units";
 import { command } from "./api";
 import { Equivalent } from "./equivalent";
-import { DialogForm, ErrorNote } from "./parts";
+import { DialogForm, ErrorNote, withCode } from "./parts";
 
 interface ConfigLineProps {
   readonly entry: ConfigEntry;
@@ -14,7 +15,7 @@ interface ConfigLineProps {
   readonly resource: string;
   /** Route for changing the resource's configs. */
   readonly path: string;
-  /** Text that says where the value comes from; omitted if that is obvious. */
+  /** Text that says where the value comes from; undefined for a default value. */
   readonly source?: string;
   onChanged(): Promise<void>;
 }
@@ -41,6 +42,7 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
       changeButton.current?.focus();
     },
   });
+  const quantity = configQuantity(entry.name, entry.value);
   const isEditing = value !== null;
   const wasEditing = useRef(false);
   const field = useRef<HTMLInputElement>(null);
@@ -52,16 +54,18 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
     wasEditing.current = isEditing;
   }, [isEditing]);
   return (
-    <li>
+    <li className={source === undefined ? undefined : "is-changed"}>
       <div className="config-line">
         <span className="mono">{entry.name}</span>
         {value === null ? (
           <span className="config-value">
             <b className="mono">{entry.sensitive ? "••••" : entry.value || "empty"}</b>
-            {source === undefined ? null : <span className="muted"> {source}</span>}
-            {isOwn && entry.fallback !== null ? (
-              <span className="muted"> default {entry.fallback || "empty"}</span>
-            ) : null}
+            {quantity === null ? null : <span> ({quantity})</span>}
+            <span className="muted">
+              {" "}
+              {source === undefined ? "default" : source}
+              {isOwn && entry.fallback !== null ? `; default ${withQuantity(entry.name, entry.fallback)}` : ""}
+            </span>
           </span>
         ) : (
           <input
@@ -110,7 +114,12 @@ export function ConfigLine({ entry, isOwn, readOnly, resource, path, source, onC
         </DialogForm>
       ) : null}
       <ErrorNote error={change.error} />
-      {entry.documentation === "" ? null : <p className="small muted">{entry.documentation}</p>}
+      {entry.documentation === "" ? null : <p className="small muted">{withCode(entry.documentation)}</p>}
     </li>
   );
+}
+
+function withQuantity(name: string, value: string): string {
+  const quantity = configQuantity(name, value);
+  return quantity === null ? value || "empty" : `${value} (${quantity})`;
 }

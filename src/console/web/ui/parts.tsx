@@ -2,13 +2,23 @@ import { type ReactNode, useEffect, useRef, useState } from "react";
 import { ApiError } from "./api";
 import { brokerColour } from "./theme";
 
+export { count, counted, formatBytes } from "../../units";
+
+/** Renders the parts of a message that are in backticks as code. */
+export function withCode(message: string): ReactNode {
+  // biome-ignore lint/suspicious/noArrayIndexKey: the parts of a message never move
+  return message.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>));
+}
+
 export function ErrorNote({ error }: { error: unknown }) {
   if (error === null || error === undefined) return null;
   const advice = error instanceof ApiError ? error.advice : "";
+  // A missing right is not a fault of the cluster.
+  const isDenied = error instanceof ApiError && error.message.includes("_AUTHORIZATION_FAILED");
   return (
-    <div className="note is-red" role="alert">
-      <strong>{error instanceof Error ? error.message : String(error)}</strong>
-      {advice === "" ? null : <span> {advice}</span>}
+    <div className={isDenied ? "note is-amber" : "note is-red"} role="alert">
+      <strong>{withCode(error instanceof Error ? error.message : String(error))}</strong>
+      {advice === "" ? null : <span> {withCode(advice)}</span>}
     </div>
   );
 }
@@ -17,7 +27,7 @@ export function ErrorNote({ error }: { error: unknown }) {
 export function FieldError({ id, error }: { id: string; error: ApiError | null }) {
   return error === null ? null : (
     <span className="field-error" role="alert" id={id}>
-      {error.message} {error.advice}
+      {withCode(`${error.message} ${error.advice}`)}
     </span>
   );
 }
@@ -169,31 +179,9 @@ export function SearchField({ value, onChange }: { value: string; onChange(value
   );
 }
 
-export function formatBytes(bytes: number): string {
-  if (bytes < 0) return "unknown";
-  if (bytes < 1024) return `${bytes} B`;
-  const units = ["kB", "MB", "GB", "TB"];
-  let value = bytes / 1024;
-  let unit = 0;
-  while (value >= 1024 && unit < units.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${value < 10 ? value.toFixed(1) : Math.round(value)} ${units[unit]}`;
-}
-
 /** Formats ms since 1970 as the local time of day. */
 export function clockTime(ms: number): string {
   return new Date(ms).toLocaleTimeString("en", { hour12: false });
-}
-
-export function count(value: number): string {
-  return value < 0 ? "–" : value.toLocaleString("en");
-}
-
-/** Formats a number with its noun, such as "1 topic" or "2 topics". */
-export function counted(value: number, noun: string): string {
-  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
 /** Renders an area that can be scrolled with the keyboard. */

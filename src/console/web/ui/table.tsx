@@ -147,7 +147,7 @@ function joinClasses(...classes: readonly (string | false | undefined)[]): strin
 }
 
 /** Fills the space of the rows that are scrolled out of view. */
-function Spacer({ height, columns }: { height: number; columns: number }) {
+export function Spacer({ height, columns }: { height: number; columns: number }) {
   return (
     // biome-ignore lint/a11y/noAriaHiddenOnFocusable: nothing in it can be focused
     <tr aria-hidden="true" className="space">

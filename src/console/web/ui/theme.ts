@@ -1,13 +1,33 @@
+import { useSyncExternalStore } from "react";
+
 export type Theme = "dark" | "light";
+
+const LIGHT_SYSTEM = "(prefers-color-scheme: light)";
 
 /**
  * Returns the theme that the user has chosen, falling back to the system's theme. The server writes
  * the chosen theme into the page.
  */
-export function currentTheme(): Theme {
+function currentTheme(): Theme {
   const chosen = document.documentElement.dataset.theme;
   if (chosen === "light" || chosen === "dark") return chosen;
-  return matchMedia("(prefers-color-scheme: light)").matches ? "light" : "dark";
+  return matchMedia(LIGHT_SYSTEM).matches ? "light" : "dark";
+}
+
+/** Returns the current theme. The component re-renders when the user or the system changes it. */
+export function useTheme(): Theme {
+  return useSyncExternalStore(watchTheme, currentTheme);
+}
+
+function watchTheme(listener: () => void): () => void {
+  const system = matchMedia(LIGHT_SYSTEM);
+  const observer = new MutationObserver(listener);
+  observer.observe(document.documentElement, { attributeFilter: ["data-theme"] });
+  system.addEventListener("change", listener);
+  return () => {
+    observer.disconnect();
+    system.removeEventListener("change", listener);
+  };
 }
 
 /**

@@ -1,0 +1,128 @@
+import { measureRates, RATE_WINDOW_MS, type Sample } from "./lag-rates.js";
+import { type GroupTrends, HISTORY_MS, type Point, type Reading } from "./shapes.js";
+import { partitionName } from "./why-lag.js";
+
+/** Maximum number of partitions with a history, counted once per group. Each has at most 70 samples. */
+const MAX_PARTITIONS = 5_000;
+/** Minimum time between two samples, in ms. */
+const MIN_GAP_MS = 1_500;
+/** Minimum time between two samples that are too old for measuring rates, in ms. */
+const OLD_GAP_MS = 30_000;
+
+type Offsets = Pick<Reading, "topic" | "partition" | "committed" | "start" | "end" | "unread">;
+
+interface PartitionHistory {
+  readonly samples: readonly Sample[];
+  readonly hasCommitted: boolean;
+}
+
+interface GroupHistory {
+  readonly at: number;
+  readonly partitions: ReadonlyMap<string, PartitionHistory>;
+  readonly totals: readonly Point[];
+}
+
+/** Keeps the offsets of groups over time, in a bounded amount of memory. */
+export class LagHistory {
+  /** Histories by group. The group that a page has shown last comes last. */
+  private readonly groups = new Map<string, GroupHistory>();
+  private readonly maxPartitions: number;
+  private size = 0;
+
+  constructor(maxPartitions = MAX_PARTITIONS) {
+    this.maxPartitions = maxPartitions;
+  }
+
+  /** Adds the offsets that were read at time `at`, in ms, unless there is no room for a new group. */
+  add(group: string, at: number, partitions: readonly Offsets[]): void {
+    const before = this.groups.get(group);
+    if (before !== undefined && at >= before.at && at - before.at < MIN_GAP_MS) return;
+    if (this.size - sizeOf(before) + partitions.length + 1 > this.maxPartitions && before === undefined) return;
+    this.store(group, extend(before, at, partitions));
+    this.evictExcept(group);
+  }
+
+  /** Like `add`, for a group that a page shows. Drops other groups if that is needed to make room. */
+  observe(group: string, at: number, partitions: readonly Offsets[]): GroupTrends {
+    const before = this.groups.get(group);
+    const history = extend(before, at, partitions);
+    const isTooSoon = before !== undefined && at >= before.at && at - before.at < MIN_GAP_MS;
+    this.remove(group);
+    this.store(group, isTooSoon ? before : history);
+    this.evictExcept(group);
+    const trends = Array.from(history.partitions, ([name, { samples }]) => {
+      const trail = thin(samples, at + RATE_WINDOW_MS, Math.min(OLD_GAP_MS, (at - (samples[0]?.at ?? at)) / 20));
+      return [name, { rates: measureRates(samples), trail: trail.map((each): Point => [each.at, each.unread]) }];
+    });
+    return { totals: history.totals, partitions: Object.fromEntries(trends) };
+  }
+
+  /** Drops the groups that have had no sample since time `at`, in ms. */
+  expire(at: number): void {
+    for (const [group, history] of this.groups) if (history.at < at) this.remove(group);
+  }
+
+  private store(group: string, history: GroupHistory): void {
+    this.size += sizeOf(history) - sizeOf(this.groups.get(group));
+    this.groups.set(group, history);
+  }
+
+  private remove(group: string): void {
+    this.size -= sizeOf(this.groups.get(group));
+    this.groups.delete(group);
+  }
+
+  private evictExcept(kept: string): void {
+    for (const group of this.groups.keys()) {
+      if (this.size <= this.maxPartitions) return;
+      if (group !== kept) this.remove(group);
+    }
+  }
+}
+
+/** Returns a group's share of the limit. Its totals count as one partition. */
+function sizeOf(history: GroupHistory | undefined): number {
+  return history === undefined ? 0 : history.partitions.size + 1;
+}
+
+function extend(history: GroupHistory | undefined, at: number, partitions: readonly Offsets[]): GroupHistory {
+  // Time goes back when a simulated run is rewound.
+  const before = history !== undefined && at >= history.at ? history : undefined;
+  const totals = (before?.totals ?? []).map(([time, unread]) => ({ at: time, unread }));
+  // A sum that lacks some partitions would look like a drop in lag.
+  if (partitions.every(({ unread }) => unread >= 0))
+    totals.push({ at, unread: partitions.reduce((sum, { unread }) => sum + unread, 0) });
+  const histories = partitions.map((each) => {
+    const name = partitionName(each);
+    return [name, addSample(before?.partitions.get(name), at, each)] as const;
+  });
+  return { at, partitions: new Map(histories), totals: thin(totals, at).map((each) => [each.at, each.unread]) };
+}
+
+/**
+ * Adds a sample. If the committed or end offset has decreased, earlier samples are dropped, because
+ * the offset was reset or the topic was recreated.
+ */
+function addSample(before: PartitionHistory | undefined, at: number, offsets: Offsets): PartitionHistory {
+  const { start, end, unread } = offsets;
+  const hasCommitted = offsets.committed >= 0;
+  if (end < 0) return before ?? { samples: [], hasCommitted };
+  const last = before?.hasCommitted === hasCommitted ? before.samples.at(-1) : undefined;
+  // Without a committed offset, assume that the group started at the first sample's log start offset.
+  const committed = hasCommitted ? offsets.committed : (last?.committed ?? start);
+  const isContinuous = last !== undefined && committed >= last.committed && end >= last.end;
+  const kept = isContinuous ? (before?.samples ?? []) : [];
+  return { samples: thin([...kept, { at, committed, end, unread }], at), hasCommitted };
+}
+
+/** Drops expired samples, and old samples that follow another within `gapMs`. Keeps the last one. */
+function thin<T extends { readonly at: number }>(samples: readonly T[], now: number, gapMs = OLD_GAP_MS): T[] {
+  const newest = samples.at(-1);
+  let keptAt = Number.NEGATIVE_INFINITY;
+  return samples.filter((each) => {
+    if (newest === undefined || newest.at - each.at > HISTORY_MS) return false;
+    if (each !== newest && now - each.at >= RATE_WINDOW_MS && each.at - keptAt < gapMs) return false;
+    keptAt = each.at;
+    return true;
+  });
+}

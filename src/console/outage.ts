@@ -1,0 +1,24 @@
+// Describes partitions that do not take writes, in the same words on every page.
+
+import type { Status } from "./shapes.js";
+import { counted } from "./units.js";
+
+type Health = Pick<NonNullable<Status["status"]>, "offline" | "underMinIsr">;
+
+/** Returns the headline for partitions that do not take writes, or null if there are none. */
+export function outageHeadline({ offline, underMinIsr }: Health): string | null {
+  const parts = [
+    offline.length === 0
+      ? ""
+      : `${counted(offline.length, "partition")} ${offline.length === 1 ? "has" : "have"} no leader`,
+    underMinIsr.length === 0
+      ? ""
+      : `${counted(underMinIsr.length, "partition")} ${underMinIsr.length === 1 ? "rejects" : "reject"} acks=all`,
+  ];
+  return parts.filter((part) => part !== "").join(", and ") || null;
+}
+
+/** Returns the topic of a partition name such as "orders-3". */
+export function topicOf(partitionName: string): string {
+  return partitionName.slice(0, partitionName.lastIndexOf("-"));
+}

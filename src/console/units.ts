@@ -1,0 +1,60 @@
+// Formats numbers, sizes and durations for the pages.
+
+export function count(value: number): string {
+  return value < 0 ? "–" : value.toLocaleString("en");
+}
+
+/** Formats a number with its noun, such as "1 topic" or "2 topics". */
+export function counted(value: number, noun: string): string {
+  return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
+}
+
+export function formatBytes(bytes: number): string {
+  if (bytes < 0) return "unknown";
+  if (bytes < 1024) return `${bytes} B`;
+  const units = ["kB", "MB", "GB", "TB"];
+  let value = bytes / 1024;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit++;
+  }
+  return `${value < 10 ? value.toFixed(1) : Math.round(value)} ${units[unit]}`;
+}
+
+const TIME_UNITS = [
+  ["day", 86_400_000],
+  ["hour", 3_600_000],
+  ["minute", 60_000],
+  ["second", 1000],
+] as const;
+
+/**
+ * Formats a time span in the largest unit that gives a value of at least two, to keep the rounding
+ * error small.
+ */
+export function formatDuration(ms: number): string {
+  if (ms < 1000) return "less than a second";
+  const [name, size] = TIME_UNITS.find(([, each]) => ms >= 2 * each) ?? TIME_UNITS[3];
+  return counted(Math.round(ms / size), name);
+}
+
+/** Length in ms of the unit that ends a config's name. */
+const CONFIG_UNITS: Readonly<Record<string, number>> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 };
+const SIZE_CONFIG = /\.bytes(\.|$)|\.(buffer|fetch|segment|batch|message)\.size$|\.memory$/;
+
+/**
+ * Returns a config's duration or size in a readable unit, such as "7 days". Returns null for other
+ * configs, and for values that mean something special.
+ */
+export function configQuantity(name: string, text: string | null): string | null {
+  const unitMs = CONFIG_UNITS[name.slice(name.lastIndexOf(".") + 1)];
+  if ((unitMs === undefined && !SIZE_CONFIG.test(name)) || !/^-?\d+$/.test(text ?? "")) return null;
+  const value = Number(text);
+  if (value > Number.MAX_SAFE_INTEGER || (value === -1 && name.includes("retention."))) return "unlimited";
+  if (value <= 0) return null;
+  if (unitMs === undefined) return `${formatBytes(value)}${name.endsWith(".per.second") ? "/s" : ""}`;
+  const ms = value * unitMs;
+  const [unit, size] = TIME_UNITS.find(([, each]) => ms % each === 0) ?? ["millisecond", 1];
+  return size <= 1000 && ms > 600_000 ? `about ${formatDuration(ms)}` : counted(ms / size, unit);
+}

@@ -1,0 +1,17 @@
+import { Empty } from "../ui/parts";
+
+/** Returns whether a request for ACLs failed because the cluster has no authorizer. */
+export function hasNoAuthorizer(error: Error | null): boolean {
+  return error?.message.includes("(SECURITY_DISABLED)") ?? false;
+}
+
+export function NoAuthorizer() {
+  return (
+    <Empty title="Access control is off">
+      <p>
+        Every client may do everything. To use ACLs, set <code>authorizer.class.name</code> on all brokers and
+        controllers.
+      </p>
+    </Empty>
+  );
+}

@@ -1,0 +1,53 @@
+// Converts the fields of records to text.
+
+import { formatTimestampIso } from "../../moment";
+import type { Message, Shown } from "../../shapes";
+
+/** Returns the name of a record within its topic, which the page's URL also uses. */
+export function recordId({ partition, offset }: Message): string {
+  return `${partition}-${offset}`;
+}
+
+/** Returns all that was loaded of a key or header. */
+export function fullText(shown: Shown): string {
+  return `${previewText(shown, Number.POSITIVE_INFINITY)}${shown.cut ? "…" : ""}`;
+}
+
+/**
+ * Converts records to text for a spreadsheet, with one line per record and the same fields as in
+ * the list.
+ */
+export function toSpreadsheetText(records: readonly Message[]): string {
+  const field = (shown: Shown | null): string =>
+    shown === null ? "" : previewText(shown, 2000).replace(/[\t\r\n]+/g, " ");
+  const lines = records.map(({ partition, offset, timestamp, exactTimestamp, key, value }) =>
+    [partition, offset, exactTimestamp ?? formatTimestampIso(timestamp), field(key), field(value)].join("\t"),
+  );
+  return ["partition\toffset\ttime\tkey\tvalue", ...lines, ""].join("\n");
+}
+
+/** Returns whether a value contains invalid UTF-8 or invisible characters. */
+export function isBinary({ text }: Shown): boolean {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: finds control characters
+  return text === null || /[\0-\x08\x0e-\x1f]/.test(text);
+}
+
+export function previewText(shown: Shown, chars = 160): string {
+  const { decoded, text: whole } = shown;
+  const beginning: Shown = {
+    ...shown,
+    text: whole?.slice(0, chars + 40) ?? null,
+    hex: shown.hex?.slice(0, chars + 40) ?? null,
+  };
+  const text = decoded?.json ?? (isBinary(beginning) ? `0x${toHex(toBytes(beginning))}` : (beginning.text ?? ""));
+  return text.length > chars ? `${text.slice(0, chars)}…` : text;
+}
+
+export function toBytes({ text, hex }: Shown): Uint8Array {
+  if (text !== null) return new TextEncoder().encode(text);
+  return Uint8Array.from((hex ?? "").match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+}
+
+export function toHex(bytes: Uint8Array): string {
+  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+}

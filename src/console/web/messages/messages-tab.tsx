@@ -1,0 +1,241 @@
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useNavigate, useSearch } from "@tanstack/react-router";
+import { useState } from "react";
+import { describeLoaded, describeSearch, isEverything } from "../../read-summary";
+import type { Message, Topic, TopicDetail } from "../../shapes";
+import { ask } from "../ui/api";
+import { CopyButton } from "../ui/copy-button";
+import { count, counted, ErrorNote, findFieldError, Loading } from "../ui/parts";
+import { saveFile } from "../ui/save-file";
+import { useStatus } from "../ui/status";
+import { MergedNotes, Problems } from "./all-partitions";
+import { recordId, toSpreadsheetText } from "./field-text";
+import { useFilter } from "./filter";
+import { useFilterInUrl } from "./filter-in-url";
+import { ALL, isPositioned, useMergedTail } from "./merged";
+import { NoRecords } from "./no-records";
+import { Produce } from "./produce";
+import { RecordList } from "./record-list";
+import { usePageOfRecords } from "./record-page";
+import { RecordPanel } from "./record-panel";
+import { ResendDialog } from "./resend";
+import { countTruncated, useScan } from "./scan";
+import { type Tail, useTail } from "./tail";
+import { FromFields, PartitionField, SearchFields } from "./toolbar";
+
+/** The part of the page's URL that says which records to read. */
+interface Position {
+  readonly partition?: string | undefined;
+  readonly from?: string | undefined;
+}
+
+/** Lists, searches and tails a topic's records. All choices except the live tail are in the page's URL. */
+export function MessagesTab({
+  topic: { name: topic, partitions },
+  readOnly,
+}: {
+  topic: TopicDetail;
+  readOnly: boolean;
+}) {
+  const search = useSearch({ from: "/topics" });
+  const navigate = useNavigate({ from: "/topics" });
+  const client = useQueryClient();
+  const hasRegistry = (useStatus().data?.schemaRegistry ?? null) !== null;
+  const from = search.from ?? "newest";
+  const partition = search.partition ?? (partitions.length > 1 && !/^\d+$/.test(from) ? ALL : "0");
+  const isAll = partition === ALL;
+  const [isLive, setIsLive] = useState(false);
+  const [resent, setResent] = useState<Message | null>(null);
+  const { filter, setFilter, isSubmitted, submit } = useFilterInUrl();
+  const isFiltered = filter.text.trim() !== "";
+  const page = usePageOfRecords({ topic, partition, from, isWhole: isFiltered }, !isLive);
+  const partitionTail = useTail(isLive && !isAll, topic, partition);
+  const mergedTail = useMergedTail(isLive && isAll, topic);
+  const live = isAll ? mergedTail : partitionTail;
+  const { scan, stop, restart } = useScan(isSubmitted && !isLive ? { topic, partition, from, filter } : null);
+  const records = isLive ? live.records : page.records;
+  const filtered = useFilter(filter, records);
+  const shown = scan?.found ?? filtered.shown;
+  const fromError = isLive ? null : findFieldError(page.error, "offset", "time");
+  const isPaged = !isLive && scan === null;
+
+  /** Changes what is read. An undefined value restores the default. */
+  const set = (change: Position): void =>
+    void navigate({ search: (old) => ({ ...old, record: undefined, ...change }) });
+  const showPanel = (change: { readonly record?: string }, replace: boolean): void =>
+    void navigate({
+      search: (old) => ({ ...old, record: undefined, produce: undefined, ...change }),
+      replace,
+      resetScroll: false,
+    });
+  const open = (record: Message): void => showPanel({ record: recordId(record) }, search.record !== undefined);
+  const close = (): void => showPanel({}, true);
+  const startSearch = (change: Position = {}): void => {
+    setIsLive(false);
+    restart();
+    submit(change);
+  };
+  const searchTopic = (): void => startSearch({ partition: undefined, from: undefined });
+  const onSent = (): void => {
+    page.reload();
+    void client.invalidateQueries({ queryKey: ["topic", topic] });
+  };
+  const topics = useQuery({
+    queryKey: ["topics"],
+    queryFn: () => ask<readonly Topic[]>("/api/topics"),
+    enabled: resent !== null,
+  });
+  const sentence = (): string => {
+    if (scan !== null) return describeSearch(scan, shown.length);
+    if (filtered.error !== null) return "The filter is invalid, so the previous records are still shown.";
+    if (isLive) return describeTail(live, isAll);
+    return page.loaded === null ? "" : describeLoaded(page.loaded, isFiltered ? shown.length : null);
+  };
+  const canSearchMore = isPaged && isFiltered && shown.length > 0 && page.loaded !== null && !isEverything(page.loaded);
+  return (
+    <>
+      <section className="message-tools" aria-label="What to read">
+        <SearchFields filter={filter} error={filtered.error} onChange={setFilter} onSubmit={() => startSearch()} />
+        <PartitionField
+          value={partition}
+          partitions={partitions}
+          // A single partition's offset has no meaning in the view of all partitions, and vice versa.
+          onChange={(next) =>
+            set({ partition: next, ...(isAll !== (next === ALL) && isPositioned(from) ? { from: undefined } : {}) })
+          }
+        />
+        <FromFields
+          key={`${isAll}${from}`}
+          value={from}
+          isAll={isAll}
+          error={fromError}
+          onChange={(next) => set({ from: next })}
+        />
+        <button type="button" aria-pressed={isLive} onClick={() => setIsLive(!isLive)}>
+          Live tail
+        </button>
+      </section>
+      <ErrorNote error={scan?.error ?? (isLive ? live.error : fromError === null ? page.error : null)} />
+      <Problems problems={scan?.problems ?? (isLive ? [] : page.problems)} />
+      {isPaged && page.merged !== undefined ? <MergedNotes slice={page.merged} isPaged={isPositioned(from)} /> : null}
+      {isFiltered ? (
+        <TruncationWarning isLive={isLive} cut={scan?.cut ?? (page.isReloading ? 0 : countTruncated(records))} />
+      ) : null}
+      <div className="read-line">
+        <p className="small muted" role="status">
+          {sentence()}
+        </p>
+        {scan?.isRunning ? (
+          <button type="button" onClick={stop}>
+            Stop
+          </button>
+        ) : null}
+        {canSearchMore ? (
+          <button type="button" onClick={searchTopic}>
+            Search the whole topic
+          </button>
+        ) : null}
+        {shown.length === 0 ? null : (
+          <span className="buttons exports">
+            <CopyButton
+              label={
+                <>
+                  Copy<span className="is-wide-only"> as a table</span>
+                </>
+              }
+              text={() => toSpreadsheetText(shown)}
+            />
+            <button
+              type="button"
+              onClick={() => saveFile(`${topic}-${partition}.jsonl`, "application/jsonl", toJsonLines(shown))}
+            >
+              Export<span className="is-wide-only"> JSON lines</span>
+            </button>
+          </span>
+        )}
+      </div>
+      {shown.length > 0 ? (
+        <RecordList
+          records={shown}
+          openId={search.record}
+          hasRegistry={hasRegistry}
+          onOpen={open}
+          onResend={readOnly ? null : setResent}
+        />
+      ) : isPaged && page.isPending ? (
+        <Loading what="records" />
+      ) : (
+        <NoRecords
+          scan={scan}
+          loaded={isLive ? "live" : page.loaded}
+          partition={isAll || partitions.length === 1 ? null : partition}
+          hasStart={/^(time:|after:|\d)/.test(from)}
+          onSearchTopic={searchTopic}
+        />
+      )}
+      {isPaged && (page.older ?? page.newer) !== null ? (
+        <div className="buttons">
+          {Object.entries({ Newer: page.newer, Older: page.older }).map(([label, next]) => (
+            <button key={label} type="button" disabled={next === null} onClick={() => set({ from: next ?? undefined })}>
+              {label}
+            </button>
+          ))}
+        </div>
+      ) : null}
+      {search.record === undefined ? null : (
+        <RecordPanel
+          topic={topic}
+          id={search.record}
+          listed={shown}
+          onOpen={open}
+          onResend={readOnly ? null : setResent}
+          onClose={close}
+        />
+      )}
+      {readOnly ? null : (
+        <Produce
+          isOpen={search.produce !== undefined}
+          topic={topic}
+          partition={isAll ? null : Number(partition)}
+          hasRegistry={hasRegistry}
+          onSent={onSent}
+          onClose={close}
+        />
+      )}
+      {resent === null ? null : (
+        <ResendDialog
+          record={resent}
+          topic={topic}
+          topics={topics.data ?? []}
+          onSent={onSent}
+          onClose={() => setResent(null)}
+        />
+      )}
+    </>
+  );
+}
+
+/**
+ * Warns that the filter may have missed text in long records, because they were loaded only in
+ * part.
+ */
+function TruncationWarning({ isLive, cut }: { isLive: boolean; cut: number }) {
+  if (cut === 0) return null;
+  const limit = isLive ? "16 kB" : "1 MB";
+  return (
+    <p className="note is-amber">
+      {count(cut)} of the searched records {cut === 1 ? "is" : "are"} larger than {limit}. The filter only saw the first{" "}
+      {limit} of {cut === 1 ? "it" : "each"}.
+    </p>
+  );
+}
+
+function describeTail(live: Tail, isAll: boolean): string {
+  const about = live.hasSkipped ? "about " : "";
+  const sentence = `Live: ${about}${counted(live.seen, "record")}, the newest ${count(live.records.length)} shown, ${about}${count(live.dropped)} skipped.`;
+  return isAll ? `${sentence} In order of arrival.` : sentence;
+}
+
+function toJsonLines(records: readonly Message[]): string {
+  return records.map((record) => `${JSON.stringify(record)}\n`).join("");
+}

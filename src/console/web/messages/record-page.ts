@@ -1,0 +1,88 @@
+import { useQuery } from "@tanstack/react-query";
+import { useMemo } from "react";
+import type { Loaded } from "../../read-summary";
+import type { MergedSlice, Message, Slice } from "../../shapes";
+import { ask } from "../ui/api";
+import { ALL, fetchMerged, formatMergedFrom, isNewestFirst, parseMergedFrom } from "./merged";
+import { messagesPath } from "./tail";
+
+const RECORDS_PER_PAGE = 100;
+const NONE: readonly Message[] = [];
+
+interface PageRequest {
+  readonly topic: string;
+  readonly partition: string;
+  readonly from: string;
+  /** Whether to load up to a megabyte of each field, as filters require. */
+  readonly isWhole: boolean;
+}
+
+/** One page of records from a partition, or from all partitions. */
+export interface RecordPage {
+  /** Records in the order in which they are shown. */
+  readonly records: readonly Message[];
+  /** Description of the records; null until they have been loaded. */
+  readonly loaded: Loaded | null;
+  /** Values of `from` for the neighbouring pages; null if there is no such page. */
+  readonly older: string | null;
+  readonly newer: string | null;
+  readonly problems: readonly string[];
+  readonly merged: MergedSlice | undefined;
+  readonly isPending: boolean;
+  /** Whether the records are being reloaded with longer fields. */
+  readonly isReloading: boolean;
+  readonly error: unknown;
+  reload(): void;
+}
+
+export function usePageOfRecords({ topic, partition, from, isWhole }: PageRequest, isEnabled: boolean): RecordPage {
+  const place = JSON.stringify([topic, partition, from]);
+  const query = useQuery<Slice | MergedSlice>({
+    queryKey: ["messages", place, isWhole],
+    queryFn: () =>
+      partition === ALL
+        ? fetchMerged({ topic, ...parseMergedFrom(from), limit: RECORDS_PER_PAGE, whole: isWhole })
+        : ask<Slice>(messagesPath(topic, partition, from, RECORDS_PER_PAGE, isWhole)),
+    enabled: isEnabled,
+    // Keep showing the records while they are reloaded with longer fields for a filter.
+    placeholderData: (old, previous) => (previous?.queryKey[1] === place ? old : undefined),
+  });
+  const { data, isPending, error } = query;
+  const isReversed = isNewestFirst(from);
+  const records = useMemo(() => (isReversed ? data?.records.toReversed() : data?.records) ?? NONE, [data, isReversed]);
+  const state = { records, isPending, error, isReloading: query.isPlaceholderData, reload: () => void query.refetch() };
+  if (data === undefined) return { ...state, loaded: null, older: null, newer: null, problems: [], merged: undefined };
+  return { ...state, ...("held" in data ? describeMerged(data) : describeSlice(data, from)) };
+}
+
+type Description = Pick<RecordPage, "loaded" | "older" | "newer" | "problems" | "merged">;
+
+function describeMerged(slice: MergedSlice): Description {
+  const { records, held, hasOlder, hasNewer, problems, merged, holding } = slice;
+  return {
+    loaded: { records: records.length, held, hasOlder, hasNewer, isPartial: problems.length > 0 || merged < holding },
+    older: hasOlder ? formatMergedFrom("before", slice.low) : null,
+    newer: hasNewer ? formatMergedFrom("after", slice.high) : null,
+    problems,
+    merged: slice,
+  };
+}
+
+function describeSlice({ records, start, next, highWatermark, batchError }: Slice, from: string): Description {
+  const first = records[0]?.offset ?? next;
+  const hasOlder = first > start && from !== "oldest";
+  const hasNewer = next < highWatermark;
+  return {
+    loaded: {
+      records: records.length,
+      held: highWatermark - start,
+      hasOlder,
+      hasNewer,
+      isPartial: batchError !== null,
+    },
+    older: hasOlder ? String(Math.max(start, first - RECORDS_PER_PAGE)) : null,
+    newer: hasNewer ? String(next) : null,
+    problems: batchError === null ? [] : [`A batch cannot be read: ${batchError}`],
+    merged: undefined,
+  };
+}

@@ -1,0 +1,181 @@
+import { useMemo, useState } from "react";
+import { formatTimestampInput, zoneName } from "../../moment";
+import type { Topic } from "../../shapes";
+import type { ApiError } from "../ui/api";
+import { backend } from "../ui/backend";
+import { count, FieldError } from "../ui/parts";
+import { MAX_LISTED, TypedChoice } from "../ui/typed-choice";
+import type { Filter } from "./filter";
+import { ALL, isPositioned } from "./merged";
+
+// The fields that choose which records the list shows.
+
+interface SearchFieldsProps {
+  readonly filter: Filter;
+  readonly error: Error | null;
+  onChange(filter: Filter): void;
+  onSubmit(): void;
+}
+
+/** Renders the search field. Typing filters the loaded records, and Enter searches all records. */
+export function SearchFields({ filter, error, onChange, onSubmit }: SearchFieldsProps) {
+  const isScript = filter.mode === "javascript";
+  return (
+    <form
+      className="message-search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        onSubmit();
+      }}
+    >
+      <input
+        type="search"
+        className={isScript ? "mono" : ""}
+        spellCheck={false}
+        value={filter.text}
+        placeholder={isScript ? "json.total > 100 && key !== null" : "Key, value or header"}
+        aria-label={isScript ? "Expression" : "Text to find"}
+        aria-describedby={isScript ? "filter-help" : undefined}
+        aria-invalid={error !== null}
+        onChange={(event) => onChange({ ...filter, text: event.target.value })}
+      />
+      {/* Code that a user enters may only run under a policy that forbids network access.
+          Without a server, nothing can send this policy. */}
+      {backend.isInPage ? null : (
+        <select
+          aria-label="Filter by"
+          value={filter.mode}
+          onChange={({ target }) =>
+            onChange({ ...filter, mode: target.value === "javascript" ? "javascript" : "contains" })
+          }
+        >
+          <option value="contains">text</option>
+          <option value="javascript">JavaScript</option>
+        </select>
+      )}
+      <button type="submit">Search</button>
+      {error === null ? null : (
+        <p className="small field-error" role="alert">
+          {error.message}
+        </p>
+      )}
+      {isScript ? (
+        <p className="small muted" id="filter-help">
+          The expression can use key, value, json (the value parsed as JSON or decoded with its schema), headers,
+          offset, partition and timestamp. It must finish within two seconds.
+        </p>
+      ) : null}
+    </form>
+  );
+}
+
+interface PartitionFieldProps {
+  readonly value: string;
+  readonly partitions: Topic["partitions"];
+  onChange(partition: string): void;
+}
+
+/**
+ * Lets the user choose one partition or all of them. If there are too many for a list, the user
+ * types a number.
+ */
+export function PartitionField({ value, partitions, onChange }: PartitionFieldProps) {
+  const numbers = useMemo(() => partitions.map((each) => String(each.partition)), [partitions]);
+  const names = useMemo(() => [ALL, ...numbers], [numbers]);
+  if (numbers.length > MAX_LISTED) {
+    const label = `Partition, or ${ALL} ${count(numbers.length)}`;
+    return <TypedChoice label={label} value={value} names={names} onChange={onChange} />;
+  }
+  return (
+    <label className="field">
+      <span>Partition</span>
+      <select value={value} onChange={(event) => onChange(event.target.value)}>
+        {value === ALL || numbers.length > 1 ? <option value={ALL}>all {count(numbers.length)}</option> : null}
+        {numbers.map((each) => (
+          <option key={each}>{each}</option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+interface FromProps {
+  readonly value: string;
+  readonly isAll: boolean;
+  /** Error that the server reported for this field. */
+  readonly error: ApiError | null;
+  onChange(value: string): void;
+}
+
+export function FromFields({ value, isAll, error, onChange }: FromProps) {
+  const mode = /^\d+$/.test(value) ? "offset" : value.startsWith("time:") ? "time" : value;
+  const [chosen, setChosen] = useState(mode);
+  const [text, setText] = useState(mode === "offset" ? value : "");
+  const isInvalid = text !== "" && !/^\d+$/.test(text);
+  return (
+    <>
+      <label className="field">
+        <span>From</span>
+        <select
+          value={chosen}
+          onChange={(event) => {
+            setChosen(event.target.value);
+            if (event.target.value === "newest" || event.target.value === "oldest") onChange(event.target.value);
+          }}
+        >
+          <option value="newest">newest</option>
+          <option value="oldest">oldest</option>
+          <option value="offset">an offset</option>
+          <option value="time">a time</option>
+          {isAll && mode === value && isPositioned(value) ? (
+            <option value={value}>{value.startsWith("before:") ? "older page" : "newer page"}</option>
+          ) : null}
+        </select>
+      </label>
+      {chosen === "offset" && isAll ? (
+        <p className="small muted">Offsets belong to one partition. Choose a partition first.</p>
+      ) : null}
+      {chosen === "offset" && !isAll ? (
+        <div className="field">
+          <label className="field">
+            <span>Offset</span>
+            <input
+              inputMode="numeric"
+              value={text}
+              aria-invalid={isInvalid || error !== null}
+              aria-describedby="from-error"
+              onChange={(event) => setText(event.target.value)}
+              onBlur={() => /^\d+$/.test(text) && onChange(text)}
+              onKeyDown={(event) => event.key === "Enter" && /^\d+$/.test(text) && onChange(text)}
+            />
+          </label>
+          {isInvalid ? (
+            <span className="field-error" id="from-error">
+              An offset must be a whole number.
+            </span>
+          ) : (
+            <FieldError id="from-error" error={text === value ? error : null} />
+          )}
+        </div>
+      ) : null}
+      {chosen === "time" ? (
+        <div className="field">
+          <label className="field">
+            <span>At or after ({zoneName()})</span>
+            <input
+              type="datetime-local"
+              defaultValue={mode === "time" ? formatTimestampInput(Number(value.slice(5))) : ""}
+              aria-invalid={error !== null}
+              aria-describedby="from-error"
+              onChange={(event) => {
+                const at = new Date(event.target.value).getTime();
+                if (Number.isFinite(at)) onChange(`time:${at}`);
+              }}
+            />
+          </label>
+          <FieldError id="from-error" error={error} />
+        </div>
+      ) : null}
+    </>
+  );
+}

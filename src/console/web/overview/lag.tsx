@@ -1,0 +1,59 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link } from "@tanstack/react-router";
+import type { ClusterLag, GroupLag } from "../../shapes";
+import { LagFigure } from "../groups/lag-figure";
+import { ask } from "../ui/api";
+import { count, counted, ErrorNote, Loading } from "../ui/parts";
+import { type Column, Table } from "../ui/table";
+
+const MAX_SHOWN = 5;
+
+const COLUMNS: readonly Column<GroupLag>[] = [
+  {
+    title: "Group",
+    className: "place",
+    cell: ({ group }) => (
+      <Link to="/groups" search={{ group }}>
+        {group}
+      </Link>
+    ),
+  },
+  { title: "Members", isNumber: true, cell: ({ members }) => count(members) },
+  { title: "Lag", isNumber: true, cell: (found) => <LagFigure found={found} /> },
+];
+
+/** Lists the groups with the largest lag, and those whose lag is unknown. */
+export function LargestLags() {
+  const lags = useQuery({
+    queryKey: ["cluster-lag"],
+    queryFn: () => ask<ClusterLag>("/api/cluster-lag"),
+    refetchInterval: 5000,
+  });
+  const { groups = [], omitted = 0 } = lags.data ?? {};
+  const lagging = groups.filter(({ lag, unknown, problem }) => lag > 0 || unknown > 0 || problem !== null);
+  return (
+    <section className="card" aria-label="Lag">
+      <header>
+        <h2>Lag</h2>
+        {lagging.length === 0 ? null : (
+          <Link to="/groups" search={{ sort: "-lag" }} className="tag">
+            in {count(lagging.length)} of {counted(groups.length, "group")}
+          </Link>
+        )}
+      </header>
+      {lags.isPending ? <Loading what="lag" /> : null}
+      <ErrorNote error={lags.error} />
+      {lagging.length > 0 ? (
+        <Table
+          label="Groups with the largest lag"
+          columns={COLUMNS}
+          rows={lagging.slice(0, MAX_SHOWN)}
+          rowKey={({ group }) => group}
+        />
+      ) : lags.data === undefined ? null : (
+        <p className="muted">{groups.length === 0 ? "There are no consumer groups." : "No group lags."}</p>
+      )}
+      {omitted === 0 ? null : <p className="small muted">Not measured: {counted(omitted, "more group")}.</p>}
+    </section>
+  );
+}

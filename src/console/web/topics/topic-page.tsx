@@ -1,0 +1,139 @@
+import { useQuery } from "@tanstack/react-query";
+import { Link, useNavigate, useSearch } from "@tanstack/react-router";
+import { useState } from "react";
+import { outageHeadline, topicOf } from "../../outage";
+import type { TopicDetail } from "../../shapes";
+import { ResourceAccess } from "../access/resource-access";
+import { MessagesTab } from "../messages/messages-tab";
+import { ApiError, ask } from "../ui/api";
+import { ConfigList } from "../ui/config-list";
+import { DeleteDialog } from "../ui/delete-dialog";
+import { ErrorNote, Loading } from "../ui/parts";
+import { useStatus } from "../ui/status";
+import { findUnknownName, UnknownName } from "../ui/unknown-name";
+import { DeleteRecordsDialog } from "./delete-records-dialog";
+import { PartitionsTab } from "./partitions-tab";
+import { TopicSummary } from "./summary";
+import { TopicGroups } from "./topic-groups";
+
+const TABS = { messages: "Messages", partitions: "Partitions", groups: "Groups", configs: "Configs", access: "Access" };
+
+/** Shows a topic: a summary, and a tab for each aspect. */
+export function TopicPage({ name, readOnly }: { name: string; readOnly: boolean }) {
+  const [open, setOpen] = useState<"delete" | "records" | null>(null);
+  const search = useSearch({ from: "/topics" });
+  const navigate = useNavigate({ from: "/topics" });
+  const tab =
+    Object.keys(TABS).find((each) => each === search.tab) ?? (search.all === undefined ? "partitions" : "configs");
+  const query = useQuery({
+    queryKey: ["topic", name],
+    queryFn: () => ask<TopicDetail>(`/api/topics/${encodeURIComponent(name)}`),
+    refetchInterval: 3000,
+  });
+  const topic = query.data;
+  const unknown = findUnknownName(query.error);
+  // A live tail continues if its topic is recreated.
+  if (unknown !== null && (topic === undefined || tab !== "messages"))
+    return <UnknownName kind="topic" error={unknown} />;
+  const produce = (): void =>
+    void navigate({
+      search: (old) => ({
+        ...(tab === "messages" ? old : {}),
+        topic: name,
+        tab: "messages",
+        record: undefined,
+        produce: "yes",
+      }),
+      resetScroll: false,
+    });
+  const isFixed = readOnly || topic === undefined || topic.isInternal;
+  return (
+    <div className="page topic-page" data-tab={tab}>
+      <header className="topic-head">
+        <div className="topic-name">
+          <Link to="/topics" search={{}} activeOptions={{ exact: true }}>
+            Topics
+          </Link>
+          <span aria-hidden="true">/</span>
+          <h1>{name}</h1>
+        </div>
+        {topic === undefined ? null : (
+          <div className="page-do">
+            <button type="button" className="primary" disabled={readOnly} onClick={produce}>
+              Produce …
+            </button>
+            <button type="button" disabled={isFixed} onClick={() => setOpen("records")}>
+              Delete records …
+            </button>
+            <button type="button" className="danger" disabled={isFixed} onClick={() => setOpen("delete")}>
+              Delete …
+            </button>
+          </div>
+        )}
+      </header>
+      {query.isPending ? <Loading what={name} /> : null}
+      <ErrorNote error={query.error} />
+      {topic === undefined ? null : (
+        <>
+          <TopicSummary topic={topic} />
+          <Outage topic={name} />
+          <nav className="topic-tabs" aria-label="Topic">
+            {Object.entries(TABS).map(([id, title]) => (
+              <Link
+                key={id}
+                to="/topics"
+                search={{ topic: name, tab: id }}
+                resetScroll={false}
+                aria-current={id === tab ? "page" : undefined}
+              >
+                {title}
+              </Link>
+            ))}
+          </nav>
+          {tab === "messages" ? <MessagesTab topic={topic} readOnly={readOnly} /> : null}
+          {tab === "partitions" ? <PartitionsTab topic={topic} readOnly={readOnly} /> : null}
+          {tab === "groups" ? <TopicGroups topic={name} /> : null}
+          {tab === "access" ? <ResourceAccess type="topic" name={name} /> : null}
+          {tab !== "configs" ? null : topic.configsProblem !== null ? (
+            <ErrorNote error={new ApiError(topic.configsProblem)} />
+          ) : (
+            <section className="card" aria-label="Configs">
+              <ConfigList
+                title="Configs"
+                type="topic"
+                name={name}
+                entries={topic.configs}
+                readOnly={readOnly}
+                onChanged={query.refetch}
+              />
+            </section>
+          )}
+        </>
+      )}
+      {open === "delete" ? (
+        <DeleteDialog kind="topics" name={name} onClose={() => setOpen(null)}>
+          This deletes all records of the topic on all brokers.
+        </DeleteDialog>
+      ) : null}
+      {open === "records" ? <DeleteRecordsDialog topic={name} onClose={() => setOpen(null)} /> : null}
+    </div>
+  );
+}
+
+/** Says which of the topic's partitions do not take writes. Renders nothing if all do. */
+function Outage({ topic }: { topic: string }) {
+  const status = useStatus().data?.status;
+  const own = (names: readonly string[] = []): string[] => names.filter((each) => topicOf(each) === topic);
+  const underMinIsr = own(status?.underMinIsr);
+  const headline = outageHeadline({ offline: own(status?.offline), underMinIsr });
+  if (headline === null) return null;
+  return (
+    <p className="note is-red" role="status">
+      <strong>{headline}.</strong>{" "}
+      {underMinIsr.length > 0 ? "Fewer replicas are in sync than min.insync.replicas. " : ""}
+      <Link to="/brokers" search={{}}>
+        Check the brokers
+      </Link>
+    </p>
+  );
+}
