@@ -15,8 +15,9 @@ export interface Look {
 let turn = 0;
 
 /**
- * Asserts that the page fits its window and passes `checkLayout` in each of `looks`, and leaves it in
- * the last one. Unless all variants run, axe checks only one of the looks, a different one each time.
+ * Asserts that axe finds no problems, and that the page fits its window and passes `checkLayout`.
+ * Unless all variants run, axe checks only one of `looks`, a different one each time, and the layout
+ * is checked once for each width.
  */
 export async function checkEachLook(
   page: Page,
@@ -26,11 +27,14 @@ export async function checkEachLook(
 ): Promise<void> {
   const first = turn++ % looks.length;
   const withAxe = sample([...looks.slice(first), ...looks.slice(0, first)]);
+  const widths = new Set(withAxe.map(({ width }) => width));
   for (const look of looks) {
     const { width, height, colorScheme } = look;
+    if (!withAxe.includes(look) && widths.has(width)) continue;
+    widths.add(width);
     const label = `${name}-${colorScheme}-${width}`;
     await page.setViewportSize({ width, height });
-    await page.emulateMedia({ colorScheme });
+    if (withAxe.includes(look)) await page.emulateMedia({ colorScheme });
     await page.evaluate("scrollTo(0, 0)");
     if (withAxe.includes(look)) assert.equal(await axe(page), "", label);
     else await page.evaluate(MOVED);

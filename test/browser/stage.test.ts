@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
 import { untilInSync } from "../support/cluster.js";
+import { sample } from "../support/variants.js";
 import { Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";
 import { checkEachLook, type Look, MOVED } from "./looks.js";
@@ -37,6 +38,7 @@ const DESKTOP = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 844 };
 /** The desktop's window at a zoom of 200 %, which halves its size in CSS pixels. */
 const ZOOMED = { width: 640, height: 400 };
+const ZOOMED_SCENES = sample(["break", "write", "read", "kept"]);
 const LOOKS: readonly Look[] = [
   { ...PHONE, colorScheme: "light" },
   { ...DESKTOP, colorScheme: "light" },
@@ -101,7 +103,7 @@ test("the story can be completed by pressing only the suggested button", async (
       await expect(page.locator(".broker", { hasText: "leader · in sync" })).toHaveCount(1);
       await expect(page.locator(".broker", { hasText: "follower · in sync" })).toHaveCount(2);
     }
-    await checkZoomed(page, name, parts);
+    if (ZOOMED_SCENES.includes(name)) await checkZoomed(page, name, parts);
     await next(page).click();
   }
   await scene(page, "end");
