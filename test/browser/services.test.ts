@@ -133,7 +133,7 @@ async function open(path: string, width = 1280, colorScheme: "dark" | "light" = 
 async function openFromTopic(link: string): Promise<void> {
   await page.goto(`${server.url}topics?topic=orders`);
   await clicks.begin();
-  await page.getByRole("link", { name: link, exact: true }).click();
+  await page.getByRole("link", { name: link, exact: true }).first().click();
 }
 
 /** Sets a quota and removes it. */
@@ -240,7 +240,7 @@ test("Schemas: a subject cannot be deleted while another subject references it",
 });
 
 test("Messages: a value can be sent with a schema using only the keyboard", async () => {
-  await open("messages?topic=orders&partition=0");
+  await open("messages?topic=orders&partition=0&produce=yes");
   const value = page.getByLabel("Value", { exact: true });
   await page.getByRole("option", { name: "orders-value" }).last().waitFor({ state: "attached" });
   await page.getByLabel("Value as").focus();
@@ -273,14 +273,14 @@ test("Messages: a value can be sent with a schema using only the keyboard", asyn
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Send it" }).focus();
   await page.keyboard.press("Enter");
-  await page.getByText("Acknowledged at offset 1.").waitFor();
+  await page.getByText("Acknowledged at offset 1 of orders, partition 0.").waitFor();
   await page.reload();
   await decoded.nth(1).waitFor();
 });
 
 test("Messages: a record is sent with a partition, a header and the topic's schema", async () => {
   await open("topics?topic=orders");
-  await page.getByRole("link", { name: "Messages" }).last().click();
+  await page.getByRole("button", { name: "Produce" }).click();
   await page.getByLabel("Value", { exact: true }).fill('{"id": "8", "note": "b", "total": "1"}');
   await page.getByText("There is no equivalent command, because the command line does not encode").waitFor();
   await page.getByLabel("To partition").fill("1");
@@ -390,7 +390,7 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   assert.equal(await axe(page), "");
   await shoot(page, "access");
 
-  await page.goto(`${server.url}topics?topic=${topic}`);
+  await page.goto(`${server.url}topics?topic=${topic}&tab=access`);
   await page.getByText("User:billing may read.").waitFor();
   await clicks.begin();
   await page.getByRole("button", { name: "Allow writing" }).click();
@@ -414,7 +414,7 @@ test("Access: ACLs, users and quotas can be managed", async () => {
   await clicks.end("Allowing a user to join a group");
   assert.equal(await axe(page), "");
 
-  await page.goto(`${server.url}topics?topic=${topic}`);
+  await page.goto(`${server.url}topics?topic=${topic}&tab=access`);
   await page.getByRole("link", { name: "change", exact: true }).click();
   await page
     .getByRole("row", { name: /User:billing/ })
