@@ -72,6 +72,7 @@ function serve(socket: Socket, fake: FakeBroker, all: readonly FakeBroker[]): vo
               brokers: all
                 .filter(({ id }) => serving.includes(id))
                 .map(({ id, port }) => ({ nodeId: id, host: "127.0.0.1", port })),
+              controllerId: leaderId,
               topics: [{ name: "orders", partitions }],
             });
       if (apiKey === Apis.ApiVersions.key || fake.pauseMs === 0) for (const chunk of chunks) socket.write(chunk);
@@ -89,6 +90,14 @@ async function writeByteByByte(socket: Socket, chunks: readonly Uint8Array[], pa
 
 const NEW_VIEW = { serving: [2, 3], leader: 2, epoch: 5 };
 const OLD_VIEW = { serving: [1, 2, 3], leader: 1, epoch: 4 };
+
+test("without a quorum, changes go to the controller in the metadata, because ZooKeeper's brokers do not forward them", async () => {
+  const view = { serving: [1, 2, 3], leader: 3, epoch: 1 };
+  const { fakes } = await startBrokers(view, view, view);
+  const admin = await Admin.connect(`127.0.0.1:${fakes[0].port}`);
+  assert.equal((await admin.anyWithController()).address.port, fakes[2].port);
+  admin.close();
+});
 
 test("the admin client ignores outdated metadata from an isolated broker", async () => {
   const { addresses, fakes } = await startBrokers(OLD_VIEW, NEW_VIEW, NEW_VIEW);

@@ -208,6 +208,12 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
     timeoutMs: number,
   ): Promise<ResponseOf<A>> {
     if (!this.isOpen || !this.throttle.isHolding) return this.sendNow(api, version, body, timeoutMs);
+    const excess = this.throttle.excess();
+    if (excess !== null) {
+      // A new connection will find out whether the quota has been raised.
+      this.close();
+      return Promise.reject(excess);
+    }
     return this.throttle.ended().then(() => this.sendNow(api, version, body, timeoutMs));
   }
 
@@ -227,7 +233,8 @@ export class BrokerLink implements SessionOwner<PendingRequest> {
         // connection slow.
         const isArriving = this.session.partialBytes > 0 && this.session.partialBytes !== partialBytes;
         partialBytes = this.session.partialBytes;
-        const extraMs = isArriving ? timeoutMs : this.throttle.remainingMs(timeoutMs);
+        const throttledMs = this.throttle.excess() === null ? this.throttle.remainingMs(timeoutMs) : 0;
+        const extraMs = isArriving ? timeoutMs : throttledMs;
         if (extraMs > 0) timer = this.runtime.later(extraMs, onTimeout);
         else this.timeOut(api, timeoutMs, reject);
       };

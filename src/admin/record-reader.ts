@@ -13,6 +13,7 @@ import { EARLIEST, LATEST, listOffsets } from "./partition-offsets.js";
 import type { RecordPorts } from "./record-sender.js";
 import type { OffsetRange } from "./reports.js";
 import { DeniedFailure, onTopic } from "./rights.js";
+import { ThrottledFailure } from "./throttle.js";
 
 export interface ReadRecord {
   readonly topic: string;
@@ -252,7 +253,8 @@ export class RecordReader {
     try {
       fetched = await fetchFrom(await this.admin.broker(leader), this.topic, places, limits);
     } catch (error) {
-      if (!(error instanceof Failure) || error instanceof DeniedFailure) throw error;
+      if (!(error instanceof Failure) || error instanceof DeniedFailure || error instanceof ThrottledFailure)
+        throw error;
       return null;
     }
     const found: FetchedBatches[] = [];

@@ -15,6 +15,7 @@ import {
 } from "./produce-batch.js";
 import type { ProducerTransaction } from "./producer-transaction.js";
 import { DeniedFailure, deniedRight, onTopic, onTransactionalId } from "./rights.js";
+import { ThrottledFailure } from "./throttle.js";
 
 export interface RecordPorts {
   readonly digest: Digest;
@@ -226,7 +227,7 @@ export class RecordSender {
       }
       result = await produceBatch(link, place, batch, acks, transaction?.transactionalId);
     } catch (error) {
-      if (error instanceof Failure) return error.message;
+      if (error instanceof Failure && !(error instanceof ThrottledFailure)) return error.message;
       throw error;
     }
     if (result.errorCode === ErrorCode.NONE) return result.baseOffset;

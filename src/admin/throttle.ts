@@ -1,7 +1,13 @@
 import type { Api } from "../core/protocol/apis.js";
 import type { ClientRuntime, ScheduledCall } from "./client-runtime.js";
+import { Failure } from "./failure.js";
 
 export const MAX_TIMER_MS = 2 ** 31 - 1;
+/** Longest throttle time that a request waits for, in ms. */
+const MAX_WAIT_MS = 3_600_000;
+
+/** Thrown instead of sending a request that would be throttled for more than an hour. */
+export class ThrottledFailure extends Failure {}
 
 /**
  * The throttle time of one connection (KIP-219). A broker reads nothing from a client that exceeds a
@@ -35,6 +41,16 @@ export class Throttle {
     this.endMs = Math.max(this.endMs, this.nowMs() + ms);
     this.isReported = false;
     if (isAwaited) this.report();
+  }
+
+  /** Returns the error for a request if the throttle time is too long to wait for; null otherwise. */
+  excess(): ThrottledFailure | null {
+    const ms = this.remainingMs();
+    if (ms <= MAX_WAIT_MS) return null;
+    return new ThrottledFailure(
+      `Broker ${this.broker} throttles this client for ${Math.round(ms / 60_000)} minutes, because ${this.api?.name} requests exceed a quota.`,
+      "A command waits for at most an hour. `holdfast quota list` shows the quotas.",
+    );
   }
 
   /** Whether a new request must wait for `ended`. */

@@ -1,13 +1,12 @@
 import type { Throttling } from "../admin/client-runtime.js";
-import { note } from "./output.js";
 
 /** Total delay that is too short to mention, in ms. */
 const UNNOTICED_MS = 500;
 /** Total delay between two notes, in ms. */
 const NOTE_INTERVAL_MS = 10_000;
 
-/** Returns a function that reports delays by quotas on standard error, without flooding it. */
-export function throttleReporter(): (throttling: Throttling) => void {
+/** Returns a function that reports delays by quotas to `note`, without flooding it. */
+export function throttleReporter(note: (text: string) => void): (throttling: Throttling) => void {
   let silentMs = UNNOTICED_MS;
   return ({ broker, api, ms }) => {
     silentMs -= ms ?? NOTE_INTERVAL_MS;

@@ -6,6 +6,7 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
 import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
+import { note } from "./output.js";
 import { throttleReporter } from "./throttle-notes.js";
 
 /**
@@ -74,7 +75,7 @@ export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
   ]);
   return Admin.connect(bootstrapServers, undefined, undefined, {
     ...(runtime ?? THIS_PROCESS),
-    onThrottle: throttleReporter(),
+    onThrottle: throttleReporter(note),
   });
 }
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import { fetchVersions } from "../../src/admin/broker-versions.js";
+import { describeQuotas } from "../../src/admin/quotas.js";
+import { until } from "../support/cluster.js";
 import { commandTests } from "../support/command-tests.js";
 import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.js";
 import { routeTests } from "../support/route-tests.js";
@@ -18,6 +20,18 @@ export function releaseTests(release: Release): void {
       const traits = { release, brokers: 1, hasAuthorizer };
       commandTests(() => node.target, traits);
       routeTests(() => node.target, traits);
+
+      if (!hasAuthorizer)
+        test("commands wait for a byte rate, and reject a change that would wait too long", async () => {
+          const { target } = node;
+          await target.run("topic create limited:1:1");
+          await target.run("quota set --client-id holdfast-cli producer_byte_rate=20000 controller_mutation_rate=0.01");
+          await until("the quotas apply", 30_000, async () => (await describeQuotas(target.admin)).quotas.length > 0);
+          const { stderr } = await target.run("produce limited", `${"x".repeat(999)}\n`.repeat(400));
+          assert.match(stderr, /^(Throttled by .* Produce requests exceed a quota.*\n)+400 records acknowledged/);
+          assert.equal((await target.run("topic create first:3:1")).code, 0);
+          assert.match((await target.run("topic create second")).text, /exceeds its controller_mutation_rate/);
+        });
 
       if (release !== "4.3" && !hasAuthorizer)
         test("the recorded API versions are those of this release", async () => {

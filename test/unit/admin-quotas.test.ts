@@ -44,6 +44,12 @@ for (const acks of sample([-1, 0] as const)) {
   });
 }
 
+test("a producer fails immediately if it would be throttled for more than an hour", async () => {
+  await underQuota("producer_byte_rate", 1, async (admin) => {
+    await assert.rejects(produce(admin, 2), /throttles this client for \d+ minutes, because Produce requests/);
+  });
+});
+
 test("a consumer stays in its group while it is throttled for longer than its session", async () => {
   const reports = await underQuota("consumer_byte_rate", 1000, async (admin) => {
     await produce(admin, 1);
