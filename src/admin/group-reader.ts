@@ -320,8 +320,8 @@ export class GroupReader {
       if (!(error instanceof Failure)) throw error;
       // Rejoining reports the denial to the caller.
       if (error instanceof DeniedFailure) this.needsJoin = true;
-      // Otherwise, the coordinator is not responding. The next heartbeat finds the new coordinator, which
-      // reports whether the session has expired.
+      // Otherwise, the coordinator is not responding. The next heartbeat finds the new
+      // coordinator, which reports whether the session has expired.
     }
   }
 
