@@ -134,9 +134,9 @@ for (const version of NODES) {
   if (!sample([OLDEST, NEWEST]).includes(version)) continue;
 
   test(`${name}: a cluster runs in the background, as the CI guide describes`, () => {
-    const [start, wait, stop] = examples("docs/guide/ci.md", "In the background", "sh");
+    const [start, stop] = examples("docs/guide/ci.md", "In the background", "sh");
     const client = "echo hello | npx holdfast produce orders && npx holdfast consume orders --from-beginning";
-    const commands = `rm -f ports.json\n${start}${wait}${client}\n${stop}`;
+    const commands = `rm -f ports.json\n${start}${client}\n${stop}`;
     assert.match(place.asNewcomer(place.node(version), project, ["sh", "-e", "-c", commands]), /^hello$/m);
   });
 
