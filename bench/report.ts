@@ -1,5 +1,5 @@
 import { ExitCode } from "../src/admin/failure.js";
-import { table } from "../src/cli/output.js";
+import { table } from "../src/cli/output/output.js";
 
 export interface ReportLine {
   readonly figure: string;

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
  */
 const USE_CASES = {
   // Modules that `holdfast up` needs before it starts its brokers.
-  up: ["cli/main", "cli/up", "cli/up-run", "cluster/engines/holdfast"],
+  up: ["cli/main", "cli/commands/up", "cli/launch/up-run", "cluster/engines/holdfast"],
   console: ["admin/readiness", "console/server/serve"],
   library: ["index"],
   // Modules that an in-process cluster needs.
@@ -25,8 +25,8 @@ export function chunkGroups(root, entries) {
   const source = join(root, "dist", "src");
   const path = (module) => join(source, `${module}.js`);
   const closure = closures();
-  const commands = readdirSync(join(source, "cli"))
-    .filter((name) => /^[a-z-]+\.js$/.test(name))
+  const commands = readdirSync(join(source, "cli"), { recursive: true })
+    .filter((name) => /^[^.]+\.js$/.test(name))
     .map((name) => `cli/${name.slice(0, -3)}`)
     .filter((module) => !closure([path(module)]).has(path("core/server/node")));
   /** Names of the use cases that need each module. */

@@ -1,6 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { ExitCode, Failure } from "../admin/failure.js";
-import { note } from "./output.js";
+import { note } from "./output/output.js";
 
 /**
  * Asks for confirmation before an operation that loses records. Without a terminal, the user must

@@ -9,7 +9,7 @@ import type { NamedCluster } from "../console/server/serve.js";
 import { decodeTextFile } from "../core/config/file-text.js";
 import { parseProperties } from "../core/config/properties.js";
 import { findSimilarName } from "../core/config/similar-name.js";
-import { brokerListeners } from "./broker-listeners.js";
+import { brokerListeners } from "./launch/broker-listeners.js";
 import { httpUrl, httpUrls } from "./options.js";
 
 const EXAMPLE = "production.bootstrap.servers=kafka-1:9092";

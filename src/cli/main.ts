@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-import { exitOnClosedPipe } from "./closed-pipe.js";
-import { forStream } from "./output.js";
+import { exitOnClosedPipe } from "./output/closed-pipe.js";
+import { forStream } from "./output/output.js";
 import { describeError, run } from "./program.js";
 
 exitOnClosedPipe();

@@ -37,7 +37,7 @@ const FIRST_CHECK_DELAY_MS = 300;
 
 function exitWithPackageManager(): void {
   setTimeout(async () => {
-    const { Starter } = await import("./starter.js");
+    const { Starter } = await import("./launch/starter.js");
     new Starter(() => process.kill(process.pid, "SIGTERM")).watchPackageManager();
   }, FIRST_CHECK_DELAY_MS).unref();
 }

@@ -11,7 +11,7 @@ import {
   scenarioFromSeed,
   shrink,
 } from "../sim/index.js";
-import { exitOnClosedPipe } from "./closed-pipe.js";
+import { exitOnClosedPipe } from "./output/closed-pipe.js";
 import { describeViolation, SeedRecording } from "./seed-recording.js";
 
 /**

@@ -6,8 +6,8 @@ import { ExitCode, Failure } from "../admin/failure.js";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
 import { isLoopback } from "../core/base/network-address.js";
 import type { ClusterChoice } from "./options.js";
-import { note } from "./output.js";
-import { throttleReporter } from "./throttle-notes.js";
+import { note } from "./output/output.js";
+import { throttleReporter } from "./output/throttle-notes.js";
 
 /**
  * Returns the bootstrap servers from --bootstrap-server, --cluster or KAFKA_BROKERS. If none is set

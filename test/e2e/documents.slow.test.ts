@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { rm, writeFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { KINDS } from "../../src/cli/events.js";
+import { KINDS } from "../../src/cli/commands/events.js";
 import { read } from "../house/source.js";
 import { engine } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { banner } from "../../src/cli/banner.js";
+import { banner } from "../../src/cli/launch/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { read } from "./source.js";
 

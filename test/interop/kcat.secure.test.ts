@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { banner } from "../../src/cli/banner.js";
+import { banner } from "../../src/cli/launch/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { kcat } from "../support/kcat.js";

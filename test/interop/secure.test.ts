@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import { banner } from "../../src/cli/banner.js";
+import { banner } from "../../src/cli/launch/banner.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { KafkaTools } from "../support/java.js";

@@ -1,0 +1,146 @@
+import { Command } from "commander";
+import { OPERATIONS } from "../../admin/acl-operations.js";
+import type { Acl } from "../../admin/acls.js";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { nonEmpty } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface AclOptions extends CommonOptions {
+  readonly topic?: string;
+  readonly group?: string;
+  readonly transactionalId?: string;
+  readonly onCluster?: boolean;
+  readonly prefixed?: boolean;
+  readonly principal?: string;
+  readonly host?: string;
+  readonly operation?: string;
+  readonly deny?: boolean;
+}
+
+export function define(): Command {
+  const acl = new Command("acl").description("manage access control lists (needs an authorizer in the cluster)");
+  addResourceOptions(acl.command("list").alias("describe").description("list all entries, or those that match")).action(
+    list,
+  );
+  addResourceOptions(acl.command("create").alias("alter").description("add an ACL"))
+    .addHelpText("after", "\nExample:\n  holdfast acl create --topic orders --principal User:billing --operation read")
+    .action(create);
+  addResourceOptions(acl.command("delete").description("delete the entries that match"))
+    .addHelpText("after", "\nExample:\n  holdfast acl delete --principal User:billing")
+    .action(remove);
+  return acl;
+}
+
+function addResourceOptions(command: Command): Command {
+  return addCommonOptions(command)
+    .option("--topic <name>", "entries for this topic", nonEmpty("--topic"))
+    .option("--group <name>", "entries for this consumer group", nonEmpty("--group"))
+    .option("--transactional-id <id>", "entries for this transactional id", nonEmpty("--transactional-id"))
+    .option("--on-cluster", "entries for the cluster itself")
+    .option("--prefixed", "the name is a prefix: match all names that start with it")
+    .option("--principal <principal>", "the user, such as User:billing", parsePrincipal)
+    .option("--host <address>", "the client address that the entry applies to", nonEmpty("--host"))
+    .option("--operation <operation>", "all, read, write, create, delete, alter, describe, …", parseOperation)
+    .option("--deny", "deny instead of allow");
+}
+
+function parsePrincipal(value: string): string {
+  if (/^[^:]+:.+$/.test(value)) return value;
+  throw new Failure(
+    `--principal ${value}: the type is missing.`,
+    "Use TYPE:NAME, such as User:billing.",
+    ExitCode.usage,
+  );
+}
+
+function parseOperation(value: string): string {
+  if (Object.hasOwn(OPERATIONS, value.toLowerCase())) return value;
+  throw new Failure(
+    `Invalid --operation: ${value}. Use one of ${Object.keys(OPERATIONS).join(", ")}.`,
+    "",
+    ExitCode.usage,
+  );
+}
+
+async function list(options: AclOptions): Promise<void> {
+  const filter = toFilter(options);
+  await withAdmin(options, async (admin) => {
+    const { describeAcls } = await import("../../admin/acls.js");
+    await show(await describeAcls(admin, filter), options);
+  });
+}
+
+async function create(options: AclOptions): Promise<void> {
+  const { resourceType, resourceName } = toFilter(options);
+  const { principal, operation } = options;
+  if (resourceName === null || principal === undefined || operation === undefined) {
+    throw new Failure(
+      "An ACL needs a resource, a principal and an operation.",
+      "Specify --principal, --operation and one resource: --topic, --group, --transactional-id or --on-cluster.",
+      ExitCode.usage,
+    );
+  }
+  const acl = {
+    resourceType,
+    resourceName,
+    patternType: options.prefixed ? "prefixed" : "literal",
+    principal,
+    host: options.host ?? "*",
+    operation,
+    permission: options.deny ? "deny" : "allow",
+  };
+  await withAdmin(options, async (admin) => {
+    const { createAcl } = await import("../../admin/acls.js");
+    await createAcl(admin, acl);
+    await show([acl], options);
+  });
+}
+
+async function remove(options: AclOptions): Promise<void> {
+  const filter = toFilter(options);
+  if (filter.resourceName === null && filter.principal === null)
+    throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
+  await withAdmin(options, async (admin) => {
+    const { deleteAcls } = await import("../../admin/acls.js");
+    await show(await deleteAcls(admin, filter), options);
+  });
+}
+
+async function show(acls: readonly Acl[], options: AclOptions): Promise<void> {
+  const { print, printJson, table } = await import("../output/output.js");
+  if (options.json) return printJson(acls);
+  if (acls.length === 0) return;
+  const rows = acls.map((each) => [
+    each.permission,
+    String(each.principal),
+    each.operation,
+    each.resourceType,
+    `${each.resourceName}${each.patternType === "prefixed" ? "*" : ""}`,
+    String(each.host),
+  ]);
+  print(table(["permission", "principal", "operation", "on", "name", "from"], rows));
+}
+
+function toFilter(options: AclOptions): Acl {
+  const named: [string, string][] = [];
+  if (options.topic !== undefined) named.push(["topic", options.topic]);
+  if (options.group !== undefined) named.push(["group", options.group]);
+  if (options.transactionalId !== undefined) named.push(["transactional-id", options.transactionalId]);
+  if (options.onCluster) named.push(["cluster", "kafka-cluster"]);
+  if (named.length > 1)
+    throw new Failure(
+      `An ACL applies to one resource, not to ${named.map(([type]) => type).join(" and ")}.`,
+      "",
+      ExitCode.usage,
+    );
+  const [resourceType, resourceName] = named[0] ?? ["any", null];
+  return {
+    resourceType,
+    resourceName,
+    patternType: options.prefixed ? "prefixed" : resourceName === null ? "any" : "literal",
+    principal: options.principal ?? null,
+    host: options.host ?? null,
+    operation: options.operation ?? "any",
+    permission: options.deny ? "deny" : "any",
+  };
+}

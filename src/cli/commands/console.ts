@@ -1,0 +1,109 @@
+import { resolve } from "node:path";
+import { Command, Option } from "commander";
+import type { NamedCluster } from "../../console/server/serve.js";
+import {
+  addresses,
+  type ClusterChoice,
+  clusterOptions,
+  connectOption,
+  nonEmpty,
+  schemaRegistryOption,
+  wholeNumber,
+} from "../options.js";
+
+interface ConsoleCommandOptions extends ClusterChoice {
+  readonly host: string;
+  readonly port: number;
+  readonly readOnly?: boolean;
+  readonly schemaRegistry?: readonly URL[];
+  readonly connect?: URL;
+  readonly http?: string;
+  readonly clusters?: string;
+}
+
+/**
+ * Options for a single cluster. They cannot be combined with --clusters, whose file contains these
+ * settings.
+ */
+const SINGLE_CLUSTER_OPTIONS = ["bootstrapServer", "cluster", "commandConfig", "schemaRegistry", "connect", "http"];
+
+export function define(): Command {
+  const command = new Command("console")
+    .description("start a console for a running Holdfast or Apache Kafka cluster; Ctrl-C stops it")
+    .option(
+      "--host <host>",
+      "the address to listen on; addresses other than loopback need a token",
+      nonEmpty("--host"),
+      "127.0.0.1",
+    )
+    .option("--port <port>", "the port to listen on; 0 for any free port", wholeNumber("--port", 0, 65_535), 9081)
+    .option("--read-only", "reject all changes")
+    .addOption(schemaRegistryOption())
+    .addOption(connectOption())
+    .option(
+      "--http <host:port,…>",
+      "the brokers' http.listeners, which report events, so that the console can follow a record",
+      addresses("--http"),
+    )
+    .addOption(
+      new Option(
+        "--clusters <file>",
+        "properties file with several clusters, such as production.bootstrap.servers=kafka-1:9092",
+      )
+        .argParser(nonEmpty("--clusters"))
+        .conflicts(SINGLE_CLUSTER_OPTIONS),
+    )
+    .addHelpText(
+      "after",
+      `
+Examples:
+  holdfast console                                        for the cluster that runs on this machine
+  holdfast console --bootstrap-server kafka-1:9092 --read-only
+  holdfast console --bootstrap-server a:9092,b:9092 --http a:8080,b:8080    shows the brokers' events
+  holdfast console --schema-registry http://localhost:8081    decodes Avro, Protobuf and JSON Schema
+  holdfast console --clusters clusters.properties             several clusters, each with its own login`,
+    );
+  for (const option of clusterOptions()) command.addOption(option);
+  return command.action(async (options: ConsoleCommandOptions) => {
+    const [{ serveConsoleForClusters }, output] = await Promise.all([
+      import("../../console/server/serve.js"),
+      import("../output/output.js"),
+    ]);
+    const clusters =
+      options.clusters === undefined ? [await singleCluster(options)] : await loadClusters(options.clusters);
+    const { host, port, readOnly = false } = options;
+    const served = clusters.map((each) => (readOnly ? { ...each, readOnly } : each));
+    const server = await serveConsoleForClusters(served, host, port);
+    output.print(`Console ${server.url}`);
+    await new Promise<void>((stop) => {
+      for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => stop());
+    });
+    await server.close();
+  });
+}
+
+/** Returns the cluster selected by the options. Throws a `Failure` if no broker responds. */
+async function singleCluster(options: ConsoleCommandOptions): Promise<NamedCluster> {
+  const [{ Admin }, { chosenAccess }, { brokerListeners }, { registryFromFile }] = await Promise.all([
+    import("../../admin/admin.js"),
+    import("../which-cluster.js"),
+    import("../launch/broker-listeners.js"),
+    import("../console-clusters.js"),
+  ]);
+  const { bootstrapServers, runtime } = await chosenAccess(options);
+  (await Admin.connect(bootstrapServers, undefined, undefined, runtime)).close();
+  const { schemaRegistry: urls, connect, commandConfig: file } = options;
+  const schemaRegistry = urls && (file === undefined ? { urls } : registryFromFile(urls, file));
+  const commandConfig = file && resolve(file);
+  const http = options.http === undefined ? [] : await brokerListeners({ http: options.http });
+  return { name: "", bootstrapServers, schemaRegistry, connect, http, runtime, commandConfig, opensOverview: true };
+}
+
+/**
+ * Returns the clusters listed in a file, even if some do not respond. The console reports an
+ * unreachable cluster on that cluster's pages.
+ */
+async function loadClusters(path: string): Promise<NamedCluster[]> {
+  const { clustersFromFile } = await import("../console-clusters.js");
+  return clustersFromFile(path);
+}

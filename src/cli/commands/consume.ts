@@ -1,0 +1,208 @@
+import { Command, Option } from "commander";
+import type { Admin } from "../../admin/admin.js";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { ISOLATIONS, type Isolation } from "../../admin/isolation.js";
+import type { ReadOptions, ReadRecord } from "../../admin/record-reader.js";
+import { onTopic } from "../../admin/rights.js";
+import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
+import { nonEmpty, topicName, wholeNumber } from "../options.js";
+import { GapNotes } from "../output/gap-notes.js";
+import { printBytes } from "../output/output.js";
+import { keyFormatOption, keySeparatorOption, type RecordFormat, recordFormatter } from "../output/record-output.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface ConsumeOptions extends CommonOptions, RecordFormat {
+  readonly follow?: boolean;
+  readonly fromBeginning?: boolean;
+  readonly maxMessages?: number;
+  readonly partition: number[];
+  readonly offset?: number;
+  readonly group?: string;
+  readonly assignor: Assignor[];
+  readonly last?: number;
+  readonly isolation: Isolation;
+}
+
+interface Output {
+  /** Prints a record. Returns whether more records are wanted. */
+  readonly show: (record: ReadRecord) => boolean;
+  readonly onGap: NonNullable<ReadOptions["onGap"]>;
+}
+
+export function define(): Command {
+  return addCommonOptions(
+    new Command("consume")
+      .description("read records: new ones, or all with --from-beginning")
+      .argument("<topic>", "name of the topic", topicName),
+  )
+    .option("-f, --follow", "wait for new records at the end (default without --from-beginning and --offset)")
+    .option("--from-beginning", "start at the oldest record")
+    .option(
+      "--offset <offset>",
+      "start at this offset; needs exactly one --partition",
+      wholeNumber("--offset", 0, Number.MAX_SAFE_INTEGER),
+    )
+    .option("--last <count>", "read only the newest records of all partitions", wholeNumber("--last", 1, 1_000_000))
+    .option(
+      "--max-messages <count>",
+      "stop after this many records",
+      wholeNumber("--max-messages", 1, Number.MAX_SAFE_INTEGER),
+    )
+    .option(
+      "--partition <number>",
+      "read only this partition; repeatable",
+      (value: string, before: number[]) => [...before, parsePartition(value)],
+      [],
+    )
+    .option(
+      "--group <group>",
+      "read as a member of this consumer group, and commit the offsets of printed records",
+      nonEmpty("--group"),
+    )
+    .option(
+      "--assignor <name>",
+      `how partitions are assigned to the members of --group: ${ASSIGNORS.slice(0, 3).join(", ")}, or kafkajs's ${ASSIGNORS[3]}; repeatable, the first is preferred (default: all)`,
+      addAssignor,
+      [],
+    )
+    .addOption(keySeparatorOption())
+    .addOption(keyFormatOption())
+    .addOption(
+      new Option("--isolation <level>", "read_committed skips aborted transactions, and stops at an open one")
+        .choices(ISOLATIONS)
+        .default("read_uncommitted"),
+    )
+    .addHelpText(
+      "after",
+      `
+Keys and values are printed byte for byte. At the end, a note counts the records without a value.
+--json prints {"topic","partition","offset","timestamp","key","value","headers"} per line; bytes that are not UTF-8 appear as
+{"base64":"…"}.
+
+Examples:
+  holdfast consume orders --from-beginning          all existing records, then exit
+  holdfast consume orders -f --json | jq .value     new records from now on
+  holdfast consume orders --last 10
+  holdfast consume orders --partition 0 --offset 42 --max-messages 1
+  holdfast consume orders --group billing --from-beginning
+  holdfast consume orders --group billing --assignor cooperative-sticky`,
+    )
+    .action(run);
+}
+
+async function run(topic: string, options: ConsumeOptions): Promise<void> {
+  const partitions = options.partition;
+  checkCombinations(options);
+  await withAdmin(
+    options,
+    async (admin) => {
+      let remaining = options.maxMessages ?? Number.POSITIVE_INFINITY;
+      const format = recordFormatter(options);
+      const show = (record: ReadRecord): boolean => {
+        printBytes(format(record));
+        return --remaining > 0;
+      };
+      const gaps = new GapNotes(admin, topic);
+      const output: Output = { show, onGap: (partition, range) => gaps.add(partition, range) };
+      if (options.last !== undefined) await readNewest(admin, topic, options, options.last, output);
+      else if (options.group !== undefined) await readAsGroup(admin, options.group, topic, options, output);
+      else await read(admin, topic, partitions, options, output);
+      await gaps.flush();
+    },
+    [onTopic("read", topic)],
+  );
+}
+
+const parsePartition = wholeNumber("--partition", 0, 1_000_000);
+
+function checkCombinations(options: ConsumeOptions): void {
+  const { offset, group, fromBeginning, assignor, last, partition: partitions } = options;
+  let problem = "";
+  if (offset !== undefined && partitions.length !== 1) problem = "--offset needs exactly one --partition.";
+  else if (offset !== undefined && fromBeginning) problem = "--offset and --from-beginning cannot be combined.";
+  else if (group !== undefined && (offset !== undefined || partitions.length > 0))
+    problem = "--group cannot be combined with --partition or --offset, because the group has its own offsets.";
+  else if (group === undefined && assignor.length > 0) problem = "--assignor needs --group.";
+  else if (last !== undefined && (offset !== undefined || fromBeginning || group !== undefined))
+    problem = "--last cannot be combined with --offset, --from-beginning or --group.";
+  if (problem !== "") throw new Failure(problem, "", ExitCode.usage);
+}
+
+async function read(
+  admin: Admin,
+  topic: string,
+  partitions: readonly number[],
+  { offset, fromBeginning, follow, isolation }: ConsumeOptions,
+  { show, onGap }: Output,
+): Promise<void> {
+  const [{ RecordReader }, { recordPorts }] = await Promise.all([
+    import("../../admin/record-reader.js"),
+    import("../../admin/record-ports.js"),
+  ]);
+  const reader = new RecordReader(admin, topic, await recordPorts(), {
+    partitions: partitions.length === 0 ? null : partitions,
+    fromBeginning: fromBeginning === true,
+    follow: follow === true || (fromBeginning !== true && offset === undefined),
+    isolation,
+    onGap,
+    ...(offset === undefined ? {} : { from: new Map([[partitions[0], offset]]) }),
+  });
+  await reader.read(show);
+}
+
+/** Reads the newest records and, with --follow, all later ones. */
+async function readNewest(
+  admin: Admin,
+  topic: string,
+  { partition, follow, isolation }: ConsumeOptions,
+  count: number,
+  { show, onGap }: Output,
+): Promise<void> {
+  const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
+    import("../../admin/newest-records.js"),
+    import("../../admin/record-reader.js"),
+    import("../../admin/record-ports.js"),
+  ]);
+  const ports = await recordPorts();
+  const partitions = partition.length === 0 ? null : partition;
+  const { records, next } = await newestRecords(admin, topic, ports, { partitions, count, isolation });
+  for (const record of records) if (!show(record)) return;
+  if (follow !== true) return;
+  const range = { partitions, fromBeginning: false, follow: true, from: next };
+  const reader = new RecordReader(admin, topic, ports, { ...range, isolation, onGap });
+  await reader.read(show);
+}
+
+async function readAsGroup(
+  admin: Admin,
+  group: string,
+  topic: string,
+  { fromBeginning, follow, assignor, isolation }: ConsumeOptions,
+  { show, onGap }: Output,
+): Promise<void> {
+  const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
+    import("../../admin/group-reader.js"),
+    import("../../admin/record-ports.js"),
+    import("../../admin/topic-rights.js"),
+  ]);
+  // A member that may not read would take partitions from the others until its session timed out.
+  await requireTopicRight(admin, "read", topic);
+  const reader = new GroupReader(admin, group, topic, await recordPorts(), {
+    fromBeginning: fromBeginning === true,
+    follow: follow === true || fromBeginning !== true,
+    assignors: assignor.length === 0 ? ASSIGNORS : assignor,
+    isolation,
+    onGap,
+  });
+  // On Ctrl-C, the reader commits the offsets of printed records and leaves the group. Otherwise,
+  // its partitions would not be reassigned until the session timed out.
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => reader.stop());
+  await reader.read(show);
+}
+
+function addAssignor(value: string, before: Assignor[]): Assignor[] {
+  const known = ASSIGNORS.find((each) => each === value);
+  if (known === undefined)
+    throw new Failure(`Invalid --assignor: ${value}. Use one of ${ASSIGNORS.join(", ")}.`, "", ExitCode.usage);
+  return [...before, known];
+}

@@ -1,0 +1,118 @@
+import { Command } from "commander";
+import { ExitCode } from "../../admin/failure.js";
+import { jsonOption } from "../options.js";
+
+interface Finding {
+  readonly what: string;
+  readonly ok: boolean;
+  readonly detail: string;
+}
+
+export function define(): Command {
+  return new Command("doctor")
+    .description("check whether this machine can run a cluster well")
+    .addHelpText("after", "\nExample:\n  holdfast doctor --json | jq '.[] | select(.ok | not)'")
+    .addOption(jsonOption())
+    .action(async (options: { json?: boolean }) => {
+      const { print, printJson } = await import("../output/output.js");
+      const findings = await examine();
+      if (options.json) printJson(findings);
+      else for (const { what, ok, detail } of findings) print(`${ok ? "ok  " : "no  "}${what}: ${detail}`);
+      if (findings.some((finding) => !finding.ok && REQUIRED.has(finding.what))) process.exitCode = ExitCode.failure;
+    });
+}
+
+const REQUIRED = new Set(["Node", "temporary directory"]);
+
+async function examine(): Promise<Finding[]> {
+  const [{ accessSync, constants }, os, { findJava }, { messageOf }, { runningClusters }, openFiles] =
+    await Promise.all([
+      import("node:fs"),
+      import("node:os"),
+      import("../../cluster/engines/kafka.js"),
+      import("../../admin/failure.js"),
+      import("../../cluster/runtime-directory.js"),
+      import("../../runtime/disk/open-file-limit.js"),
+    ]);
+  const findings: Finding[] = [];
+  const [major, minor] = process.versions.node.split(".").map(Number);
+  const isNodeSupported = major > 20 || (major === 20 && minor >= 19);
+  findings.push({
+    what: "Node",
+    ok: isNodeSupported,
+    detail: isNodeSupported ? process.versions.node : `${process.versions.node}, but 20.19 or newer is needed`,
+  });
+  try {
+    accessSync(os.tmpdir(), constants.W_OK);
+    findings.push({ what: "temporary directory", ok: true, detail: os.tmpdir() });
+  } catch (error) {
+    findings.push({ what: "temporary directory", ok: false, detail: messageOf(error) });
+  }
+  const limit = openFiles.openFileLimit();
+  const advice = openFiles.openFilesAdvice(limit);
+  findings.push({ what: "open files", ok: advice === null, detail: advice ?? `up to ${limit} for each process` });
+  findings.push(await checkPorts());
+  for (const [what, module] of NATIVE_MODULES) findings.push(await checkNativeModule(what, module));
+  const java = await findJava();
+  findings.push({
+    what: "Java (for --engine kafka)",
+    ok: java.problem === null,
+    detail: java.problem === null ? java.name : `${java.problem.message} Only --engine kafka needs it.`,
+  });
+  const what = "running clusters";
+  try {
+    const clusters = await runningClusters();
+    const names = clusters.map((each) => `${each.clusterId} at ${each.bootstrapServers}`);
+    findings.push({ what, ok: true, detail: names.join("; ") || "none" });
+  } catch (error) {
+    findings.push({ what, ok: false, detail: messageOf(error) });
+  }
+  return findings;
+}
+
+async function checkPorts(): Promise<Finding> {
+  const [{ choosePorts }, { runningClusters }] = await Promise.all([
+    import("../../cluster/port-plan.js"),
+    import("../../cluster/runtime-directory.js"),
+  ]);
+  const { conflictingPort, consoleMovedFrom, ports } = await choosePorts({
+    brokers: 3,
+    host: "127.0.0.1",
+    port: 9092,
+    consolePort: 9080,
+    advertised: 0,
+    any: false,
+    strict: false,
+  });
+  const what = "ports";
+  const taken = conflictingPort ?? consoleMovedFrom;
+  if (taken === null) return { what, ok: true, detail: "9092 to 9094 and 9080 are free" };
+  const next = conflictingPort === null ? `serve the console on ${ports.console}` : `use ${ports.brokers.join(", ")}`;
+  // If the list of clusters cannot be read, another check reports the error.
+  const owner = (await runningClusters().catch(() => [])).find(
+    ({ brokers, console }) => brokers.some(({ port }) => port === taken) || console?.includes(`:${taken}/`),
+  );
+  return owner === undefined
+    ? { what, ok: false, detail: `${taken} is taken; \`up\` would ${next}` }
+    : { what, ok: true, detail: `${taken} is used by your cluster ${owner.clusterId}; another \`up\` would ${next}` };
+}
+
+const NATIVE_MODULES = [
+  ["native CRC32C", "@node-rs/crc32"],
+  ["native snappy", "snappy"],
+  ["native lz4", "lz4-napi"],
+] as const;
+
+async function checkNativeModule(what: string, module: string): Promise<Finding> {
+  try {
+    await import(module);
+    return { what, ok: true, detail: module };
+  } catch (error) {
+    // The first line of the message says whether the module is missing or cannot be loaded.
+    return {
+      what,
+      ok: false,
+      detail: `${module} cannot be loaded, so a slower implementation is used (${(error as Error).message.split("\n")[0]})`,
+    };
+  }
+}

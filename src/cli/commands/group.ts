@@ -1,0 +1,239 @@
+import { Command } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { withFormerNames } from "../../admin/former-names.js";
+import type { ResetTarget } from "../../admin/groups.js";
+import { onGroup, onTopic } from "../../admin/rights.js";
+import { formatTime, timeParser } from "../instant.js";
+import { assignment, each, integer, nonEmptyName } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface ResetOptions extends CommonOptions {
+  readonly topic: string[];
+  readonly allTopics?: boolean;
+  readonly toEarliest?: boolean;
+  readonly toLatest?: boolean;
+  readonly toOffset?: number;
+  readonly shiftBy?: number;
+  readonly toDatetime?: number;
+  readonly dryRun?: boolean;
+}
+
+export function define(): Command {
+  const group = new Command("group").description("manage consumer groups and their offsets");
+  addCommonOptions(group.command("list").description("list all groups")).action(list);
+  addCommonOptions(
+    group
+      .command("describe")
+      .description("show members, committed offsets, lag and the last rebalance")
+      .argument("<group...>", "names of the groups", each(nonEmptyName("group")))
+      .addHelpText("after", '\nExample:\n  holdfast group describe billing --json | jq ".[0].offsets[].lag"'),
+  ).action(describe);
+  addCommonOptions(
+    group
+      .command("create")
+      .description("commit the initial offsets of a new group, before its consumers start")
+      .argument("<group>", "name of the group", nonEmptyName("group")),
+  )
+    .option("--topic <topic>", "TOPIC or TOPIC:0,1; required, repeatable", each(checkTopicOption), [])
+    .option("--to-earliest", "start at the oldest record")
+    .option("--to-latest", "start at the end (default)")
+    .addHelpText("after", "\nExample:\n  holdfast group create billing --topic orders --to-earliest")
+    .action(create);
+  addCommonOptions(
+    group
+      .command("alter")
+      .description("set configs of a group; NAME= resets one to its default")
+      .argument("<group>", "name of the group", nonEmptyName("group"))
+      .argument("<name=value...>", "the new values", each(assignment(""))),
+  )
+    .addHelpText("after", "\nExample:\n  holdfast group alter billing consumer.session.timeout.ms=60000")
+    .action(alter);
+  addCommonOptions(
+    group
+      .command("delete")
+      .description("delete groups, or with --topic only their offsets in that topic")
+      .argument("<group...>", "names of the groups", each(nonEmptyName("group"))),
+  )
+    .option("--topic <topic>", "TOPIC or TOPIC:0,1: delete only these offsets; repeatable", each(checkTopicOption), [])
+    .action(remove);
+  addCommonOptions(
+    group
+      .command("reset")
+      .description("change the committed offsets of a group without members")
+      .argument("<group>", "name of the group", nonEmptyName("group")),
+  )
+    .option("--topic <topic>", "TOPIC or TOPIC:0,1; repeatable", each(checkTopicOption), [])
+    .option("--all-topics", "all topics with committed offsets")
+    .option("--to-earliest", "to the oldest record")
+    .option("--to-latest", "to the end")
+    .option("--to-offset <offset>", "to this offset", integer("--to-offset", 0, Number.MAX_SAFE_INTEGER))
+    .option(
+      "--shift-by <count>",
+      "move forward by this many records; backward if negative",
+      integer("--shift-by", -1e15, 1e15),
+    )
+    .option(
+      "--to-datetime <time>",
+      "to the first record at or after this time: 2026-01-31T12:00:00Z; without a zone it is local time (Apache Kafka's tool uses UTC)",
+      timeParser("--to-datetime"),
+    )
+    .option("--dry-run", "print the new offsets without changing anything")
+    .addHelpText(
+      "after",
+      `
+Offsets outside the log are moved to its nearest end.
+
+Examples:
+  holdfast group reset billing --topic orders --to-earliest --dry-run
+  holdfast group reset billing --topic orders:0,2 --shift-by -10
+  holdfast group reset billing --all-topics --to-datetime 2026-01-31T12:00:00Z`,
+    )
+    .action(reset);
+  return group;
+}
+
+async function list(options: CommonOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const [{ listGroups }, { print, printJson, table }] = await loadModules();
+    const groups = await listGroups(admin);
+    if (options.json) printJson(groups);
+    else if (groups.length > 0) {
+      const rows = groups.map((each) => [each.group, each.state, each.type, each.protocolType, each.coordinator]);
+      print(table(["group", "state", "type", "protocol", "coordinator"], rows));
+    }
+  });
+}
+
+async function describe(names: readonly string[], options: CommonOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const [{ describeGroup }, { findRebalance }, { groupText }, { print, printJson }, ports] = await Promise.all([
+      import("../../admin/group-description.js"),
+      import("../../admin/group-rebalance.js"),
+      import("../output/group-text.js"),
+      import("../output/output.js"),
+      admin.runtime.recordPorts(),
+    ]);
+    const groups = [];
+    for (const name of names)
+      groups.push({ ...(await describeGroup(admin, name)), rebalance: await findRebalance(admin, name, ports) });
+    if (options.json) printJson(groups.map((each) => withFormerNames(each, { positions: "offsets" })));
+    else for (const each of groups) print(`${groupText(each, each.rebalance)}\n`);
+  });
+}
+
+async function create(name: string, options: ResetOptions): Promise<void> {
+  if (options.topic.length === 0) throw new Failure("No topic was given.", "Use --topic TOPIC.", ExitCode.usage);
+  if (options.toEarliest && options.toLatest)
+    throw new Failure("--to-earliest and --to-latest cannot be combined.", "", ExitCode.usage);
+  await resetOffsets(name, options, { kind: options.toEarliest ? "earliest" : "latest" }, true);
+}
+
+async function reset(name: string, options: ResetOptions): Promise<void> {
+  const target = toResetTarget(options);
+  if (options.topic.length === 0 && !options.allTopics)
+    throw new Failure("No topics were specified.", "Use --topic TOPIC or --all-topics.", ExitCode.usage);
+  if (options.topic.length > 0 && options.allTopics)
+    throw new Failure("--topic and --all-topics cannot be combined.", "", ExitCode.usage);
+  await resetOffsets(name, options, target, false);
+}
+
+/**
+ * Commits new offsets. If `mustBeNew` is true, rejects partitions that already have committed
+ * offsets.
+ */
+async function resetOffsets(
+  name: string,
+  options: ResetOptions,
+  target: ResetTarget,
+  mustBeNew: boolean,
+): Promise<void> {
+  const topics = options.topic.length === 0 ? null : options.topic.map(parseTopicAndPartitions);
+  const needs = [onGroup("read", name), ...(topics ?? []).map(({ topic }) => onTopic("read", topic))];
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [{ planReset, commitOffsets, groupNotEmptyFailure }, { note, print, printJson, table }] =
+        await loadModules();
+      const { describeIfExists } = await import("../../admin/lookups.js");
+      const existing = await describeIfExists(admin, name);
+      if (existing !== null && existing.members.length > 0) throw groupNotEmptyFailure(name);
+      if (target.kind === "time") note(`Target time: ${formatTime(target.ms)}.`);
+      const resets = await planReset(admin, name, topics, target);
+      const isUnused = resets.every(({ before }) => before === null);
+      if (mustBeNew && !isUnused)
+        throw new Failure(`Group ${name} already has committed offsets.`, "Use `holdfast group reset` to change them.");
+      if (options.dryRun !== true) await commitOffsets(admin, name, resets);
+      if (options.json) {
+        const report = { group: name, dryRun: options.dryRun === true, offsets: resets };
+        printJson(withFormerNames(report, { positions: "offsets" }));
+      } else {
+        const rows = resets.map((each) => [each.topic, each.partition, String(each.before ?? "-"), each.after]);
+        print(table(["topic", "partition", "before", "after"], rows));
+        if (options.dryRun) note("Nothing was changed (--dry-run).");
+      }
+      if (!mustBeNew && existing === null && isUnused)
+        note(options.dryRun ? `Group ${name} does not exist.` : `Group ${name} did not exist and was created.`);
+    },
+    options.dryRun ? [] : needs,
+  );
+}
+
+async function alter(name: string, words: readonly string[], options: CommonOptions): Promise<void> {
+  const { alterResource } = await import("./config.js");
+  await alterResource({ type: "group", name }, words, [], options);
+}
+
+async function remove(names: readonly string[], options: CommonOptions & { readonly topic: string[] }): Promise<void> {
+  const topics = options.topic.map(parseTopicAndPartitions);
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [{ deleteGroup, deleteOffsets }, { print, printJson }] = await loadModules();
+      for (const name of names) {
+        if (topics.length === 0) await deleteGroup(admin, name);
+        for (const { topic, partitions } of topics) await deleteOffsets(admin, name, topic, partitions);
+      }
+      if (options.json) printJson({ deleted: names, topics: options.topic });
+      else if (topics.length === 0) print(`Deleted ${names.join(", ")}.`);
+      else print(`${names.join(", ")}: deleted the offsets in ${options.topic.join(", ")}.`);
+    },
+    [...names.map((name) => onGroup("delete", name)), ...topics.map(({ topic }) => onTopic("read", topic))],
+  );
+}
+
+function loadModules() {
+  return Promise.all([import("../../admin/groups.js"), import("../output/output.js")]);
+}
+
+function toResetTarget(options: ResetOptions): ResetTarget {
+  const targets: ResetTarget[] = [];
+  if (options.toEarliest) targets.push({ kind: "earliest" });
+  if (options.toLatest) targets.push({ kind: "latest" });
+  if (options.toOffset !== undefined) targets.push({ kind: "offset", by: options.toOffset });
+  if (options.shiftBy !== undefined) targets.push({ kind: "shift", by: options.shiftBy });
+  if (options.toDatetime !== undefined) targets.push({ kind: "time", ms: options.toDatetime });
+  if (targets.length === 1) return targets[0];
+  throw new Failure(
+    targets.length === 0 ? "No reset target was specified." : "Only one target is allowed.",
+    "Use one of --to-earliest, --to-latest, --to-offset, --shift-by or --to-datetime.",
+    ExitCode.usage,
+  );
+}
+
+function checkTopicOption(text: string): string {
+  parseTopicAndPartitions(text);
+  return text;
+}
+
+/**
+ * Parses `TOPIC` or `TOPIC:0,2`, where the numbers are partitions. Throws a usage `Failure` if
+ * `text` is invalid.
+ */
+function parseTopicAndPartitions(text: string): { topic: string; partitions: number[] | null } {
+  const at = text.lastIndexOf(":");
+  if (at < 0 && text !== "") return { topic: text, partitions: null };
+  const words = text.slice(at + 1).split(",");
+  if (at <= 0 || !words.every((word) => /^\d{1,6}$/.test(word)))
+    throw new Failure(`Invalid --topic: "${text}".`, "Use TOPIC or TOPIC:0,1.", ExitCode.usage);
+  return { topic: text.slice(0, at), partitions: words.map(Number) };
+}

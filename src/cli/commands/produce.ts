@@ -1,0 +1,126 @@
+import { Command, Option } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import type { InputFormat } from "../input/input-encoding.js";
+import { KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
+import { assignment, each, encodingName, nonEmpty, separator, topicName, wholeNumber } from "../options.js";
+import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+
+export interface ProduceOptions extends CommonOptions {
+  readonly key?: string;
+  readonly keySeparator?: string;
+  readonly separator?: string;
+  readonly encoding?: string;
+  readonly header: string[];
+  readonly partition?: number;
+  readonly tombstone?: boolean;
+  readonly compression: keyof typeof CODECS;
+  readonly input: InputFormat;
+  readonly keyFormat: KeyFormat;
+  readonly acks: keyof typeof ACKS;
+  readonly transactionalId?: string;
+  readonly dryRun?: boolean;
+}
+
+export const CODECS = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
+export const ACKS = { "0": 0, "1": 1, all: -1 } as const;
+
+export function define(): Command {
+  return addCommonOptions(
+    new Command("produce")
+      .description("send a record for each line, table row or JSON value from standard input")
+      .argument("<topic>", "name of the topic", topicName)
+      .argument("[value...]", "values to send instead of reading standard input"),
+  )
+    .addOption(
+      new Option("--input <format>", "format of standard input: lines of text, JSON records, or a CSV table")
+        .choices(["text", "json", "csv"])
+        .default("text"),
+    )
+    .option("--key <key>", "key of every record; with --input csv, the name of the column with the keys")
+    .option(
+      "--key-separator <text>",
+      "text between key and value in each line; \\t is a tab",
+      separator("--key-separator"),
+    )
+    .option(
+      "--separator <text>",
+      "text between the columns of --input csv; \\t is a tab (default: detected)",
+      separator("--separator"),
+    )
+    .option(
+      "--encoding <name>",
+      "encoding of standard input, such as windows-1252 (default: detected)",
+      encodingName("--encoding"),
+    )
+    .addOption(
+      new Option("--key-format <format>", "type of the keys; int and long as Java's serializers write them")
+        .choices(KEY_FORMATS)
+        .default("text"),
+    )
+    .addOption(
+      new Option("--acks <replicas>", "which replicas must have a record before it is acknowledged")
+        .choices(Object.keys(ACKS))
+        .default("all"),
+    )
+    .option("--header <name=value>", "add a header to every record; repeatable", each(assignment("--header")), [])
+    .option(
+      "--partition <number>",
+      "send to this partition (default: chosen by the key)",
+      wholeNumber("--partition", 0, 1_000_000),
+    )
+    .option("--tombstone", "send --key without a value, which deletes the key from a compacted topic")
+    .option(
+      "--transactional-id <id>",
+      "send everything in one transaction: committed at the end, aborted if the input is invalid or the command is stopped",
+      nonEmpty("--transactional-id"),
+    )
+    .addOption(new Option("--compression <codec>").choices(Object.keys(CODECS)).default("none"))
+    .option("--dry-run", "print the records as JSON lines without sending them")
+    .addHelpText(
+      "after",
+      `
+Text: each line is a value, and its bytes stay unchanged. Lines end with LF or CR LF, or all with CR. UTF-16 becomes UTF-8. Blank lines at the end are ignored.
+JSON: objects with "value" and optionally "key", "headers" and "timestamp", one after the other or in one array. \`consume --json\`, \`kcat -J\`
+and the console's export write them. Keys, values and headers that are not strings become JSON text.
+CSV: each row becomes a JSON object with the names from the header, and all its values are strings. Separator, encoding, and a title above the
+header are recognized.
+--json prints {"topic","partition","offset","records"} for each batch. With --acks 0, offset is null.
+
+Examples:
+  holdfast produce orders "first" "second"
+  echo 'alice:{"n":1}' | holdfast produce orders --key-separator : --header source=shell
+  holdfast produce customers --input csv --key id --dry-run < customers.csv
+  holdfast consume orders --from-beginning --json | holdfast produce copy --input json
+  holdfast produce prices --key EURUSD --tombstone
+  holdfast produce payments --transactional-id billing < payments.txt`,
+    )
+    .action(async (topic: string, values: string[], options: ProduceOptions) => {
+      checkCombinations(values, options);
+      const { produce } = await import("../input/produce-run.js");
+      await produce(topic, values, options);
+    });
+}
+
+function checkCombinations(values: readonly string[], options: ProduceOptions): void {
+  const { input, tombstone, acks } = options;
+  const hasInlineRecords = values.length > 0 || tombstone === true;
+  let problem = "";
+  if (tombstone && (options.key === undefined || values.length > 0)) problem = "--tombstone needs --key and no value.";
+  else if (options.transactionalId !== undefined && acks !== "all")
+    problem = `--transactional-id needs --acks all, not ${acks}.`;
+  else if (input !== "text" && hasInlineRecords)
+    problem = `--input ${input} reads standard input, so it cannot be combined with values or --tombstone.`;
+  else if (options.encoding !== undefined && hasInlineRecords)
+    problem = "--encoding applies to standard input, so it cannot be combined with values or --tombstone.";
+  else if (options.separator !== undefined && input !== "csv")
+    problem = "--separator applies to the columns of --input csv. For key and value in a line, use --key-separator.";
+  else if (input === "csv" && options.keySeparator !== undefined)
+    problem = "--input csv reads the keys from a column, so use --key COLUMN instead of --key-separator.";
+  else if (input === "json") {
+    const hasKeyOption = [options.key, options.keySeparator].some((value) => value !== undefined);
+    if (hasKeyOption || options.header.length > 0 || options.keyFormat !== "text")
+      problem =
+        "--input json reads keys and headers from each record, so it cannot be combined with --key, --key-separator, --key-format or --header.";
+  }
+  if (problem !== "") throw new Failure(problem, "", ExitCode.usage);
+}

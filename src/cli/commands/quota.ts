@@ -1,0 +1,113 @@
+import { isIP } from "node:net";
+import { Command } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
+import { assignment, each, nonEmpty, nonEmptyName } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface QuotaOptions extends CommonOptions {
+  readonly user?: string;
+  readonly clientId?: string;
+  readonly ip?: string;
+}
+
+/** Client name that stands for the default quota, which applies to clients without their own. */
+const DEFAULT_CLIENT = "*";
+const NAMES = `
+Quotas for users and client ids: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate.
+For IP addresses: connection_creation_rate.
+The name '*' sets the default, which applies to each client without a quota of its own.`;
+
+export function define(): Command {
+  const quota = new Command("quota").description("limit how much clients may use");
+  addCommonOptions(quota.command("list").alias("describe").description("list all quotas")).action(list);
+  addClientOptions(quota.command("set").alias("create").alias("alter").description("set a client's quotas"))
+    .argument("<name=value...>", "the quotas", each(assignment("")))
+    .addHelpText(
+      "after",
+      `${NAMES}\n
+Examples:
+  holdfast quota set --client-id billing producer_byte_rate=1048576
+  holdfast quota set --user '*' request_percentage=50`,
+    )
+    .action(set);
+  addClientOptions(quota.command("delete").description("delete a client's quotas"))
+    .argument("<name...>", "the quotas to delete", each(nonEmptyName("quota")))
+    .addHelpText("after", `${NAMES}\n\nExample:\n  holdfast quota delete --client-id billing producer_byte_rate`)
+    .action(remove);
+  return quota;
+}
+
+function addClientOptions(command: Command): Command {
+  return addCommonOptions(command)
+    .option("--user <name>", "quotas of this user", nonEmpty("--user"))
+    .option("--client-id <id>", "quotas of this client id, or with --user only of this user's", nonEmpty("--client-id"))
+    .option("--ip <address>", "quotas of this IP address", parseAddress);
+}
+
+function parseAddress(value: string): string {
+  if (value === DEFAULT_CLIENT || isIP(value) !== 0) return value;
+  throw new Failure(
+    `--ip "${value}": not an IP address.`,
+    `Use an address such as 10.0.0.7, or '${DEFAULT_CLIENT}'.`,
+    ExitCode.usage,
+  );
+}
+
+async function list(options: CommonOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const [{ describeQuotas }, output] = await Promise.all([
+      import("../../admin/quotas.js"),
+      import("../output/output.js"),
+    ]);
+    const { quotas } = await describeQuotas(admin);
+    if (options.json) return output.printJson(quotas);
+    const rows = quotas.flatMap(({ clients, limits }) =>
+      limits.map(({ name, value }) => [clients.map(clientText).join(", "), name, String(value)]),
+    );
+    if (rows.length > 0) output.print(output.table(["client", "quota", "value"], rows));
+  });
+}
+
+function clientText({ type, name }: QuotaClient): string {
+  return `${type} ${name ?? DEFAULT_CLIENT}`;
+}
+
+async function set(words: readonly string[], options: QuotaOptions): Promise<void> {
+  const changes = words.map((word): QuotaChange => {
+    const at = word.indexOf("=");
+    const value = Number(word.slice(at + 1));
+    if (value > 0) return { name: word.slice(0, at), value };
+    throw new Failure(`${word}: the value must be a number above 0.`, "", ExitCode.usage);
+  });
+  await applyQuotaChanges(changes, options);
+}
+
+async function remove(names: readonly string[], options: QuotaOptions): Promise<void> {
+  await applyQuotaChanges(
+    names.map((name) => ({ name, value: null })),
+    options,
+  );
+}
+
+async function applyQuotaChanges(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
+  const clients = selectedClients(options);
+  await withAdmin(options, async (admin) => {
+    const { alterQuotas } = await import("../../admin/quotas.js");
+    await alterQuotas(admin, clients, limits);
+    if (options.json) (await import("../output/output.js")).printJson({ clients, limits });
+  });
+}
+
+function selectedClients({ user, clientId, ip }: QuotaOptions): QuotaClient[] {
+  const named = [
+    { type: "user", name: user },
+    { type: "client-id", name: clientId },
+    { type: "ip", name: ip },
+  ] as const;
+  const clients = named.flatMap(({ type, name }): QuotaClient[] =>
+    name === undefined ? [] : [{ type, name: name === DEFAULT_CLIENT ? null : name }],
+  );
+  if (clients.length > 0) return clients;
+  throw new Failure("No client was specified.", "Use --user, --client-id or --ip.", ExitCode.usage);
+}

@@ -1,0 +1,151 @@
+import { Command, Option } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { ISOLATIONS, type Isolation } from "../../admin/isolation.js";
+import { each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
+import { keyFormatOption, keySeparatorOption, type RecordFormat } from "../output/record-output.js";
+import { addCommonOptions, type CommonOptions } from "../with-admin.js";
+
+const MAX_NODE_ID = 2_147_483_647;
+
+/** The options that select the directories of nodes. */
+export interface NodeChoice {
+  readonly config: readonly string[];
+  readonly dataDir: readonly string[];
+}
+
+export interface Confirmation {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export interface RecoverOptions extends CommonOptions, NodeChoice, Confirmation {
+  readonly topic: readonly string[];
+  readonly without: readonly number[];
+}
+
+export interface QuorumOptions extends NodeChoice, Confirmation {
+  readonly from: number;
+  readonly json?: boolean;
+}
+
+export interface ExportOptions extends RecordFormat {
+  readonly isolation: Isolation;
+}
+
+export function define(): Command {
+  const command = new Command("recover")
+    .description("show what each replica and voter has after damage, and recover the best of what is left")
+    .enablePositionalOptions()
+    .option("--topic <name>", "only this topic (default: all); repeatable", each(topicName), [])
+    .option(
+      "--without <broker>",
+      "do not wait for this broker, and give up what only it has; repeatable",
+      each(wholeNumber("--without", 0, MAX_NODE_ID)),
+      [],
+    );
+  addConfirmationOptions(addNodeOptions(addCommonOptions(command), "show what this node has on disk"))
+    .addHelpText(
+      "after",
+      `
+In a running cluster, the command elects the most complete replica of each partition without a leader, and gives up bad batches that
+no replica has. It shows what is lost and asks first. With --config or --data-dir, it only reads the files of a node.
+
+Exit codes: 0 nothing is left to do, 1 damage remains, 2 usage or no terminal to ask on, 3 waiting for a broker.
+
+Examples:
+  holdfast recover
+  holdfast recover --topic orders --without 3
+  holdfast recover --config server.properties`,
+    )
+    .action(recover)
+    .hook("preSubcommand", rejectOwnOptions);
+  return command.addCommand(quorumCommand()).addCommand(exportCommand());
+}
+
+/** Rejects options in front of a subcommand, because the subcommand would ignore them. */
+function rejectOwnOptions(command: Command, subcommand: Command): void {
+  const given = command.options.find((option) => command.getOptionValueSource(option.attributeName()) === "cli");
+  if (given !== undefined)
+    throw new Failure(`${given.long} must come after "${subcommand.name()}".`, "", ExitCode.usage);
+}
+
+async function recover(options: RecoverOptions, command: Command): Promise<void> {
+  if (options.config.length + options.dataDir.length === 0) {
+    await (await import("../recovery/recover-cluster.js")).recoverCluster(options);
+    return;
+  }
+  const other = command.options.find(
+    (option) =>
+      command.getOptionValueSource(option.attributeName()) === "cli" &&
+      !["--config", "--data-dir", "--json"].includes(option.long ?? ""),
+  );
+  if (other !== undefined)
+    throw new Failure(
+      `${other.long} cannot be combined with --config or --data-dir, which only read a node's files.`,
+      "To change them, use `holdfast recover quorum`.",
+      ExitCode.usage,
+    );
+  await (await import("../recovery/recover-inspect.js")).inspectNodes(options);
+}
+
+function quorumCommand(): Command {
+  const command = new Command("quorum")
+    .description("rebuild the quorum from the metadata of one surviving node")
+    .requiredOption("--from <node>", "id of the node whose metadata is kept", wholeNumber("--from", 0, MAX_NODE_ID))
+    .addOption(jsonOption());
+  return addConfirmationOptions(addNodeOptions(command, "a stopped node"))
+    .addHelpText(
+      "after",
+      `
+Stop all nodes, run this command for each of them with the same --from, and start them again. The surviving node keeps all metadata
+that it can still read. The other nodes set their metadata logs aside, and copy the survivor's. Nothing is deleted.
+
+Examples:
+  holdfast recover quorum --from 1 --config server.properties
+  holdfast recover quorum --from 1 --data-dir kafka-data`,
+    )
+    .action(async (options: QuorumOptions) => (await import("../recovery/recover-quorum.js")).recoverQuorum(options));
+}
+
+function exportCommand(): Command {
+  return new Command("export")
+    .description("print the records in a set-aside folder, a partition's folder or a segment file")
+    .argument("<path>", "folder or .log file", nonEmpty("The path"))
+    .addOption(jsonOption())
+    .addOption(keySeparatorOption())
+    .addOption(keyFormatOption())
+    .addOption(
+      new Option("--isolation <level>", "read_committed omits transactions that are not committed in these files")
+        .choices(ISOLATIONS)
+        .default("read_uncommitted"),
+    )
+    .addHelpText(
+      "after",
+      `
+The output is that of \`holdfast consume\`. Damaged batches are reported on standard error, and the exit code is then 1.
+
+Example:
+  holdfast recover export data/orders-0.3f…-stray --json > orders.jsonl
+  holdfast produce orders --input json < orders.jsonl`,
+    )
+    .action(async (path: string, options: ExportOptions) =>
+      (await import("../recovery/recover-export.js")).exportRecords(path, options),
+    );
+}
+
+function addNodeOptions(command: Command, purpose: string): Command {
+  return command
+    .option("--config <file>", `${purpose}: its server.properties; repeatable`, each(nonEmpty("--config")), [])
+    .option(
+      "--data-dir <directory>",
+      `${purpose}: its log directory, or the directory of \`up --data-dir\`; repeatable`,
+      each(nonEmpty("--data-dir")),
+      [],
+    );
+}
+
+function addConfirmationOptions(command: Command): Command {
+  return command
+    .option("--yes", "do not ask for confirmation")
+    .addOption(new Option("--dry-run", "show what would be done, and change nothing").conflicts("yes"));
+}

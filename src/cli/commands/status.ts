@@ -1,0 +1,91 @@
+import { Command } from "commander";
+import type { Admin } from "../../admin/admin.js";
+import type { ProcessReport } from "../../cluster/faults.js";
+import { withCommandPrefix } from "../invocation.js";
+import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
+
+export function define(): Command {
+  const command = new Command("status")
+    .description("show the health of brokers, controllers and partitions; the exit code is 0 even if unhealthy")
+    .addHelpText("after", "\nExample:\n  holdfast status --json | jq -e .healthy");
+  for (const option of [...clusterOptions(), jsonOption()]) command.addOption(option);
+  return command.action(async (options: ClusterChoice & { json?: boolean }) => {
+    const [{ clusterStatus }, { connectToChosen }, { damageSections }, output] = await Promise.all([
+      import("../../admin/status.js"),
+      import("../which-cluster.js"),
+      import("../output/damage-text.js"),
+      import("../output/output.js"),
+    ]);
+    const admin = await connectToChosen(options);
+    try {
+      const processes = await fetchProcessStates(admin);
+      const down = processes.filter(({ state }) => state !== "running");
+      const ends = new Map(down.map(({ broker, state }) => [broker, state]));
+      const lost = processes.flatMap((each) => each.lost ?? []);
+      const status = await clusterStatus(admin, ends, lost);
+      if (options.json) return output.printJson(status);
+      output.print(status.health);
+      if (down.length > 0) output.print(withCommandPrefix(remedyFor(down)));
+      if (status.offline.length + status.damaged.length > 0)
+        output.print(withCommandPrefix("`holdfast recover` shows what each replica has, and what can be done."));
+      for (const right of status.missingRights)
+        output.print(`The quorum and damaged replicas are not shown, because this user lacks ${right}.`);
+      const controller = status.controller ?? (status.hasController ? "active" : "none");
+      output.print(`\nCluster ${status.clusterId}, controller ${controller}\n`);
+      output.print(
+        output.table(
+          ["broker", "address", "leader of", "replicas", "quorum lag"],
+          [
+            ...status.brokers.map((broker) => [
+              broker.id,
+              `${broker.host}:${broker.port}`,
+              broker.leaders,
+              broker.replicas,
+              String(status.quorum?.voters.find((voter) => voter.id === broker.id)?.lag ?? "-"),
+            ]),
+            ...status.missingBrokers.map(({ id, end, replicas }) => [
+              id,
+              end === "" ? "not in the cluster" : `down (${end})`,
+              0,
+              replicas,
+              "-",
+            ]),
+          ].sort(([a], [b]) => Number(a) - Number(b)),
+        ),
+      );
+      for (const section of damageSections(status)) output.print(`\n${section}`);
+    } finally {
+      admin.close();
+    }
+  });
+}
+
+/** Returns the command that restarts or resumes brokers whose processes are down or paused. */
+function remedyFor(down: readonly ProcessReport[]): string {
+  if (down.length > 1) return "Repair them with `holdfast fault heal all`.";
+  const [{ broker, state }] = down;
+  return state === "paused"
+    ? `Resume it with \`holdfast fault heal ${broker}\`.`
+    : `Start it with \`holdfast fault restart ${broker}\`.`;
+}
+
+/**
+ * Returns the states of the broker processes if `holdfast up` runs the cluster on this machine, or
+ * an empty list otherwise. The supervisor notices immediately that a broker has exited, whereas the
+ * other brokers take a while.
+ */
+async function fetchProcessStates(admin: Admin): Promise<readonly ProcessReport[]> {
+  const [{ runningClusters }, { sendControl }] = await Promise.all([
+    import("../../cluster/runtime-directory.js"),
+    import("../../cluster/control.js"),
+  ]);
+  const { clusterId, brokers } = await admin.metadata([]);
+  // The cluster's id is not enough, because clusters started from copies of one data directory have
+  // the same id.
+  const ports = new Set(brokers.map(({ port }) => port));
+  const record = (await runningClusters()).find(
+    (each) => each.clusterId === clusterId && each.brokers.some(({ port }) => ports.has(port)),
+  );
+  if (record === undefined) return [];
+  return sendControl(record.controlSocket, { verb: "processes", broker: null });
+}

@@ -1,0 +1,163 @@
+import type { Command } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import type { Placement } from "../../admin/reassignments.js";
+import { onCluster } from "../../admin/rights.js";
+import { each, topicName, wholeNumber } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface ReassignOptions extends CommonOptions {
+  readonly brokers?: readonly number[];
+  readonly replicationFactor?: number;
+  readonly replicas: Placement[];
+  readonly cancel?: boolean;
+  readonly dryRun?: boolean;
+  readonly wait: boolean;
+}
+
+const POLL_MS = 200;
+
+/** Adds the subcommand `topic reassign`. */
+export function addReassignCommand(topic: Command): void {
+  addCommonOptions(
+    topic
+      .command("reassign")
+      .description("move the replicas of a topic to other brokers, and wait until they are in sync")
+      .argument("<topic>", "name of the topic", topicName),
+  )
+    .option("--brokers <ids>", "spread all replicas evenly over these brokers, such as 1,2,3", idParser("--brokers"))
+    .option(
+      "--replication-factor <count>",
+      "with --brokers: the new number of replicas",
+      wholeNumber("--replication-factor", 1, 100),
+    )
+    .option(
+      "--replicas <partition=ids>",
+      "the new replicas of one partition, such as 0=3,1,2; repeatable",
+      each(parsePlacement),
+      [],
+    )
+    .option("--cancel", "restore the previous replicas of partitions that are still being moved")
+    .option("--dry-run", "print the new replicas without moving anything")
+    .option("--no-wait", "return as soon as the move has started")
+    .addHelpText(
+      "after",
+      `
+The first replica of a partition is its preferred leader. Records stay available during the move.
+
+Examples:
+  holdfast topic reassign orders --brokers 1,2,3,4
+  holdfast topic reassign orders --replicas 0=3,1,2 --replicas 1=1,2,3`,
+    )
+    .action(reassignTopic);
+}
+
+async function reassignTopic(topic: string, options: ReassignOptions): Promise<void> {
+  const choices = [options.brokers !== undefined, options.replicas.length > 0, options.cancel === true];
+  if (choices.filter(Boolean).length !== 1)
+    throw new Failure(
+      "Specify where to move the replicas.",
+      "Use one of --brokers, --replicas or --cancel.",
+      ExitCode.usage,
+    );
+  if (options.replicationFactor !== undefined && options.brokers === undefined)
+    throw new Failure("--replication-factor needs --brokers.", "", ExitCode.usage);
+  await withAdmin(
+    options,
+    async (admin) => {
+      const [
+        { cancelReassignments, reassign, fetchReassignments, spreadReplicas },
+        { describeTopics },
+        { counted, note, print, printJson },
+      ] = await Promise.all([
+        import("../../admin/reassignments.js"),
+        import("../../admin/topics.js"),
+        import("../output/output.js"),
+      ]);
+      if (options.cancel === true) {
+        const cancelled = await cancelReassignments(admin, topic);
+        if (options.json) printJson({ topic, cancelled });
+        else
+          print(
+            cancelled === 0
+              ? `${topic} is not being moved.`
+              : `Cancelled the reassignment of ${counted(cancelled, "partition")}.`,
+          );
+        return;
+      }
+      const [{ partitions }] = await describeTopics(admin, [topic]);
+      if (options.brokers !== undefined && options.replicationFactor === undefined)
+        requireEnoughBrokers(
+          topic,
+          Math.max(...partitions.map(({ replicas }) => replicas.length)),
+          options.brokers.length,
+        );
+      const placements =
+        options.brokers === undefined
+          ? options.replicas
+          : spreadReplicas(partitions, options.brokers, options.replicationFactor ?? null);
+      const moves = placements.flatMap(({ partition, replicas: after }) => {
+        const before = partitions.find((one) => one.partition === partition)?.replicas;
+        if (before === undefined)
+          throw new Failure(
+            `Topic ${topic} has no partition ${partition}; its last partition is ${partitions.length - 1}.`,
+          );
+        return before.join() === after.join() ? [] : [{ partition, before, after }];
+      });
+      for (const { partition, before, after } of moves)
+        note(`${topic}-${partition}: ${before.join(", ")} → ${after.join(", ")}`);
+      if (moves.length > 0 && options.dryRun !== true) {
+        await reassign(
+          admin,
+          topic,
+          moves.map(({ partition, after }) => ({ partition, replicas: after })),
+        );
+        let remaining = moves.length;
+        while (options.wait && remaining > 0) {
+          const open = (await fetchReassignments(admin, topic)).length;
+          if (open < remaining) note(`${moves.length - open} of ${moves.length} partitions moved.`);
+          remaining = open;
+          if (remaining > 0) await admin.runtime.pause(POLL_MS);
+        }
+      }
+      if (options.json) printJson({ topic, dryRun: options.dryRun === true, moved: moves });
+      else if (moves.length === 0) note(`Nothing to move: the replicas of ${topic} are already placed as requested.`);
+      else if (options.dryRun) note("Nothing was moved (--dry-run).");
+      else print(options.wait ? `Moved ${topic}.` : `Moving ${topic}.`);
+    },
+    [onCluster("alter")],
+  );
+}
+
+/** Throws a `Failure` if `--brokers` names fewer brokers than a partition has replicas. */
+function requireEnoughBrokers(topic: string, replicas: number, brokers: number): void {
+  if (replicas <= brokers) return;
+  throw new Failure(
+    `${topic} has ${replicas} replicas per partition, but --brokers names ${brokers} broker${brokers === 1 ? "" : "s"}.`,
+    `List at least ${replicas} brokers, or add --replication-factor ${brokers}.`,
+  );
+}
+
+function idParser(option: string): (text: string) => number[] {
+  return (text) => {
+    const ids = parseIds(text);
+    if (ids === null)
+      throw new Failure(`Invalid ${option}: "${text}".`, "Use distinct broker ids, such as 1,2,3.", ExitCode.usage);
+    return ids;
+  };
+}
+
+function parsePlacement(text: string): Placement {
+  const [, partition, list = ""] = /^(\d{1,6})=(.+)$/.exec(text) ?? [];
+  const replicas = parseIds(list);
+  if (replicas === null)
+    throw new Failure(`Invalid --replicas: ${text}.`, "Use PARTITION=IDS, such as 0=3,1,2.", ExitCode.usage);
+  return { partition: Number(partition), replicas };
+}
+
+/** Parses a list of distinct broker ids. Returns null if `text` is not such a list. */
+function parseIds(text: string): number[] | null {
+  const words = text.split(",").map((word) => word.trim());
+  return words.every((word) => /^\d{1,9}$/.test(word)) && new Set(words).size === words.length
+    ? words.map(Number)
+    : null;
+}

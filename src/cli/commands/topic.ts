@@ -1,0 +1,199 @@
+import { Command } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { ZERO_UUID } from "../../core/base/uuid.js";
+import { withCommandPrefix } from "../invocation.js";
+import { assignment, each, topicName, wholeNumber } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+import { addDeleteRecordsCommand } from "./topic-delete-records.js";
+import { addElectCommand } from "./topic-elect.js";
+import { addReassignCommand } from "./topic-reassign.js";
+
+interface TopicOptions extends CommonOptions {
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
+  readonly config: string[];
+  readonly ifNotExists?: boolean;
+}
+
+export function define(): Command {
+  const topic = new Command("topic").description("list, describe, create, alter and delete topics");
+  addCommonOptions(topic.command("list").description("list all topics")).action(list);
+  addCommonOptions(
+    topic
+      .command("describe")
+      .description("show partitions, leaders and replicas")
+      .argument("[topic...]", "names of topics (default: all)", each(topicName)),
+  ).action(describe);
+  addCommonOptions(
+    topic
+      .command("create")
+      .description("create a topic")
+      .argument("<topic>", "NAME, or NAME:PARTITIONS:REPLICATION-FACTOR"),
+  )
+    .option(
+      "--partitions <count>",
+      "number of partitions (default: the broker's num.partitions)",
+      wholeNumber("--partitions", 1, 10_000),
+    )
+    .option(
+      "--replication-factor <count>",
+      "number of replicas (default: the broker's default.replication.factor)",
+      wholeNumber("--replication-factor", 1, 100),
+    )
+    .option("--config <name=value>", "set a config of the topic; repeatable", each(assignment("--config")), [])
+    .option("--if-not-exists", "do nothing if the topic exists")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  holdfast topic create orders:6:3
+  holdfast topic create prices --partitions 1 --config cleanup.policy=compact`,
+    )
+    .action(create);
+  addCommonOptions(
+    topic
+      .command("alter")
+      .description("add partitions, or change configs")
+      .argument("<topic>", "name of the topic", topicName),
+  )
+    .option(
+      "--partitions <count>",
+      "new number of partitions; it can only grow",
+      wholeNumber("--partitions", 1, 10_000),
+    )
+    .option("--config <name=value>", "set a config; NAME= resets it to its default", each(assignment("--config")), [])
+    .addHelpText(
+      "after",
+      `
+Examples:
+  holdfast topic alter orders --partitions 12      keys may then go to different partitions
+  holdfast topic alter orders --config retention.ms=60000`,
+    )
+    .action(alter);
+  addCommonOptions(
+    topic
+      .command("delete")
+      .description("delete topics and all their records")
+      .argument("<topic...>", "names of the topics", each(topicName)),
+  ).action(remove);
+  addDeleteRecordsCommand(topic);
+  addElectCommand(topic);
+  addReassignCommand(topic);
+  return topic;
+}
+
+async function list(options: TopicOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const { describeTopics } = await import("../../admin/topics.js");
+    const { print, printJson, table } = await import("../output/output.js");
+    const topics = (await describeTopics(admin, null)).map((topic) => ({
+      name: topic.name,
+      partitions: topic.partitions.length,
+      replicationFactor: topic.partitions[0]?.replicas.length ?? 0,
+      internal: topic.isInternal,
+    }));
+    if (options.json) printJson(topics);
+    else if (topics.length > 0) {
+      const rows = topics.map((topic) => [topic.name, topic.partitions, topic.replicationFactor]);
+      print(table(["topic", "partitions", "replication factor"], rows));
+    }
+  });
+}
+
+async function describe(names: readonly string[], options: TopicOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const { describeTopics } = await import("../../admin/topics.js");
+    const { print, printJson, table } = await import("../output/output.js");
+    const topics = await describeTopics(admin, names.length === 0 ? null : names);
+    if (options.json) return printJson(topics);
+    for (const topic of topics) {
+      print(topic.topicId === ZERO_UUID ? topic.name : `${topic.name}, id ${topic.topicId}`);
+      const rows = topic.partitions.map((each) => [
+        each.partition,
+        String(each.leader ?? "none"),
+        each.leaderEpoch,
+        each.replicas.join(","),
+        each.isr.join(","),
+      ]);
+      print(`${table(["partition", "leader", "epoch", "replicas", "isr"], rows)}\n`);
+    }
+    const { findController } = await import("../../admin/admin.js");
+    if (topics.length > 0 && !(await findController(admin)).exists)
+      print(
+        withCommandPrefix(
+          "There is no controller, so the leaders above can only serve reads. `holdfast status` shows more.",
+        ),
+      );
+  });
+}
+
+async function create(name: string, options: TopicOptions): Promise<void> {
+  const { parseTopicSpec } = await import("../../admin/topic-spec.js");
+  const { createTopic } = await import("../../admin/topics.js");
+  const { parseAssignments } = await import("../../admin/assignments.js");
+  const spec = parseTopicSpec(name);
+  spec.partitions = mergeValues(spec.partitions, options.partitions, "--partitions", name);
+  spec.replicationFactor = mergeValues(spec.replicationFactor, options.replicationFactor, "--replication-factor", name);
+  const configs = parseAssignments(options.config, "--config");
+  await withAdmin(options, async (admin) => {
+    const { counted, print, printJson } = await import("../output/output.js");
+    const topic = await createTopic(admin, spec, configs, options.ifNotExists === true);
+    const outcome = topic.created ? "Created" : "Already exists:";
+    const known = [
+      ...(topic.partitions < 0 ? [] : [counted(topic.partitions, "partition")]),
+      ...(topic.replicationFactor < 0 ? [] : [`replication factor ${topic.replicationFactor}`]),
+    ];
+    if (options.json) printJson(topic);
+    else print(`${outcome} ${topic.name}${known.length === 0 ? "" : `: ${known.join(", ")}`}.`);
+  });
+}
+
+/**
+ * Returns a value that may be set by the topic's suffix (`orders:3`) or by an option. Throws a
+ * usage `Failure` if the two disagree.
+ */
+function mergeValues(inText: number | null, given: number | undefined, option: string, text: string): number | null {
+  if (given === undefined) return inText;
+  if (inText === null || inText === given) return given;
+  throw new Failure(`${option} ${given} conflicts with "${text}".`, "Specify it once.", ExitCode.usage);
+}
+
+async function alter(name: string, options: TopicOptions): Promise<void> {
+  const { partitions } = options;
+  if (partitions === undefined && options.config.length === 0)
+    throw new Failure("Nothing to alter.", "Use --partitions or --config NAME=VALUE.", ExitCode.usage);
+  const { changesText, configChanges } = await import("./config.js");
+  const resource = { type: "topic", name } as const;
+  const changes = await configChanges(options.config, []);
+  await withAdmin(options, async (admin) => {
+    const { addPartitions } = await import("../../admin/topics.js");
+    const { alterConfigs } = await import("../../admin/configs.js");
+    const { print, printJson } = await import("../output/output.js");
+    const hasChanges = changes.length > 0;
+    // Validate the configs first, so that no partitions are added if a config is invalid.
+    if (hasChanges && partitions !== undefined) await alterConfigs(admin, resource, changes, true);
+    if (partitions !== undefined) await addPartitions(admin, name, partitions);
+    if (hasChanges) await alterConfigs(admin, resource, changes);
+    if (options.json) {
+      printJson({
+        type: hasChanges ? "topic" : undefined,
+        name,
+        partitions,
+        changed: hasChanges ? changes : undefined,
+      });
+      return;
+    }
+    if (partitions !== undefined) print(`${name} has ${partitions} partitions.`);
+    if (hasChanges) print(changesText(resource, changes));
+  });
+}
+
+async function remove(names: readonly string[], options: TopicOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const { deleteTopics } = await import("../../admin/topics.js");
+    const { print, printJson } = await import("../output/output.js");
+    await deleteTopics(admin, names);
+    if (options.json) printJson({ deleted: names });
+    else print(`Deleted ${names.join(", ")}.`);
+  });
+}

@@ -1,0 +1,79 @@
+import { Command, Option } from "commander";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { nonEmpty, nonEmptyName } from "../options.js";
+import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
+
+interface PasswordOptions extends CommonOptions {
+  readonly mechanism: string;
+  readonly password?: string;
+  readonly passwordStdin?: boolean;
+}
+
+const MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256"];
+const PASSWORD_BYTES = 18;
+
+export function define(): Command {
+  const user = new Command("user").description("manage users that log in with SCRAM");
+  addCommonOptions(user.command("list").alias("describe").description("list the users")).action(list);
+  addCommonOptions(user.command("create").alias("alter").description("create a user, or change the password"))
+    .argument("<name>", "name of the user", nonEmptyName("user"))
+    .addOption(new Option("--mechanism <mechanism>", "SASL mechanism").choices(MECHANISMS).default(MECHANISMS[0]))
+    .option("--password <password>", "the password (default: a random one, which is printed)", nonEmpty("--password"))
+    .option("--password-stdin", "read the password from standard input")
+    .addHelpText("after", "\nExample:\n  holdfast user create alice --password-stdin < alice.txt")
+    .action(create);
+  addCommonOptions(user.command("delete").description("delete a user"))
+    .argument("<name>", "name of the user", nonEmptyName("user"))
+    .action(remove);
+  return user;
+}
+
+async function list(options: CommonOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const [{ describeUsers }, output] = await Promise.all([
+      import("../../admin/users.js"),
+      import("../output/output.js"),
+    ]);
+    const users = await describeUsers(admin);
+    if (options.json) return output.printJson(users);
+    if (users.length === 0) return;
+    const rows = users.map(({ user, mechanisms }) => [user, mechanisms.map(({ mechanism }) => mechanism).join(", ")]);
+    output.print(output.table(["user", "mechanisms"], rows));
+  });
+}
+
+async function create(user: string, options: PasswordOptions): Promise<void> {
+  const { mechanism } = options;
+  if (options.password !== undefined && options.passwordStdin)
+    throw new Failure("--password and --password-stdin cannot be combined.", "", ExitCode.usage);
+  const given = options.passwordStdin ? await readPasswordFromStdin() : options.password;
+  const { randomBytes } = await import("node:crypto");
+  const password = given ?? randomBytes(PASSWORD_BYTES).toString("base64url");
+  await withAdmin(options, async (admin) => {
+    const [{ setPassword }, output] = await Promise.all([
+      import("../../admin/users.js"),
+      import("../output/output.js"),
+    ]);
+    await setPassword(await admin.anyWithController(), user, password, mechanism);
+    // The password is only printed if it was generated.
+    const shown = given === undefined ? { password } : {};
+    if (options.json) output.printJson({ user, mechanism, ...shown });
+    else if (given === undefined) output.print(password);
+  });
+}
+
+async function readPasswordFromStdin(): Promise<string> {
+  let input = "";
+  for await (const chunk of process.stdin) input += String(chunk);
+  const password = input.replace(/\r?\n$/, "");
+  if (password !== "") return password;
+  throw new Failure("--password-stdin: standard input is empty.", "", ExitCode.usage);
+}
+
+async function remove(user: string, options: CommonOptions): Promise<void> {
+  await withAdmin(options, async (admin) => {
+    const [{ deleteUser }, output] = await Promise.all([import("../../admin/users.js"), import("../output/output.js")]);
+    await deleteUser(admin, user);
+    if (options.json) output.printJson({ user, deleted: true });
+  });
+}

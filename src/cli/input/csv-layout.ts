@@ -1,0 +1,163 @@
+import { CsvError, parse } from "csv-parse/sync";
+import { Failure } from "../../admin/failure.js";
+
+/** Position and format of the table in a CSV file. */
+export interface CsvLayout {
+  readonly separator: string;
+  /** Byte position and line number of the header row. */
+  readonly headerOffset: number;
+  readonly headerLine: number;
+  /** Whether each separator is followed by a space, as in lists that are typed by hand. */
+  readonly isSpaced: boolean;
+}
+
+/** Line endings in the order in which they are tried. CR LF must come before CR. */
+export const LINE_ENDS = ["\r\n", "\n", "\r"];
+const SEPARATORS = [",", ";", "\t", "|"];
+/**
+ * Number of rows to search for a table. If none is found, the file is treated as a single column.
+ */
+const MAX_ROWS = 100;
+const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
+
+/**
+ * Finds the table at the beginning of a file. Rows with only one non-empty cell are titles. The
+ * first row with several non-empty cells is the header, provided that the next row has the same
+ * number of cells. Returns null if more bytes are needed or the file has no rows. Throws a
+ * `Failure` if the separator is ambiguous, or if the title may be the name of a single column.
+ */
+export function detectLayout(bytes: Buffer, isLastChunk: boolean, separator: string | null): CsvLayout | null {
+  const end = isLastChunk
+    ? bytes.length
+    : Math.max(bytes.lastIndexOf(LINE_FEED), bytes.lastIndexOf(CARRIAGE_RETURN)) + 1;
+  const lines = bytes.subarray(0, end);
+  // The first line may be `sep=` and a separator, which tells Excel how to read the file.
+  const [named = "", fileSeparator = null] =
+    /^"?sep=(.)"?(?:\r\n|\n|\r)/i.exec(lines.subarray(0, 16).toString("latin1")) ?? [];
+  const givenSeparator = separator ?? fileSeparator;
+  const candidates = (givenSeparator === null ? SEPARATORS : [givenSeparator]).map((each) =>
+    tableFor(each, firstRows(lines.subarray(named.length), each), isLastChunk),
+  );
+  const found = chooseTable(candidates);
+  if (found === null) return null;
+  const { header } = found;
+  const headerLine = header.line + (named === "" ? 0 : 1);
+  const isSpaced = header.cells.length > 1 && header.cells.slice(1).every((name) => name.startsWith(" "));
+  // In prose, a space follows commas and semicolons. A header without rows is just as unlikely.
+  if (givenSeparator === null && found.followsTitle && (isSpaced || !found.hasRows))
+    throw new Failure(
+      `line ${headerLine} is either a header below a title, or a value that contains ${separatorName(found.separator)} in a single column.`,
+      `For a header, use --separator '${found.separator === "\t" ? "\\t" : found.separator}'. For a single column, use a --separator that the file does not contain.`,
+    );
+  return {
+    separator: found.separator,
+    headerOffset: named.length + header.at,
+    headerLine,
+    isSpaced,
+  };
+}
+
+interface Row {
+  readonly cells: readonly string[];
+  readonly at: number;
+  readonly line: number;
+}
+
+/** The table that results from splitting the first rows with one candidate separator. */
+interface Table {
+  readonly separator: string;
+  /** Header row; null if no row has two non-empty cells. */
+  readonly header: Row | null;
+  /** First row that is not empty. */
+  readonly first: Row | null;
+  /** Whether the row after the header has the same number of cells. */
+  readonly fits: boolean;
+  readonly hasRows: boolean;
+  /** Whether the row directly above the header consists of one cell, which is not empty. */
+  readonly followsTitle: boolean;
+  /** Whether more rows could change this result. */
+  readonly isOpen: boolean;
+  /** Number of the last line that was read. */
+  readonly lastLine: number;
+}
+
+function tableFor(separator: string, rows: readonly Row[], isLastChunk: boolean): Table {
+  const filled = rows.filter(({ cells }) => countFilled(cells) > 0);
+  const at = filled.findIndex(({ cells }) => countFilled(cells) > 1);
+  const [header = null, nextRow] = at < 0 ? [] : filled.slice(at);
+  const above = header === null ? [] : (rows[rows.indexOf(header) - 1]?.cells ?? []);
+  return {
+    separator,
+    header,
+    hasRows: nextRow !== undefined,
+    followsTitle: above.length === 1 && countFilled(above) === 1,
+    first: filled[0] ?? null,
+    fits: header !== null && (nextRow === undefined || nextRow.cells.length === header.cells.length),
+    isOpen: nextRow === undefined && !isLastChunk && rows.length < MAX_ROWS,
+    lastLine: rows.at(-1)?.line ?? 0,
+  };
+}
+
+function chooseTable(tables: readonly Table[]): (Table & { readonly header: Row }) | null {
+  const lineOf = ({ header }: Table): number => header?.line ?? Number.POSITIVE_INFINITY;
+  const fitting = tables.filter(({ fits }) => fits);
+  // If no separator fits, the row after the header has the wrong number of cells. The error is
+  // reported when that row is read.
+  const [best, second] = (fitting.length > 0 ? fitting : tables).toSorted((a, b) => lineOf(a) - lineOf(b));
+  if (best.isOpen || tables.some(({ isOpen, lastLine }) => isOpen && lastLine <= lineOf(best))) return null;
+  const { separator, header, first } = best;
+  if (header === null) return first === null ? null : { ...best, header: first };
+  if (second !== undefined && lineOf(second) === header.line)
+    throw new Failure(
+      `line ${header.line} can be split at ${separatorName(separator)} or at ${separatorName(second.separator)}.`,
+      "Use --separator to choose one.",
+    );
+  return { ...best, header };
+}
+
+/**
+ * Returns up to `MAX_ROWS` complete rows. Ignores text after closing quotation marks, because it
+ * is reported when the table is read.
+ */
+function firstRows(lines: Buffer, separator: string): Row[] {
+  const rows: Row[] = [];
+  let at = 0;
+  let line = 1;
+  try {
+    parse(lines, {
+      delimiter: separator,
+      record_delimiter: LINE_ENDS,
+      relax_column_count: true,
+      relax_quotes: true,
+      to: MAX_ROWS,
+      on_record: (cells: string[], { bytes }) => {
+        rows.push({ cells, at, line });
+        at = bytes;
+        line += countLines(cells);
+        return null;
+      },
+    });
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+  }
+  return rows;
+}
+
+/**
+ * Returns the number of lines that a row occupies, because quoted cells may contain line breaks.
+ */
+export function countLines(cells: readonly string[]): number {
+  let count = 1;
+  for (const cell of cells) if (/[\r\n]/.test(cell)) count += cell.split(/\r\n|\r|\n/).length - 1;
+  return count;
+}
+
+/** Returns a printable name for the separator, for messages. */
+export function separatorName(separator: string): string {
+  return separator === "\t" ? "tabs" : JSON.stringify(separator);
+}
+
+function countFilled(cells: readonly string[]): number {
+  return cells.filter((cell) => cell.trim() !== "").length;
+}

@@ -1,0 +1,154 @@
+import { Failure } from "../../admin/failure.js";
+import { concatBytes, EMPTY_BYTES } from "../../core/base/bytes.js";
+import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { type CsvLayout, detectLayout, separatorName } from "./csv-layout.js";
+import { type CsvRow, CsvTable } from "./csv-table.js";
+import { withEnd } from "./input-encoding.js";
+import { type KeyFormat, keyBytes } from "./number-keys.js";
+
+export interface CsvFormat {
+  /** Cell separator; null to detect it. */
+  readonly separator: string | null;
+  /** Name of the column that contains the keys; null for records without keys. */
+  readonly keyColumn: string | null;
+  readonly keyFormat: KeyFormat;
+  readonly headers: NonNullable<RecordInput["headers"]>;
+  /** Maximum length of a row, in bytes. */
+  readonly maxBytes: number;
+  onNote(text: string): void;
+}
+
+/**
+ * Yields a record for each row of a table. The record's value is a JSON object that maps column
+ * names to the unchanged text of the cells. `input` must be UTF-8. If a row is invalid, yields the
+ * records before it and then throws a `Failure` that names the line.
+ */
+export async function* recordsOfCsv(
+  input: AsyncIterable<Uint8Array>,
+  format: CsvFormat,
+): AsyncGenerator<RecordInput[]> {
+  let start: Uint8Array = EMPTY_BYTES;
+  let table: CsvTable | null = null;
+  let columns: Columns | null = null;
+  for await (const chunk of withEnd(input)) {
+    const isLastChunk = chunk === null;
+    let bytes = chunk ?? EMPTY_BYTES;
+    if (table === null) {
+      start = concatBytes([start, bytes]);
+      const layout = detectLayout(
+        Buffer.from(start.buffer, start.byteOffset, start.length),
+        isLastChunk,
+        format.separator,
+      );
+      if (layout === null) {
+        if (start.length > format.maxBytes)
+          throw new Failure(`No header row was found in the first ${start.length} bytes.`);
+        continue;
+      }
+      table = new CsvTable(layout, format.maxBytes);
+      columns = new Columns(layout, format);
+      bytes = start.subarray(layout.headerOffset);
+    }
+    const { rows, problem } = await table.read(bytes, isLastChunk);
+    const records: RecordInput[] = [];
+    const failure = (columns as Columns).addRecords(rows, records) ?? problem;
+    if (records.length > 0) yield records;
+    if (failure !== null) throw failure;
+  }
+}
+
+/** Converts rows to records. The first row contains the names of the columns. */
+class Columns {
+  private readonly layout: CsvLayout;
+  private readonly format: CsvFormat;
+  private names: readonly string[] | null = null;
+  /** Text before each value in the JSON object, including the column's name. */
+  private fieldPrefixes: readonly string[] = [];
+  private keyIndex = -1;
+
+  constructor(layout: CsvLayout, format: CsvFormat) {
+    this.layout = layout;
+    this.format = format;
+  }
+
+  /**
+   * Adds the records of these rows to `records`. Stops at the first invalid row and returns its
+   * error.
+   */
+  addRecords(rows: readonly CsvRow[], records: RecordInput[]): Failure | null {
+    for (const { cells, line } of rows) {
+      try {
+        if (this.names === null) this.readHeader(cells);
+        else if (cells.some((cell) => cell.trim() !== "")) records.push(this.toRecord(cells, this.names));
+      } catch (error) {
+        if (!(error instanceof Failure)) throw error;
+        return new Failure(`line ${line}: ${error.message}`, error.advice);
+      }
+    }
+    return null;
+  }
+
+  private readHeader(cells: readonly string[]): void {
+    const { layout, format } = this;
+    const names = cells.map((name) => name.trim());
+    // Spreadsheets may write additional empty columns at the end.
+    while (names.at(-1) === "") names.pop();
+    const empty = names.indexOf("");
+    if (empty >= 0)
+      throw new Failure(
+        `column ${empty + 1} has no name in the header: ${names.join(layout.separator)}.`,
+        "Add a name.",
+      );
+    const repeated = names.find((name, at) => names.indexOf(name) !== at);
+    if (repeated !== undefined)
+      throw new Failure(`two columns are named ${JSON.stringify(repeated)}.`, "Rename one of them.");
+    if (!names.some((name) => /\p{L}/u.test(name)))
+      throw new Failure(
+        `this line should be the header, but no name in it contains a letter: ${names.join(layout.separator)}.`,
+        "Add a line with the column names above the rows.",
+      );
+    const { keyColumn } = format;
+    this.keyIndex = keyColumn === null ? -1 : columnIndex(keyColumn, names);
+    this.names = names;
+    this.fieldPrefixes = names.map((name, at) => `${at === 0 ? "{" : ","}${JSON.stringify(name)}:`);
+    const split = names.length === 1 ? "" : `, separated by ${separatorName(layout.separator)}`;
+    format.onNote(`Columns from line ${layout.headerLine}${split}: ${names.join(", ")}.`);
+  }
+
+  private toRecord(cells: readonly string[], names: readonly string[]): RecordInput {
+    const { keyIndex, format } = this;
+    if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== "")) {
+      const separator = separatorName(this.layout.separator);
+      throw new Failure(
+        `this row has ${cells.length === 1 ? "1 cell" : `${cells.length} cells`}, but the header in line ${this.layout.headerLine} has ${names.length}: ${abbreviate(cells.join(this.layout.separator))}`,
+        `Put values that contain ${separator} in quotation marks, or choose another --separator.`,
+      );
+    }
+    let json = "";
+    for (let at = 0; at < names.length; at++) json += this.fieldPrefixes[at] + JSON.stringify(cells[at]);
+    let key: Uint8Array | null = null;
+    if (keyIndex >= 0) {
+      if (cells[keyIndex] === "") throw new Failure(`the key is missing, because column ${names[keyIndex]} is empty.`);
+      key = keyBytes(Buffer.from(cells[keyIndex]), format.keyFormat);
+    }
+    return { key, value: Buffer.from(`${json}}`), headers: format.headers };
+  }
+}
+
+/**
+ * Returns the index of a column by its name. Falls back to a case-insensitive match if that match
+ * is unique.
+ */
+function columnIndex(column: string, names: readonly string[]): number {
+  const exact = names.indexOf(column);
+  if (exact >= 0) return exact;
+  const matches = names.filter((name) => name.toLowerCase() === column.trim().toLowerCase());
+  if (matches.length === 1) return names.indexOf(matches[0]);
+  throw new Failure(`--key ${column}: no such column.`, `The columns are ${names.join(", ")}.`);
+}
+
+const SHOWN_CHARACTERS = 200;
+
+function abbreviate(text: string): string {
+  return text.length <= SHOWN_CHARACTERS ? text : `${text.slice(0, SHOWN_CHARACTERS)}…`;
+}

@@ -1,0 +1,185 @@
+import { Failure } from "../../admin/failure.js";
+import { concatBytes } from "../../core/base/bytes.js";
+
+/**
+ * The bytes of one JSON value in the input. They are not parsed yet, so the value may be invalid.
+ */
+export interface JsonValue {
+  readonly bytes: Uint8Array;
+  /** Line number at which the value begins (1-based). */
+  readonly line: number;
+}
+
+const TAB = 9;
+const LINE_FEED = 10;
+const CARRIAGE_RETURN = 13;
+const SPACE = 32;
+const QUOTE = 34;
+const COMMA = 44;
+const COLON = 58;
+const ARRAY = 91;
+const BACKSLASH = 92;
+const ARRAY_END = 93;
+const OBJECT = 123;
+const OBJECT_END = 125;
+
+/**
+ * Yields the JSON values of an input. The input is either a sequence of values, each on one or more
+ * lines, or a single array. This function only finds where each value ends, so it never buffers
+ * more than one incomplete value. The caller parses the values with `JSON.parse`, which detects
+ * errors.
+ */
+export async function* jsonValuesOf(input: AsyncIterable<Uint8Array>, maxBytes: number): AsyncGenerator<JsonValue[]> {
+  const splitter = new JsonSplitter(maxBytes);
+  for await (const chunk of input) {
+    const values = splitter.split(chunk);
+    if (values.length > 0) yield values;
+    splitter.checkLength();
+  }
+  const lastValue = splitter.end();
+  if (lastValue !== null) yield [lastValue];
+  splitter.checkArrayClosed();
+}
+
+class JsonSplitter {
+  private readonly maxBytes: number;
+  private line = 1;
+  private isAfterCarriageReturn = false;
+  /** Number of the line on which the array of values begins; 0 if there is none. */
+  private arrayLine = 0;
+
+  /** Number of the line on which the incomplete value begins; 0 between two values. */
+  private valueLine = 0;
+  private readonly parts: Uint8Array[] = [];
+  private pendingBytes = 0;
+  private depth = 0;
+  private isInString = false;
+  private isEscaped = false;
+  /** Last non-whitespace byte of the incomplete value. */
+  private lastByte = 0;
+
+  constructor(maxBytes: number) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** Returns the values completed by `chunk`. */
+  split(chunk: Uint8Array): JsonValue[] {
+    const values: JsonValue[] = [];
+    let from = 0;
+    for (let at = 0; at < chunk.length; at++) {
+      if (this.isInString && !this.isEscaped) at = skipCharacters(chunk, at);
+      if (at === chunk.length) break;
+      const byte = chunk[at];
+      if (byte === CARRIAGE_RETURN || (byte === LINE_FEED && !this.isAfterCarriageReturn)) this.line++;
+      this.isAfterCarriageReturn = byte === CARRIAGE_RETURN;
+      if (this.valueLine === 0) {
+        if (this.isBetweenValues(byte)) continue;
+        this.valueLine = this.line;
+        from = at;
+      }
+      const end = this.endAfter(byte, at);
+      if (end < 0) continue;
+      values.push(this.completeValue(chunk.subarray(from, end)));
+      // The value ended before this byte, so the byte must be read again as part of the text that
+      // follows.
+      if (end === at && !isWhitespace(byte)) at--;
+    }
+    if (this.valueLine !== 0) {
+      this.parts.push(chunk.subarray(from));
+      this.pendingBytes += chunk.length - from;
+    }
+    return values;
+  }
+
+  /**
+   * Returns the pending value at the end of the input, whether complete or truncated; null if there
+   * is none.
+   */
+  end(): JsonValue | null {
+    return this.valueLine === 0 ? null : this.completeValue(new Uint8Array(0));
+  }
+
+  checkLength(): void {
+    if (this.pendingBytes > this.maxBytes)
+      throw new Failure(
+        `line ${this.valueLine}: the JSON value that starts here has more than ${this.maxBytes} bytes.`,
+      );
+  }
+
+  checkArrayClosed(): void {
+    if (this.arrayLine !== 0)
+      throw new Failure(`line ${this.arrayLine}: the array that starts here is not closed.`, "Is the input complete?");
+  }
+
+  private isBetweenValues(byte: number): boolean {
+    if (byte === ARRAY && this.arrayLine === 0) this.arrayLine = this.line;
+    else if (byte === ARRAY_END && this.arrayLine !== 0) this.arrayLine = 0;
+    else return byte === COMMA || isWhitespace(byte);
+    return true;
+  }
+
+  /**
+   * Returns the position after the value's last byte, or −1 if the value continues after `byte`.
+   */
+  private endAfter(byte: number, at: number): number {
+    if (this.isInString) {
+      if (this.isEscaped) this.isEscaped = false;
+      else if (byte === BACKSLASH) this.isEscaped = true;
+      else if (byte === QUOTE) {
+        this.isInString = false;
+        if (this.depth === 0) return at + 1;
+      } else if (byte === LINE_FEED || byte === CARRIAGE_RETURN) return at;
+      return -1;
+    }
+    if (isWhitespace(byte)) return this.depth === 0 ? at : -1;
+    const { lastByte } = this;
+    this.lastByte = byte;
+    switch (byte) {
+      case QUOTE:
+      case ARRAY:
+      case OBJECT:
+        // A new value cannot begin here, so the previous value is truncated. Ending it keeps the
+        // following lines out of the error message.
+        if (lastByte !== 0 && lastByte !== COMMA && lastByte !== COLON && lastByte !== ARRAY && lastByte !== OBJECT)
+          return at;
+        if (byte === QUOTE) this.isInString = true;
+        else this.depth++;
+        return -1;
+      case ARRAY_END:
+      case OBJECT_END:
+        if (this.depth === 0) return lastByte === 0 ? at + 1 : at;
+        this.depth--;
+        return this.depth === 0 ? at + 1 : -1;
+      case COMMA:
+        return this.depth === 0 ? at : -1;
+      default:
+        return -1;
+    }
+  }
+
+  private completeValue(part: Uint8Array): JsonValue {
+    const value = { bytes: concatBytes([...this.parts, part]), line: this.valueLine };
+    this.parts.length = 0;
+    this.pendingBytes = 0;
+    this.valueLine = 0;
+    this.depth = 0;
+    this.isInString = false;
+    this.isEscaped = false;
+    this.lastByte = 0;
+    return value;
+  }
+}
+
+/**
+ * Returns the position of the next quotation mark, backslash or control character in a string. Most
+ * bytes of the input are skipped here.
+ */
+function skipCharacters(bytes: Uint8Array, from: number): number {
+  let at = from;
+  while (at < bytes.length && bytes[at] !== QUOTE && bytes[at] !== BACKSLASH && bytes[at] >= SPACE) at++;
+  return at;
+}
+
+function isWhitespace(byte: number): boolean {
+  return byte === SPACE || byte === LINE_FEED || byte === CARRIAGE_RETURN || byte === TAB;
+}

@@ -1,0 +1,292 @@
+import type { Admin } from "../../admin/admin.js";
+import { parseAssignment } from "../../admin/assignments.js";
+import { describeConfigs, type Resource } from "../../admin/configs.js";
+import { Failure } from "../../admin/failure.js";
+import type { ProducerTransaction } from "../../admin/producer-transaction.js";
+import { recordPorts } from "../../admin/record-ports.js";
+import { RecordSender, type SentBatch } from "../../admin/record-sender.js";
+import { requireTopicRight } from "../../admin/topic-rights.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { ACKS, CODECS, type ProduceOptions } from "../commands/produce.js";
+import { counted, note, printJson } from "../output/output.js";
+import { textOrBase64 } from "../output/record-text.js";
+import { withAdmin } from "../with-admin.js";
+import type { LineLimits } from "./input-lines.js";
+import { keyBytes } from "./number-keys.js";
+import { recordsOf } from "./record-input.js";
+import { type LineFormat, parseLineRecord } from "./record-lines.js";
+
+type Batches = AsyncIterable<RecordInput[]> | Iterable<RecordInput[]>;
+
+const MAX_REQUEST_BYTES = 100 * 1024 * 1024;
+const REQUEST_LIMIT: LineLimits = { maxBytes: MAX_REQUEST_BYTES, limitName: "the maximum request size" };
+const PROGRESS_INTERVAL_MS = 200;
+
+const OUTCOME_BY_ACKS = {
+  "0": "sent without acknowledgement to",
+  "1": "acknowledged by the leader of",
+  all: "acknowledged by all in-sync replicas of",
+} as const;
+
+/** Sends the values on the command line or, if there are none, the records from standard input. */
+export async function produce(topic: string, values: readonly string[], options: ProduceOptions): Promise<void> {
+  if (options.dryRun) return printRecords(readBatches(values, options, REQUEST_LIMIT));
+  await withAdmin(options, async (admin) => {
+    const isInput = values.length === 0 && options.tombstone !== true;
+    const batches = readBatches(values, options, isInput ? await lineLimit(admin, topic, options) : REQUEST_LIMIT);
+    const { transactionalId } = options;
+    if (transactionalId !== undefined) return sendInTransaction(admin, topic, options, transactionalId, batches);
+    const run = new ProduceRun(admin, topic, options, undefined);
+    const removeHandlers = run.reportWhenStopped();
+    try {
+      await run.send(batches);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      throw new Failure(error.message, [error.advice, run.summary()].join("\n").trim(), error.exitCode);
+    } finally {
+      removeHandlers();
+    }
+    if (!options.json) note(run.summary());
+  });
+}
+
+async function sendInTransaction(
+  admin: Admin,
+  topic: string,
+  options: ProduceOptions,
+  transactionalId: string,
+  batches: Batches,
+): Promise<void> {
+  const [{ ProducerTransaction }, { runInTransaction }] = await Promise.all([
+    import("../../admin/producer-transaction.js"),
+    import("./in-transaction.js"),
+  ]);
+  const transaction = new ProducerTransaction(admin, transactionalId);
+  const run = new ProduceRun(admin, topic, options, transaction);
+  await runInTransaction(transaction, (untilStopped) => run.send(untilStopped(batches)));
+  if (!options.json) note(run.summary());
+}
+
+/**
+ * Prints the records instead of sending them. The format is that of `consume --json`, without the
+ * topic, partition and offset.
+ */
+async function printRecords(batches: Batches): Promise<void> {
+  let count = 0;
+  for await (const records of batches) {
+    for (const { key, value, headers, timestamp } of records) {
+      const shown = (headers ?? []).map((header) => ({
+        key: textOrBase64(header.key),
+        value: textOrBase64(header.value),
+      }));
+      printJson({ key: textOrBase64(key), value: textOrBase64(value), headers: shown, timestamp });
+    }
+    count += records.length;
+  }
+  note(`${counted(count)} read, none sent (--dry-run).`);
+}
+
+/** Sends the records of one run to a topic. */
+class ProduceRun {
+  private readonly admin: Admin;
+  private readonly topic: string;
+  private readonly options: ProduceOptions;
+  private readonly transaction: ProducerTransaction | undefined;
+  private readonly progress = new Progress(process.stdin.isTTY !== true && process.stderr.isTTY === true);
+  /** Number of acknowledged records. */
+  private count = 0;
+  /** Whether a message about retries was printed since the last acknowledgement. */
+  private isRetryReported = false;
+
+  constructor(admin: Admin, topic: string, options: ProduceOptions, transaction: ProducerTransaction | undefined) {
+    this.admin = admin;
+    this.topic = topic;
+    this.options = options;
+    this.transaction = transaction;
+  }
+
+  async send(batches: Batches): Promise<void> {
+    const { partition } = this.options;
+    let sender: RecordSender | null = null;
+    try {
+      for await (const records of batches) {
+        // Opening the sender creates the topic, so open it only if there are records.
+        sender ??= await this.openSender();
+        if (partition === undefined) await sender.send(records);
+        else await sender.sendTo(partition, records);
+        this.progress.show(this.count);
+      }
+      // Beginning a transaction aborts one that an earlier run left open. This must happen even if
+      // there are no records.
+      if (sender === null) await this.transaction?.begin();
+    } finally {
+      this.progress.clear();
+    }
+  }
+
+  summary(): string {
+    const how = this.transaction === undefined ? OUTCOME_BY_ACKS[this.options.acks] : "committed to";
+    return `${counted(this.count)} ${how} ${this.topic}.`;
+  }
+
+  /**
+   * Installs signal handlers that print the number of records sent so far. Returns a function that
+   * removes the handlers.
+   */
+  reportWhenStopped(): () => void {
+    const onSignal = (signal: NodeJS.Signals): void => {
+      removeHandlers();
+      this.progress.clear();
+      note(this.summary());
+      process.kill(process.pid, signal);
+    };
+    const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+    const removeHandlers = (): void => {
+      for (const signal of signals) process.off(signal, onSignal);
+    };
+    for (const signal of signals) process.on(signal, onSignal);
+    return removeHandlers;
+  }
+
+  private async openSender(): Promise<RecordSender> {
+    const { admin, topic, transaction } = this;
+    const { acks, compression, partition, json } = this.options;
+    const sender = new RecordSender(admin, topic, await recordPorts(), CODECS[compression], {
+      acks: ACKS[acks],
+      transaction,
+      onProblem: (problem) => this.reportProblem(problem),
+      onSent: (batch) => this.countBatch(batch),
+    });
+    const isMissing = !json && (await isTopicMissing(admin, topic));
+    await sender.open();
+    // With acks=0, a broker can deny a batch only by closing the connection. A transaction that is
+    // denied its first partition cannot be aborted.
+    if (acks === "0" || transaction !== undefined) await requireTopicRight(admin, "write", topic);
+    // The name may be misspelled, so point out that a new topic was created.
+    if (isMissing) {
+      const size = `${counted(sender.partitionCount, "partition")}, ${counted(sender.replicationFactor, "replica")}`;
+      note(`Created topic ${topic} (${size}).`);
+    }
+    if (partition !== undefined && partition >= sender.partitionCount)
+      throw new Failure(
+        `Topic ${topic} has no partition ${partition}; its last partition is ${sender.partitionCount - 1}.`,
+      );
+    return sender;
+  }
+
+  /**
+   * Reports that a batch is being retried. Prints nothing more until another batch is acknowledged.
+   */
+  private reportProblem(problem: string): void {
+    if (this.isRetryReported) return;
+    this.isRetryReported = true;
+    this.progress.clear();
+    note(`Retrying. ${problem}`);
+  }
+
+  private countBatch({ partition, baseOffset, count }: SentBatch): void {
+    this.isRetryReported = false;
+    this.count += count;
+    const offset = baseOffset < 0 ? null : baseOffset;
+    if (this.options.json) printJson({ topic: this.topic, partition, offset, records: count });
+  }
+}
+
+function readBatches(values: readonly string[], options: ProduceOptions, limits: LineLimits): Batches {
+  const format = toLineFormat(options);
+  if (options.tombstone) return [[{ key: format.key, value: null, headers: format.headers }]];
+  const encoder = new TextEncoder();
+  if (values.length > 0) return [values.map((value) => parseLineRecord(encoder.encode(value), format))];
+  return recordsOf(process.stdin, {
+    form: options.input,
+    encoding: options.encoding ?? null,
+    format,
+    limits,
+    separator: options.separator ?? null,
+    keyColumn: options.key ?? null,
+    onNote: note,
+  });
+}
+
+function toLineFormat({ input, key, keySeparator, keyFormat, header }: ProduceOptions): LineFormat {
+  const encoder = new TextEncoder();
+  return {
+    // In CSV input, the keys come from a column.
+    key: key === undefined || input === "csv" ? null : keyBytes(encoder.encode(key), keyFormat),
+    keySeparator: keySeparator === undefined ? null : encoder.encode(keySeparator),
+    keyFormat,
+    headers: header.map((word) => {
+      const [name, value] = parseAssignment(word, "--header");
+      return { key: encoder.encode(name), value: encoder.encode(value) };
+    }),
+  };
+}
+
+/**
+ * Returns the maximum line length, so that a line that is too long for the topic can be rejected
+ * without being read in full. With compression, lines may be as long as the maximum request size.
+ */
+async function lineLimit(admin: Admin, topic: string, { compression, input }: ProduceOptions): Promise<LineLimits> {
+  if (compression !== "none" || input !== "text") return REQUEST_LIMIT;
+  const topicMax = await readNumericConfig(admin, { type: "topic", name: topic }, "max.message.bytes");
+  if (topicMax !== null) return { maxBytes: topicMax, limitName: `max.message.bytes of ${topic}` };
+  // The topic does not exist yet, so the brokers' default limit will apply.
+  const [{ nodeId }] = (await admin.metadata([])).brokers;
+  const brokerMax = await readNumericConfig(admin, { type: "broker", name: String(nodeId) }, "message.max.bytes");
+  return brokerMax === null
+    ? REQUEST_LIMIT
+    : { maxBytes: brokerMax, limitName: `message.max.bytes of broker ${nodeId}` };
+}
+
+/**
+ * Returns the value of a config; null if it does not exist or the user is not authorized to read
+ * it.
+ */
+async function readNumericConfig(admin: Admin, resource: Resource, name: string): Promise<number | null> {
+  try {
+    const value = Number((await describeConfigs(admin, resource)).find((config) => config.name === name)?.value);
+    return value > 0 ? value : null;
+  } catch (error) {
+    if (error instanceof Failure) return null;
+    throw error;
+  }
+}
+
+/**
+ * Returns whether the brokers report that the topic does not exist. Returns false if no broker
+ * responds.
+ */
+async function isTopicMissing(admin: Admin, topic: string): Promise<boolean> {
+  try {
+    const { topics } = await admin.metadata([topic]);
+    return topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  } catch (error) {
+    if (error instanceof Failure) return false;
+    throw error;
+  }
+}
+
+/**
+ * Shows progress on standard error while a long input is being sent, provided that standard error
+ * is a terminal.
+ */
+class Progress {
+  private readonly isShown: boolean;
+  private lastShownAt = 0;
+
+  constructor(isShown: boolean) {
+    this.isShown = isShown;
+  }
+
+  show(count: number): void {
+    const now = performance.now();
+    if (!this.isShown || now - this.lastShownAt < PROGRESS_INTERVAL_MS) return;
+    this.lastShownAt = now;
+    process.stderr.write(`\r${count} records`);
+  }
+
+  clear(): void {
+    if (this.lastShownAt > 0) process.stderr.write("\r\u001b[K");
+  }
+}

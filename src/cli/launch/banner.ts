@@ -1,0 +1,54 @@
+import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/cluster-security.js";
+import type { LocalCluster } from "../../cluster/local-cluster.js";
+import { bracketIpv6 } from "../../cluster/plan.js";
+import { formatProperties } from "../../core/config/properties.js";
+import { bold, counted, dim } from "../output/output.js";
+
+/** Returns the text that `up` prints when the cluster is ready. */
+export function banner(cluster: LocalCluster, consoleUrl: string | null, readyMs: number): string {
+  const { plan } = cluster;
+  const software = cluster.engine.name === "kafka" ? "Apache Kafka, started by Holdfast" : "Holdfast";
+  const lines = [
+    "",
+    `  ${bold(software)}  ${counted(plan.brokers.length, "broker")}, ready in ${(readyMs / 1000).toFixed(2)} s`,
+    "",
+    `  Brokers      ${bold(cluster.bootstrapServers)}`,
+    `  Controllers  ${plan.brokers.map((broker) => `${plan.host}:${broker.controllerPort}`).join(",")}`,
+  ];
+  const http = plan.brokers
+    .filter((broker) => broker.httpPort !== null)
+    .map((broker) => `${plan.host}:${broker.httpPort}`);
+  if (http.length > 0) lines.push(`  HTTP         ${http.join(",")}`);
+  plan.advertise.forEach((listener, index) => {
+    const host = bracketIpv6(listener.host);
+    lines.push(`  Also         ${plan.brokers.map((broker) => `${host}:${broker.advertisedPorts[index]}`).join(",")}`);
+  });
+  if (consoleUrl !== null) lines.push(`  Console      ${bold(consoleUrl)}`);
+  lines.push(`  Data         ${plan.ephemeral ? "temporary, deleted at exit" : plan.directory}`, "");
+  if (plan.security) lines.push(...securityLines(plan.security));
+  if (process.stdin.isTTY) lines.push(dim("  h help   o console   1–9 then k kill, r restart   q quit"), "");
+  return lines.join("\n");
+}
+
+/** Returns the settings that clients need, in a form that users can paste into their code. */
+export function securityLines(security: ClusterSecurity): string[] {
+  const { java, librdkafka, kafkajs } = clientSettings(security);
+  const indented = (line: string): string => `    ${line}`;
+  const { mechanism, username, password } = kafkajs.sasl;
+  return [
+    `  ${bold("Clients must use TLS and log in.")} Settings for Java, also in ${clientPropertiesPath(security)}:`,
+    "",
+    ...formatProperties(java).trimEnd().split("\n").map(indented),
+    "",
+    "  For librdkafka (before 2.6.1, as in many builds of kcat, change the mechanism to PLAIN):",
+    "",
+    // Unlike Java properties files, librdkafka's config files have no escape sequences.
+    ...Object.entries(librdkafka).map(([name, value]) => indented(`${name}=${value}`)),
+    "",
+    "  For kafkajs:",
+    "",
+    `    ssl: { ca: [readFileSync(${JSON.stringify(librdkafka["ssl.ca.location"])}, "utf8")] },`,
+    `    sasl: { mechanism: "${mechanism}", username: "${username}", password: "${password}" },`,
+    "",
+  ];
+}

@@ -1,0 +1,71 @@
+import { messageOf } from "../../admin/failure.js";
+import { executeCommand, type FaultVerb } from "../../cluster/faults.js";
+import type { LocalCluster } from "../../cluster/local-cluster.js";
+import { note } from "../output/output.js";
+import { processLine } from "./process-line.js";
+
+const HELP = `
+  1–9  select a broker, then  k kill it (SIGKILL)   r restart it   p pause it (SIGSTOP)   c continue it (SIGCONT)
+  o    open the console       s  list the brokers           q quit
+`;
+
+/** Handles key presses in the terminal. Returns a function that restores the terminal. */
+export function listenForKeys(
+  cluster: LocalCluster,
+  consoleUrl: string | null,
+  open: (url: string) => Promise<void>,
+  quit: () => void,
+): () => void {
+  let selected: number | null = null;
+  const { stdin } = process;
+  stdin.setRawMode(true);
+  stdin.resume();
+  stdin.setEncoding("utf8");
+  stdin.on("data", onKeys);
+  return () => {
+    stdin.off("data", onKeys);
+    stdin.setRawMode(false);
+    stdin.pause();
+  };
+
+  function onKeys(keys: string): void {
+    for (const key of keys) onKey(key);
+  }
+
+  function onKey(key: string): void {
+    // In raw mode, Ctrl-C and Ctrl-D arrive as characters rather than signals.
+    if (key === "q" || key === "\u0003" || key === "\u0004") quit();
+    else if (key === "h" || key === "?") note(HELP);
+    else if (key === "s") showProcesses();
+    else if (key === "o") openConsole();
+    else if (key >= "1" && key <= "9") {
+      selected = Number(key);
+      note(`Broker ${selected}: k kill, r restart, p pause, c continue.`);
+    } else {
+      const verb = VERBS[key];
+      if (verb !== undefined) runOnSelected(verb);
+    }
+  }
+
+  function showProcesses(): void {
+    for (const { plan, state, pid } of cluster.brokers) note(`Broker ${plan.id}: ${state}, process ${pid ?? "none"}.`);
+  }
+
+  function openConsole(): void {
+    if (consoleUrl === null) note("The console is off (--no-console).");
+    else void open(consoleUrl);
+  }
+
+  function runOnSelected(verb: FaultVerb): void {
+    if (selected === null) {
+      note("Select a broker first by pressing its number.");
+      return;
+    }
+    executeCommand(cluster, { verb, broker: selected }).then(
+      ([report]) => note(processLine(report, verb)),
+      (error) => note(messageOf(error)),
+    );
+  }
+}
+
+const VERBS: Record<string, FaultVerb | undefined> = { k: "kill", r: "restart", p: "pause", c: "heal" };

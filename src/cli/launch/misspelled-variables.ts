@@ -1,0 +1,15 @@
+import type { Command } from "commander";
+
+const PREFIX = "HOLDFAST_";
+
+/** Warns about each unrecognized environment variable whose name resembles a known one. */
+export async function warnAboutMisspelledVariables(command: Command): Promise<void> {
+  const known = command.options.flatMap(({ envVar }) => (envVar === undefined ? [] : [envVar]));
+  const unknown = Object.keys(process.env).filter((name) => name.startsWith(PREFIX) && !known.includes(name));
+  if (unknown.length === 0) return;
+  const { findSimilarName } = await import("../../core/config/similar-name.js");
+  for (const name of unknown) {
+    const meant = findSimilarName(name, known);
+    if (meant !== null) command.configureOutput().writeErr?.(`${name} has no effect. Did you mean ${meant}?\n`);
+  }
+}

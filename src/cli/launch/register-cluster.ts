@@ -1,0 +1,54 @@
+import { clientPropertiesPath } from "../../cluster/cluster-security.js";
+import { serveControl } from "../../cluster/control.js";
+import type { Guardian } from "../../cluster/guardian.js";
+import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
+import type { LocalCluster } from "../../cluster/local-cluster.js";
+import { bootstrapServersOf } from "../../cluster/plan.js";
+import { identifyProcess } from "../../cluster/process-identity.js";
+import {
+  type ClusterRecord,
+  controlSocketPath,
+  forgetCluster,
+  recordCluster,
+  runningClusters,
+  runtimeFileName,
+} from "../../cluster/runtime-directory.js";
+import { note } from "../output/output.js";
+import type { StopSignals } from "./stop-signals.js";
+
+/**
+ * Registers a cluster that this process runs, so that other commands of the same user can find it.
+ * Returns a function that removes the registration.
+ */
+export async function registerCluster(
+  cluster: LocalCluster | InProcessCluster,
+  guardian: Guardian,
+  details: Pick<ClusterRecord, "console" | "isForCommand">,
+  stop: StopSignals,
+): Promise<() => Promise<void>> {
+  const { plan } = cluster;
+  const { clusterId } = plan;
+  const twin = (await runningClusters()).find((each) => each.clusterId === clusterId);
+  if (twin !== undefined && details.isForCommand !== true && twin.isForCommand !== true)
+    note(`The cluster in ${twin.directory} has the same id, because one data directory is a copy of the other.`);
+  const name = runtimeFileName(clusterId, twin);
+  const record: ClusterRecord = {
+    clusterId,
+    engine: cluster.engine.name,
+    supervisor: identifyProcess(process.pid),
+    bootstrapServers: bootstrapServersOf(plan),
+    brokers: plan.brokers.map(({ id, port, httpPort, dataDir }) => ({ id, host: plan.host, port, httpPort, dataDir })),
+    ephemeral: plan.ephemeral,
+    directory: plan.directory,
+    ...(plan.security ? { clientProperties: clientPropertiesPath(plan.security) } : {}),
+    controlSocket: await controlSocketPath(name),
+    ...details,
+  };
+  guardian.removeFile(record.controlSocket);
+  const control = await serveControl(cluster, record.controlSocket, () => stop.request("SIGTERM"));
+  guardian.removeFile(await recordCluster(record, name));
+  return async () => {
+    control.close();
+    await forgetCluster(name);
+  };
+}

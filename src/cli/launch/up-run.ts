@@ -1,0 +1,183 @@
+import { access, constants, readFile, rm, stat } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
+import { clientSettings } from "../../cluster/cluster-security.js";
+import { type ClusterObserver, LocalCluster, type LocalClusterOptions } from "../../cluster/local-cluster.js";
+import { asFailure } from "../../cluster/system-failure.js";
+import { replaceFile } from "../../runtime/disk/held-files.js";
+import type { IsExplicit, UpOptions } from "../commands/up.js";
+import { note, print } from "../output/output.js";
+import { clusterOptionsFrom } from "./cluster-options.js";
+import { registerCluster } from "./register-cluster.js";
+import { StopSignals } from "./stop-signals.js";
+import { BrokerEndReporter } from "./up-ends.js";
+
+export async function runUp(options: UpOptions, isExplicit: IsExplicit): Promise<void> {
+  const startMs = performance.now();
+  await checkOutputs(options);
+  const shape = await clusterOptionsFrom(options, options.console ? options.consolePort : null, isExplicit);
+  const stop = new StopSignals();
+  if (options.exitWithParent || options.endWithParent) stop.starter.watchParent();
+  try {
+    await runCluster(shape, options, stop, startMs);
+  } catch (error) {
+    // Once a stop has been requested, errors are side effects of stopping.
+    if (!stop.requested) throw asFailure(error);
+  } finally {
+    stop.close();
+  }
+}
+
+async function runCluster(
+  shape: LocalClusterOptions,
+  options: UpOptions,
+  stop: StopSignals,
+  startMs: number,
+): Promise<void> {
+  if (options.portsFile !== undefined) await rm(options.portsFile, { force: true });
+  let isReady = false;
+  const endReporter = new BrokerEndReporter();
+  const observer: ClusterObserver = {
+    onPortsShifted: (taken, plan) =>
+      note(`Port ${taken} is taken; using ${plan.brokers.map((each) => each.port).join(", ")} instead.`),
+    onWarning: note,
+    onBrokerDied: (broker, end, startsAgain) => {
+      if (!stop.requested) endReporter.add(broker, end, startsAgain);
+    },
+  };
+  const cluster = await LocalCluster.launch(shape, observer, stop.cancel);
+  const cleanUp: (() => Promise<void> | void)[] = [];
+  stop.onSecondRequest = () => void cluster.stopNow().then(() => process.exit(1));
+  try {
+    // Start the console while the brokers start, so that it does not delay the cluster. Only the
+    // console of a secured cluster has to wait: it logs in as the cluster's user, which exists once
+    // the brokers are ready.
+    const isSecure = cluster.plan.security !== null;
+    if (isSecure) await cluster.waitUntilReady(shape, stop.cancel);
+    const consoleUrl = await startConsole(cluster, cleanUp, options);
+    if (!isSecure) await cluster.waitUntilReady(shape, stop.cancel);
+    isReady = true;
+    endReporter.cluster = cluster;
+    // Watch the script before anything is printed, because a program that reads the ready line may
+    // terminate the parent immediately.
+    stop.starter.watchScript();
+    const readyMs = Math.round(performance.now() - startMs);
+    cleanUp.push(await registerCluster(cluster, cluster.guardian, { console: consoleUrl }, stop));
+    const line = readyLine(cluster, consoleUrl, readyMs);
+    if (options.portsFile !== undefined) cleanUp.push(await reportPorts(cluster, resolve(options.portsFile), line));
+    if (options.json) print(line);
+    else {
+      const { banner } = await import("./banner.js");
+      print(banner(cluster, consoleUrl, readyMs));
+    }
+    if (options.open && consoleUrl !== null) await openInBrowser(consoleUrl);
+    if (!options.json && process.stdin.isTTY) {
+      const { listenForKeys } = await import("./keys.js");
+      cleanUp.push(listenForKeys(cluster, consoleUrl, openInBrowser, () => stop.request("SIGINT")));
+    }
+    await waitUntilStopped(stop, endReporter);
+    note("Stopping …");
+  } finally {
+    for (const each of cleanUp) await each();
+    // A temporary cluster that never became ready has no data to preserve, so it need not stop
+    // cleanly.
+    await (isReady || !cluster.plan.ephemeral ? cluster.stop() : cluster.stopNow());
+  }
+}
+
+/**
+ * Waits until the cluster must stop. Keeps this process alive even while no broker is running,
+ * because `holdfast fault restart` needs it.
+ */
+async function waitUntilStopped(stop: StopSignals, endReporter: BrokerEndReporter): Promise<void> {
+  const keepAlive = setInterval(() => undefined, 2 ** 30);
+  try {
+    await Promise.race([stop.first, endReporter.allDown]);
+  } finally {
+    clearInterval(keepAlive);
+  }
+}
+
+/**
+ * Validates the options for the console and the ports file before anything starts, so that errors
+ * appear immediately.
+ */
+async function checkOutputs({ open, console: wantsConsole, portsFile }: UpOptions): Promise<void> {
+  if (open && !wantsConsole) throw new Failure("--open and --no-console cannot be combined.", "", ExitCode.usage);
+  if (portsFile === undefined) return;
+  try {
+    await access(dirname(resolve(portsFile)), constants.W_OK);
+    const found = await stat(portsFile).catch(() => null);
+    if (found !== null && !found.isFile())
+      throw new Error(found.isDirectory() ? "it is a directory" : "it is not a regular file");
+  } catch (error) {
+    throw new Failure(`--ports-file ${portsFile} cannot be written: ${messageOf(error)}.`, "", ExitCode.usage);
+  }
+}
+
+/** Starts the console. Returns its URL, or null if the cluster has no console. */
+async function startConsole(
+  cluster: LocalCluster,
+  cleanUp: (() => Promise<void> | void)[],
+  { readOnly = false, schemaRegistry, connect }: UpOptions,
+): Promise<string | null> {
+  if (cluster.plan.consolePort === null) return null;
+  const { serveConsole } = await import("../../console/server/serve.js");
+  const server = await serveConsole(cluster, cluster.plan.host, cluster.plan.consolePort, {
+    readOnly,
+    schemaRegistry: schemaRegistry && { urls: schemaRegistry },
+    connect,
+  });
+  cleanUp.push(() => server.close());
+  return server.url;
+}
+
+/** Returns the line that scripts wait for. Its format is documented. */
+function readyLine(cluster: LocalCluster, console: string | null, readyMs: number): string {
+  const { plan } = cluster;
+  return JSON.stringify({
+    clusterId: plan.clusterId,
+    bootstrapServers: cluster.bootstrapServers,
+    brokers: cluster.brokers.map((broker) => ({
+      id: broker.plan.id,
+      pid: broker.pid,
+      host: plan.host,
+      port: broker.plan.port,
+      ...(broker.plan.httpPort === null ? {} : { httpPort: broker.plan.httpPort }),
+      dataDir: broker.plan.dataDir,
+    })),
+    ...(console === null ? {} : { console }),
+    ...(plan.security ? { security: clientSettings(plan.security) } : {}),
+    readyMs,
+  });
+}
+
+/**
+ * Writes the ready line to a file. The file is replaced atomically, so that programs that poll it
+ * never read an incomplete line or a line from an earlier cluster. Returns a function that deletes
+ * the file.
+ */
+async function reportPorts(cluster: LocalCluster, path: string, line: string): Promise<() => Promise<void>> {
+  const { clusterId } = cluster.plan;
+  cluster.guardian.removeFileWith(clusterId, path);
+  try {
+    // The line of a secured cluster has its password.
+    await replaceFile(path, `${line}\n`, cluster.plan.security ? 0o600 : 0o666);
+  } catch (error) {
+    throw new Failure(`--ports-file ${path} cannot be written: ${messageOf(error)}.`);
+  }
+  return async () => {
+    // Another `holdfast up` may have replaced the file in the meantime, so delete the file only if
+    // it still belongs to this cluster.
+    const text = await readFile(path, "utf8").catch(() => "");
+    if (text.includes(clusterId)) await rm(path, { force: true });
+  };
+}
+
+async function openInBrowser(url: string): Promise<void> {
+  const { spawn } = await import("node:child_process");
+  const opener = process.platform === "darwin" ? "open" : process.platform === "win32" ? "explorer" : "xdg-open";
+  const child = spawn(opener, [url], { detached: true, stdio: "ignore" });
+  child.on("error", (error) => note(`Could not open the browser: ${messageOf(error)}. The console is at ${url}`));
+  child.unref();
+}

@@ -1,0 +1,42 @@
+import type { Admin } from "../../admin/admin.js";
+import { Failure } from "../../admin/failure.js";
+import { offsetsText } from "../../admin/offset-ranges.js";
+import type { OffsetRange } from "../../admin/reports.js";
+import { note } from "./output.js";
+
+/** Reports the offsets that a reader did not find, unless compaction explains them. */
+export class GapNotes {
+  private readonly admin: Admin;
+  private readonly topic: string;
+  /** The topic's config is requested at the first gap, because most topics have no gaps. */
+  private isCompacted: Promise<boolean> | null = null;
+
+  constructor(admin: Admin, topic: string) {
+    this.admin = admin;
+    this.topic = topic;
+  }
+
+  add(partition: number, range: OffsetRange): void {
+    this.isCompacted ??= this.fetchIsCompacted();
+    void this.isCompacted.then((isCompacted) => {
+      if (!isCompacted) note(`Skipped ${offsetsText([range])} of ${this.topic}-${partition}: no longer in the log.`);
+    });
+  }
+
+  /** Waits until all gaps have been reported. */
+  async flush(): Promise<void> {
+    await this.isCompacted;
+  }
+
+  private async fetchIsCompacted(): Promise<boolean> {
+    const { topicConfigs } = await import("../../admin/topic-configs.js");
+    try {
+      const policy = (await topicConfigs(this.admin, [this.topic], "cleanup.policy")).get(this.topic);
+      return policy?.includes("compact") ?? true;
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      // Without the config, a note for each gap could flood the terminal.
+      return true;
+    }
+  }
+}

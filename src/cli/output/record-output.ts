@@ -1,0 +1,71 @@
+import { Option } from "commander";
+import type { ReadRecord } from "../../admin/record-reader.js";
+import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
+import { separator } from "../options.js";
+import { textOrBase64, withExactTimestamp } from "./record-text.js";
+
+/** The options that say how records are printed. */
+export interface RecordFormat {
+  readonly json?: boolean;
+  readonly keySeparator?: string;
+  readonly keyFormat: KeyFormat;
+}
+
+export function keySeparatorOption(): Option {
+  return new Option(
+    "--key-separator <text>",
+    "print key and value with this text between them; \\t is a tab",
+  ).argParser(separator("--key-separator"));
+}
+
+export function keyFormatOption(): Option {
+  return new Option("--key-format <format>", "type of the keys; int and long as Java's serializers write them")
+    .choices(KEY_FORMATS)
+    .default("text");
+}
+
+/**
+ * Returns a function that formats a record as a line. When the program exits, a note counts the
+ * records that became empty lines.
+ */
+export function recordFormatter(options: RecordFormat): (record: ReadRecord) => Uint8Array {
+  if (options.json)
+    return (record) =>
+      Buffer.from(`${withExactTimestamp(JSON.stringify(toJson(record, options.keyFormat)), record)}\n`);
+  const keySeparator = options.keySeparator === undefined ? null : new TextEncoder().encode(options.keySeparator);
+  let withoutValue = 0;
+  process.once("exit", () => {
+    const what =
+      withoutValue === 1
+        ? "1 record has no value, so an empty line was printed"
+        : `${withoutValue} records have no value, so empty lines were printed`;
+    if (withoutValue > 0) process.stderr.write(`${what} for ${withoutValue === 1 ? "it" : "them"}.\n`);
+  });
+  return (record) => {
+    if (record.value === null) withoutValue++;
+    return formatLine(record, keySeparator, options.keyFormat);
+  };
+}
+
+const EMPTY = new Uint8Array(0);
+const LINE_END = Uint8Array.of(10);
+
+function formatLine({ key, value }: ReadRecord, keySeparator: Uint8Array | null, keyFormat: KeyFormat): Uint8Array {
+  if (keySeparator === null) return Buffer.concat([value ?? EMPTY, LINE_END]);
+  return Buffer.concat([key === null ? EMPTY : formatKey(key, keyFormat), keySeparator, value ?? EMPTY, LINE_END]);
+}
+
+function toJson(
+  { topic, partition, offset, timestamp, key, value, headers }: ReadRecord,
+  keyFormat: KeyFormat,
+): object {
+  return {
+    topic,
+    partition,
+    offset,
+    timestamp,
+    key: textOrBase64(key === null ? null : formatKey(key, keyFormat)),
+    value: textOrBase64(value),
+    headers: headers.map((header) => ({ key: textOrBase64(header.key), value: textOrBase64(header.value) })),
+  };
+}

@@ -1,0 +1,133 @@
+import type { Admin } from "../../admin/admin.js";
+import { damageText } from "../../admin/broker-health.js";
+import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
+import { offsetsText } from "../../admin/offset-ranges.js";
+import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery.js";
+import { splitUnreadable } from "../../admin/recovery-plan.js";
+import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
+import { brokersText } from "../../admin/unclean-election.js";
+import { nameOf } from "../../core/base/topic-partition.js";
+import type { RecoverOptions } from "../commands/recover.js";
+import { confirmPlan } from "../confirm.js";
+import { withCommandPrefix } from "../invocation.js";
+import { indent, printable, setAsideText } from "../output/damage-text.js";
+import { bold, counted, print, printJson, table } from "../output/output.js";
+import { connectToChosen } from "../which-cluster.js";
+
+type Outcome = "nothing-to-do" | "recovered" | "needs-decision" | "waiting";
+
+const EXIT_CODES: Readonly<Record<Outcome, ExitCode>> = {
+  "nothing-to-do": ExitCode.done,
+  recovered: ExitCode.done,
+  "needs-decision": ExitCode.failure,
+  waiting: ExitCode.notReady,
+};
+
+const OFFLINE_ADVICE = "`holdfast recover --config FILE` or `--data-dir DIR` shows what a stopped node has.";
+
+/** Shows the troubled partitions of a running cluster, and recovers them once the user agrees. */
+export async function recoverCluster(options: RecoverOptions): Promise<void> {
+  const admin = await connect(options);
+  try {
+    const scope = { topics: options.topic.length === 0 ? null : options.topic, without: options.without };
+    const report = await surveyCluster(admin, scope);
+    const plans = report.controller === null ? [] : report.partitions.filter(needsDecision);
+    const isWaiting = report.controller === null || report.partitions.some(({ action }) => action === "wait");
+    const text = reportText(report);
+    if (!options.json) print(withCommandPrefix(text));
+    let outcome: Outcome = plans.length > 0 ? "needs-decision" : isWaiting ? "waiting" : "nothing-to-do";
+    let recovered: string[] = [];
+    try {
+      if (plans.length > 0 && options.dryRun !== true) {
+        await confirmPlan(text, options);
+        const done = await applyRecovery(admin, scope, plans);
+        if (!options.json) for (const plan of done) print(doneText(plan));
+        recovered = plans.map(nameOf);
+        outcome = isWaiting ? "waiting" : "recovered";
+      }
+    } finally {
+      if (options.json) printJson({ outcome, recovered, ...report });
+    }
+    process.exitCode = EXIT_CODES[outcome];
+  } finally {
+    admin.close();
+  }
+}
+
+async function connect(options: RecoverOptions): Promise<Admin> {
+  try {
+    return await connectToChosen(options);
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    if (!(error instanceof NoResponseFailure) && !error.message.includes("no running cluster")) throw error;
+    throw new Failure(error.message, `${error.advice}\n${OFFLINE_ADVICE}`, error.exitCode);
+  }
+}
+
+function reportText(report: RecoveryReport): string {
+  const { voters, partitions, setAside, reportsDamage } = report;
+  const sections = partitions.map(partitionText);
+  if (voters.length > 0) {
+    const rows = voters.map(({ id, state, end, lastEpoch }) => [id, state, end ?? "-", lastEpoch ?? "-"]);
+    sections.unshift(`${bold("Quorum")}\n${indent(table(["voter", "state", "end", "last epoch"], rows))}`);
+  }
+  if (setAside.length > 0) sections.push(setAsideText(setAside));
+  if (!reportsDamage)
+    sections.push(
+      "These brokers do not report damage, leader epochs or set-aside data; Apache Kafka's never do. So a damaged replica looks intact here,\n" +
+        "and an election chooses the first running replica, which may not be the most complete one.",
+    );
+  return [...sections, conclusion(report)].join("\n\n");
+}
+
+function partitionText(plan: PartitionRecovery): string {
+  const replicas = [...plan.replicas].sort((a, b) => a.broker - b.broker);
+  const rows = replicas.map((each) => [
+    each.broker,
+    each.state,
+    each.isEligible ? "yes" : "no",
+    each.start ?? "-",
+    each.end ?? "-",
+    each.lastEpoch ?? "-",
+    each.highWatermark ?? "-",
+  ]);
+  const header = ["broker", "state", "ISR or ELR", "start", "end", "last epoch", "high watermark"];
+  const damage = replicas
+    .filter((each) => damageText(each) !== "")
+    .map((each) => `Broker ${each.broker}, ${printable(damageText(each))}`);
+  const title = bold(`${nameOf(plan)}: ${plan.leader === null ? "no leader" : `leader ${plan.leader}`}`);
+  const says = plan.says.replace(" If that is impossible", "\nIf that is impossible");
+  return `${title}\n${indent([table(header, rows), ...damage, bold(says)].join("\n"))}`;
+}
+
+function conclusion({ controller, partitions, silentBrokers, reportsDamage }: RecoveryReport): string {
+  if (controller === null)
+    return "There is no controller, so no leader can be elected. Start the missing voters; that loses nothing.\nIf a majority of the voters has lost its data, stop all nodes and use `holdfast recover quorum`.";
+  const ready = partitions.filter(needsDecision).length;
+  const waiting = partitions.filter(({ action }) => action === "wait");
+  const lines: string[] = [];
+  if (ready > 0) lines.push(`${counted(ready, "partition")} can be recovered now, as described above.`);
+  if (waiting.length > 0) {
+    const brokers = [...new Set(waiting.flatMap(({ waitFor }) => waitFor))].sort((a, b) => a - b);
+    lines.push(
+      `${counted(waiting.length, "partition")} ${waiting.length === 1 ? "waits" : "wait"} for ${brokersText(brokers)}.`,
+    );
+  }
+  if (lines.length > 0) return lines.join(" ");
+  const state =
+    partitions.length > 0
+      ? "the brokers repair the damage themselves"
+      : `every partition has a leader${reportsDamage ? ", and no broker reports damage" : ""}`;
+  const silent = silentBrokers.length === 0 ? "" : ` There was no response from ${brokersText(silentBrokers)}.`;
+  return `Nothing needs doing: ${state}.${silent}`;
+}
+
+function doneText(plan: PartitionRecovery): string {
+  const { action, leader, unreadable } = plan;
+  const elected = action === "elect" ? [`Broker ${leader} leads ${nameOf(plan)}.`] : [];
+  const replica = plan.replicas.find(({ broker }) => broker === leader);
+  const { corrected, lost } = splitUnreadable(unreadable, replica);
+  const restored = corrected.length === 0 ? [] : [`Corrected ${offsetsText(corrected)} of ${nameOf(plan)}.`];
+  const givenUp = lost.length === 0 ? [] : [`Gave up ${offsetsText(lost)} of ${nameOf(plan)}.`];
+  return [...elected, ...restored, ...givenUp].join(" ");
+}

@@ -1,0 +1,95 @@
+import { once } from "node:events";
+import { statSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { ExitCode, Failure } from "../../admin/failure.js";
+import { countOffsets, offsetsText } from "../../admin/offset-ranges.js";
+import type { OffsetRange } from "../../admin/reports.js";
+import type { TopicPartition } from "../../core/base/topic-partition.js";
+import type { Disk } from "../../core/ports/index.js";
+import { segmentFiles } from "../../core/server/recovery/log-walk.js";
+import { storedRecords } from "../../core/server/recovery/stored-records.js";
+import { parsePartitionDirectoryName } from "../../core/storage/file-names.js";
+import type { ExportOptions } from "../commands/recover.js";
+import { printable } from "../output/damage-text.js";
+import { fileDamageText } from "../output/node-text.js";
+import { counted, note, printBytes } from "../output/output.js";
+import { recordFormatter } from "../output/record-output.js";
+import { corePath, readOnlyPorts, withFileFailures } from "./stopped-nodes.js";
+
+/** Amount of output that is collected for one write, in bytes. */
+const CHUNK_BYTES = 64 * 1024;
+
+/** Prints the records in a log's folder or in a segment file. */
+export function exportRecords(given: string, options: ExportOptions): Promise<void> {
+  return withFileFailures(async () => {
+    const ports = await readOnlyPorts();
+    const { files, place } = findSegments(ports.disk, given);
+    const format = recordFormatter(options);
+    const output = new BufferedOutput();
+    const gaps = { count: 0, offsets: 0, first: null as OffsetRange | null };
+    let records = 0;
+    let damaged = 0;
+    for (const part of storedRecords(ports, files, options.isolation === "read_committed")) {
+      if (part.kind === "record") {
+        const { offset, timestamp, exactTimestamp, key, value, headers } = part.cursor;
+        records++;
+        if (output.add(format({ ...place, offset, timestamp, exactTimestamp, key, value, headers })))
+          await output.flush();
+      } else if (part.kind === "gap") {
+        gaps.count++;
+        gaps.offsets += countOffsets([part]);
+        gaps.first ??= part;
+      } else {
+        damaged++;
+        await output.flush();
+        if (part.kind === "damage") note(`Damaged: ${fileDamageText(part.damage)}`);
+        else note(`Damaged: ${offsetsText([part])} cannot be decoded: ${printable(part.detail)}`);
+      }
+    }
+    await output.flush();
+    if (gaps.first !== null) {
+      const others = gaps.count === 1 ? "" : ` and ${gaps.offsets - countOffsets([gaps.first])} later ones`;
+      note(
+        `The files do not contain ${offsetsText([gaps.first])}${others}, which compaction removed or which are lost.`,
+      );
+    }
+    note(`Exported ${counted(records)}${damaged === 0 ? "" : `, and found damage in ${counted(damaged, "place")}`}.`);
+    if (damaged > 0) process.exitCode = ExitCode.failure;
+  });
+}
+
+function findSegments(disk: Disk, given: string): { files: string[]; place: TopicPartition } {
+  const path = corePath(given);
+  const advice = "`holdfast status` and `holdfast recover --data-dir DIR` list the set-aside folders.";
+  const stat = statSync(path, { throwIfNoEntry: false });
+  if (stat === undefined) throw new Failure(`${given} does not exist.`, advice, ExitCode.usage);
+  const files = stat.isDirectory() ? segmentFiles(disk, path) : stat.isFile() && path.endsWith(".log") ? [path] : [];
+  if (files.length === 0)
+    throw new Failure(
+      `${given} is neither a segment file (.log) nor a folder that contains one.`,
+      advice,
+      ExitCode.usage,
+    );
+  const folder = basename(stat.isDirectory() ? path : dirname(path)).replace(/\.[0-9a-f]{32}-\w+$/, "");
+  return { files, place: parsePartitionDirectoryName(folder) ?? { topic: "", partition: -1 } };
+}
+
+/** Writes to standard output in chunks, and no faster than the reader reads. */
+class BufferedOutput {
+  private lines: Uint8Array[] = [];
+  private bytes = 0;
+
+  /** Adds a line. Returns whether the caller must flush. */
+  add(line: Uint8Array): boolean {
+    this.lines.push(line);
+    this.bytes += line.length;
+    return this.bytes >= CHUNK_BYTES;
+  }
+
+  async flush(): Promise<void> {
+    const chunk = Buffer.concat(this.lines);
+    this.lines = [];
+    this.bytes = 0;
+    if (!printBytes(chunk)) await once(process.stdout, "drain");
+  }
+}
