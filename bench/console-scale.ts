@@ -1,8 +1,8 @@
 import type { Page } from "playwright-core";
-import { recordPorts } from "../src/admin/record-ports.js";
-import { RecordSender } from "../src/admin/record-sender.js";
-import { topicFigures } from "../src/admin/topic-figures.js";
-import { createTopic } from "../src/admin/topics.js";
+import { recordPorts } from "../src/admin/client/record-ports.js";
+import { RecordSender } from "../src/admin/records/record-sender.js";
+import { topicFigures } from "../src/admin/topics/topic-figures.js";
+import { createTopic } from "../src/admin/topics/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { formatTimestampInput } from "../src/console/moment.js";
 import { Stage } from "../test/browser/browser.js";

@@ -1,9 +1,9 @@
 import { loadavg } from "node:os";
 import type { Page } from "playwright-core";
-import { commitOffsets } from "../src/admin/groups.js";
-import { recordPorts } from "../src/admin/record-ports.js";
-import { RecordSender } from "../src/admin/record-sender.js";
-import { createTopic } from "../src/admin/topics.js";
+import { recordPorts } from "../src/admin/client/record-ports.js";
+import { commitOffsets } from "../src/admin/groups/groups.js";
+import { RecordSender } from "../src/admin/records/record-sender.js";
+import { createTopic } from "../src/admin/topics/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { Stage, scriptsOf } from "../test/browser/browser.js";
 import { until, untilInSync, withAdmin } from "../test/support/cluster.js";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import type { BrokerLink } from "../src/admin/broker-link.js";
-import { produceBatch, rejectionReason } from "../src/admin/produce-batch.js";
-import { createTopic } from "../src/admin/topics.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.js";
+import { produceBatch, rejectionReason } from "../src/admin/records/produce-batch.js";
+import { createTopic } from "../src/admin/topics/topics.js";
 import { clientPropertiesPath } from "../src/cluster/cluster-security.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import { DEFAULT_OPTIONS, LocalCluster, type LocalClusterOptions } from "../src/cluster/local-cluster.js";

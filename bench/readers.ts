@@ -1,8 +1,8 @@
 import { Admin } from "../src/admin/admin.js";
-import type { BrokerLink } from "../src/admin/broker-link.js";
-import { fetchFrom } from "../src/admin/fetch-records.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.js";
+import { recordPorts } from "../src/admin/client/record-ports.js";
 import { pause } from "../src/admin/readiness.js";
-import { recordPorts } from "../src/admin/record-ports.js";
+import { fetchFrom } from "../src/admin/records/fetch-records.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { batchBytes, lastOffset } from "../src/core/protocol/records/batch.js";
 import { buildBatch } from "../src/core/protocol/records/builder.js";

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
-import { BrokerLink, type ResponseOf } from "../src/admin/broker-link.js";
+import { BrokerLink, type ResponseOf } from "../src/admin/client/broker-link.js";
 import { alterConfigs } from "../src/admin/configs.js";
-import { coordinatorOf } from "../src/admin/groups.js";
+import { coordinatorOf } from "../src/admin/groups/groups.js";
 import { pause } from "../src/admin/readiness.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { Apis } from "../src/core/protocol/apis.js";

@@ -1,7 +1,7 @@
-import { BrokerLink } from "../src/admin/broker-link.js";
+import { BrokerLink } from "../src/admin/client/broker-link.js";
 import { pause } from "../src/admin/readiness.js";
 import { clusterStatus } from "../src/admin/status.js";
-import { describeTopics } from "../src/admin/topics.js";
+import { describeTopics } from "../src/admin/topics/topics.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { withAdmin } from "../test/support/cluster.js";
 import { cpuSeconds, makeTopic, residentMegabytes } from "./instruments.js";

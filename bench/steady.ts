@@ -1,7 +1,7 @@
-import type { BrokerLink } from "../src/admin/broker-link.js";
+import type { BrokerLink } from "../src/admin/client/broker-link.js";
+import { recordPorts } from "../src/admin/client/record-ports.js";
 import { pause } from "../src/admin/readiness.js";
-import { recordPorts } from "../src/admin/record-ports.js";
-import { createTopic } from "../src/admin/topics.js";
+import { createTopic } from "../src/admin/topics/topics.js";
 import type { EngineName } from "../src/cluster/engine.js";
 import type { LocalCluster } from "../src/cluster/local-cluster.js";
 import { buildBatch } from "../src/core/protocol/records/builder.js";

@@ -16,7 +16,7 @@ const COMPILED = ["src", "test", "bench"];
 /** Files that the console's pages import from outside the console and course folders. */
 const IMPORTED_BY_PAGES = [
   "docs/guide/concepts.md",
-  "src/admin/group-rebalance-report.ts",
+  "src/admin/groups/group-rebalance-report.ts",
   "src/admin/reports.ts",
   "src/core/base/clock-bounds.ts",
   "src/core/base/events.ts",

@@ -2,8 +2,8 @@
 // Takes the README's screenshots from a real cluster of the current build: `node scripts/run.mjs
 // build && node scripts/screenshots.mjs`. Requires Chromium, like the browser tests.
 import { join } from "node:path";
-import { recordPorts } from "../dist/src/admin/record-ports.js";
-import { RecordSender } from "../dist/src/admin/record-sender.js";
+import { recordPorts } from "../dist/src/admin/client/record-ports.js";
+import { RecordSender } from "../dist/src/admin/records/record-sender.js";
 import { Stage } from "../dist/test/browser/browser.js";
 import { makeTopic, withAdmin } from "../dist/test/support/cluster.js";
 import { root } from "./build.mjs";

@@ -8,7 +8,7 @@ import { join, relative, sep } from "node:path";
  */
 const REPLACEMENTS = {
   // This module provides real sockets and clocks.
-  "admin/this-process": "export const THIS_PROCESS = undefined;",
+  "admin/client/this-process": "export const THIS_PROCESS = undefined;",
   // These modules request events, clock readings and server names from brokers over HTTP.
   "console/server/broker-stream": "export class BrokerStream {}",
   "admin/clock-probe": "export const probeClock = undefined;",

@@ -4,7 +4,7 @@ import { afterEach, test } from "node:test";
 import { Apis } from "../core/protocol/apis.js";
 import { decodeRequestHeader, encodeResponse, FrameReader } from "../core/protocol/frames.js";
 import { Admin } from "./admin.js";
-import { BrokerLink } from "./broker-link.js";
+import { BrokerLink } from "./client/broker-link.js";
 
 /**
  * A simulated broker that only responds to ApiVersions and Metadata. Its Metadata response contains

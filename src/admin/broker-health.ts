@@ -3,7 +3,7 @@ import { Apis } from "../core/protocol/apis.js";
 import type { DescribeLogDirsResponse } from "../core/protocol/messages/35-describe-log-dirs.js";
 import type { Admin } from "./admin.js";
 import { Failure } from "./failure.js";
-import { offsetsText } from "./offset-ranges.js";
+import { offsetsText } from "./records/offset-ranges.js";
 import type { ClusterStatus, ReplicaEvidence } from "./reports.js";
 
 export type BrokerHealth = NonNullable<DescribeLogDirsResponse["health"]>;

@@ -1,8 +1,8 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import type { MetadataResponse } from "../core/protocol/messages/03-metadata.js";
-import { BrokerLink } from "./broker-link.js";
-import type { ClientRuntime } from "./client-runtime.js";
+import { BrokerLink } from "./client/broker-link.js";
+import type { ClientRuntime } from "./client/client-runtime.js";
 import { isDeleted } from "./every-broker.js";
 import { Failure } from "./failure.js";
 

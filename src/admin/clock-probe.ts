@@ -1,7 +1,7 @@
 import { Agent, get } from "node:http";
 import { type ClockSample, combineSamples } from "../core/base/clock-bounds.js";
 import { monotonicNs } from "../runtime/time/real-time.js";
-import type { Address } from "./broker-link.js";
+import type { Address } from "./client/broker-link.js";
 
 /**
  * A reading of the clock that a broker uses to timestamp its events, compared with this process's

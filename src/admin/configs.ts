@@ -1,11 +1,11 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
+import { onCluster, onGroup, onTopic } from "./access/rights.js";
 import { type Admin, connectToBroker, throwIfError } from "./admin.js";
-import type { BrokerLink } from "./broker-link.js";
+import type { BrokerLink } from "./client/broker-link.js";
+import { UnsupportedFailure } from "./client/kafka-releases.js";
 import { ExitCode, Failure } from "./failure.js";
-import { UnsupportedFailure } from "./kafka-releases.js";
 import type { ConfigEntry } from "./reports.js";
-import { onCluster, onGroup, onTopic } from "./rights.js";
 
 /** Protocol codes of the resource types that have configs. */
 const RESOURCE_TYPES = { topic: 2, broker: 4, "broker-logger": 8, "client-metrics": 16, group: 32 } as const;

@@ -1,6 +1,6 @@
 import { type ClientRequest, get, type IncomingMessage } from "node:http";
 import { clearTimeout, setTimeout } from "../runtime/time/real-time.js";
-import type { Address } from "./broker-link.js";
+import type { Address } from "./client/broker-link.js";
 import { Failure, messageOf } from "./failure.js";
 
 /**

@@ -1,8 +1,8 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
+import { onCluster } from "./access/rights.js";
 import { throwIfError } from "./admin.js";
-import type { BrokerLink } from "./broker-link.js";
-import { onCluster } from "./rights.js";
+import type { BrokerLink } from "./client/broker-link.js";
 
 const TIMEOUT_MS = 3_000;
 

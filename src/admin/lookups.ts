@@ -3,8 +3,8 @@
 import { ErrorCode } from "../core/protocol/errors.js";
 import type { Admin } from "./admin.js";
 import { Failure } from "./failure.js";
-import { describeGroupWithoutLags } from "./group-description.js";
-import { groupNotFound } from "./groups.js";
+import { describeGroupWithoutLags } from "./groups/group-description.js";
+import { groupNotFound } from "./groups/groups.js";
 
 /** Returns false only if the brokers report that the topic does not exist, or cannot exist. */
 export async function topicExists(admin: Admin, topic: string): Promise<boolean> {

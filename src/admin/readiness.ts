@@ -1,10 +1,10 @@
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode, errorName } from "../core/protocol/errors.js";
 import { setTimeout, wallMs } from "../runtime/time/real-time.js";
-import { type Address, BrokerLink } from "./broker-link.js";
-import type { ClientRuntime } from "./client-runtime.js";
+import { type Address, BrokerLink } from "./client/broker-link.js";
+import type { ClientRuntime } from "./client/client-runtime.js";
 import { Failure, messageOf } from "./failure.js";
-import type { TopicSpec } from "./topic-spec.js";
+import type { TopicSpec } from "./topics/topic-spec.js";
 
 export interface ReadinessOptions {
   /** Client runtime with credentials, if the brokers require authentication. */

@@ -330,7 +330,7 @@ export interface RecordDeletion {
   readonly before: number;
 }
 
-export type { Explanation } from "./why-report.js";
+export type { Explanation } from "./why/why-report.js";
 
 /** A transaction whose commit or abort has not completed. */
 export interface TransactionReport {

@@ -1,12 +1,12 @@
 import { nameOf } from "../core/base/topic-partition.js";
 import { Apis } from "../core/protocol/apis.js";
+import { onCluster, rightText } from "./access/rights.js";
 import { type Admin, findController, type QuorumView } from "./admin.js";
 import { type DamageSummary, fetchHealth, summarizeDamage } from "./broker-health.js";
 import { withFormerNames } from "./former-names.js";
 import type { ClusterStatus, Loss, TopicReport } from "./reports.js";
-import { onCluster, rightText } from "./rights.js";
-import { topicConfigs } from "./topic-configs.js";
-import { describeTopics } from "./topics.js";
+import { topicConfigs } from "./topics/topic-configs.js";
+import { describeTopics } from "./topics/topics.js";
 
 /** First version of DescribeCluster that includes fenced brokers. */
 const FIRST_VERSION_WITH_FENCED = 2;

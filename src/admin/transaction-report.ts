@@ -2,7 +2,7 @@ import { nameOf } from "../core/base/topic-partition.js";
 import type { Admin } from "./admin.js";
 import { clusterTimeMs } from "./cluster-time.js";
 import { withFormerNames } from "./former-names.js";
-import { logOffsets } from "./partition-offsets.js";
+import { logOffsets } from "./records/partition-offsets.js";
 import type { TransactionReport, TransactionsReport } from "./reports.js";
 import {
   describeTransactions,

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
-import { parseBootstrapServers } from "../admin/addresses.js";
-import { securedRuntime } from "../admin/client-security.js";
+import { parseBootstrapServers } from "../admin/client/addresses.js";
+import { securedRuntime } from "../admin/client/client-security.js";
+import { THIS_PROCESS } from "../admin/client/this-process.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
-import { THIS_PROCESS } from "../admin/this-process.js";
 import { COMMAND_CONFIG_PLACEHOLDER } from "../console/command-line.js";
 import { type RegistryAccess, registryAccess } from "../console/server/registry/registry-access.js";
 import type { NamedCluster } from "../console/server/serve.js";

@@ -1,7 +1,7 @@
-import { parseBootstrapServers } from "../admin/addresses.js";
 import type { Admin } from "../admin/admin.js";
-import type { Address } from "../admin/broker-link.js";
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import { parseBootstrapServers } from "../admin/client/addresses.js";
+import type { Address } from "../admin/client/broker-link.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { type ClusterRecord, runningClusters } from "../cluster/runtime-directory.js";
 import { isLoopback } from "../core/base/network-address.js";
@@ -42,7 +42,7 @@ export async function chosenAccess(choice: ClusterChoice): Promise<ClusterAccess
   const known = (await runningClusters()).find((each) => ownsAddresses(each, bootstrapServers));
   const file = choice.commandConfig ?? known?.clientProperties;
   if (file === undefined) return { bootstrapServers, runtime: undefined };
-  const { runtimeFromFile } = await import("../admin/client-security.js");
+  const { runtimeFromFile } = await import("../admin/client/client-security.js");
   return { bootstrapServers, runtime: runtimeFromFile(file) };
 }
 
@@ -71,7 +71,7 @@ export async function connectToChosen(choice: ClusterChoice): Promise<Admin> {
   const [{ bootstrapServers, runtime }, { Admin }, { THIS_PROCESS }] = await Promise.all([
     chosenAccess(choice),
     import("../admin/admin.js"),
-    import("../admin/this-process.js"),
+    import("../admin/client/this-process.js"),
   ]);
   return Admin.connect(bootstrapServers, undefined, undefined, {
     ...(runtime ?? THIS_PROCESS),

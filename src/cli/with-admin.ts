@@ -1,6 +1,6 @@
 import type { Command } from "commander";
+import { needing, type Right } from "../admin/access/rights.js";
 import type { Admin } from "../admin/admin.js";
-import { needing, type Right } from "../admin/rights.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "./options.js";
 
 export interface CommonOptions extends ClusterChoice {

@@ -1,5 +1,5 @@
 import { request } from "node:http";
-import type { Address } from "../admin/broker-link.js";
+import type { Address } from "../admin/client/broker-link.js";
 
 /**
  * Sends `body` to a broker's HTTP server. Resolves with the response's status and text; rejects if

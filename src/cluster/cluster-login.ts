@@ -1,5 +1,5 @@
-import type { Address } from "../admin/broker-link.js";
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { Address } from "../admin/client/broker-link.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import type { ReadinessOptions } from "../admin/readiness.js";
 import { brokerSettings, CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "./cluster-security.js";
 
@@ -19,9 +19,9 @@ export async function createClusterUser(
   const [{ waitForBrokers }, { securedRuntime }, { setPassword }, { BrokerLink }, { awakeRuntime }] = await Promise.all(
     [
       import("../admin/readiness.js"),
-      import("../admin/client-security.js"),
-      import("../admin/users.js"),
-      import("../admin/broker-link.js"),
+      import("../admin/client/client-security.js"),
+      import("../admin/access/users.js"),
+      import("../admin/client/broker-link.js"),
       import("./awake-runtime.js"),
     ],
   );

@@ -1,4 +1,4 @@
-import type { TopicSpec } from "../admin/topic-spec.js";
+import type { TopicSpec } from "../admin/topics/topic-spec.js";
 import type { BrokerEnd } from "./broker-end.js";
 import type { BrokerProcess } from "./broker-process.js";
 import type { EngineName } from "./engine.js";

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
 import { FAULTS_VARIABLE, type FaultState, NO_FAULTS } from "../runtime/faults/fault-state.js";

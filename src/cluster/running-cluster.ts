@@ -1,4 +1,4 @@
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
 import type { BrokerEvent, EventFeed } from "../core/base/events.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { partitionLag } from "../admin/partition-lag.js";
+import { partitionLag } from "../admin/groups/partition-lag.js";
 import { LagHistory } from "./lag-history.js";
 import { type GroupTrends, HISTORY_MS, type Reading } from "./shapes.js";
 import { formatDuration } from "./units.js";

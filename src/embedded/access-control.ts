@@ -1,10 +1,10 @@
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../admin/acls.js";
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../admin/access/acls.js";
+import { setPassword } from "../admin/access/users.js";
 import type { Admin } from "../admin/admin.js";
 import type { BrokerViews } from "../admin/broker-views.js";
-import { securedRuntime } from "../admin/client-security.js";
+import { securedRuntime } from "../admin/client/client-security.js";
 import { Failure } from "../admin/failure.js";
 import { pause, waitForBrokers } from "../admin/readiness.js";
-import { setPassword } from "../admin/users.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/cluster-security.js";
 import type { ClusterPlan } from "../cluster/plan.js";

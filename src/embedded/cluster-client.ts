@@ -2,7 +2,7 @@ import type { Admin } from "../admin/admin.js";
 import { NoResponseFailure } from "../admin/failure.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
-import { createTopic } from "../admin/topics.js";
+import { createTopic } from "../admin/topics/topics.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import { defaultTimeoutMs, WAIT_TIMEOUT_MS } from "./default-timeout.js";
 import { withHoldfastErrors } from "./error.js";
@@ -109,7 +109,7 @@ export class ClusterClient {
     const complete = { topic, partition, offset, group };
     return this.#run(async () => {
       for (const [field, value] of Object.entries(complete)) checkField(field, value, `\`${field}\``);
-      const { why } = await import("../admin/why.js");
+      const { why } = await import("../admin/why/why.js");
       return this.retry(async (admin) => why(admin, await admin.runtime.recordPorts(), complete));
     });
   }

@@ -1,4 +1,4 @@
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import type { Explanation } from "../admin/reports.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
 import { ClusterClient, type WhyQuestion } from "./cluster-client.js";
@@ -114,6 +114,6 @@ async function runtimeFor(commandConfig: unknown): Promise<ClientRuntime | undef
   }
   const path = commandConfig ?? process.env[CONFIG_VARIABLE];
   if (!path) return undefined;
-  const { runtimeFromFile } = await import("../admin/client-security.js");
+  const { runtimeFromFile } = await import("../admin/client/client-security.js");
   return runtimeFromFile(path);
 }

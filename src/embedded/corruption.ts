@@ -1,4 +1,4 @@
-import { isTopicName, TOPIC_NAMES } from "../admin/topic-spec.js";
+import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
 import { type CorruptionSpec, DAMAGES } from "../cluster/corruption.js";
 import { checkOptionNames, invalidValue, isPlainObject } from "./options.js";
 

@@ -1,4 +1,4 @@
-import { isTopicName, TOPIC_NAMES } from "../admin/topic-spec.js";
+import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
 import type { ClusterFault } from "../cluster/cluster-faults.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";

@@ -1,6 +1,6 @@
 import { Admin } from "../admin/admin.js";
 import { BrokerViews } from "../admin/broker-views.js";
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { Failure } from "../admin/failure.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";

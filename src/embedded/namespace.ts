@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import type { Admin } from "../admin/admin.js";
-import type { BrokerLink } from "../admin/broker-link.js";
+import type { BrokerLink } from "../admin/client/broker-link.js";
 import { isDeleted, waitOnEveryBroker } from "../admin/every-broker.js";
-import { listGroups, requestDeletion } from "../admin/groups.js";
+import { listGroups, requestDeletion } from "../admin/groups/groups.js";
 import { pause } from "../admin/readiness.js";
 import type { Explanation } from "../admin/reports.js";
-import { deleteTopics } from "../admin/topics.js";
+import { deleteTopics } from "../admin/topics/topics.js";
 import { ErrorCode, errorName } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import type { ClusterClient, WhyQuestion } from "./cluster-client.js";

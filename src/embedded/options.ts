@@ -1,5 +1,5 @@
 import { Failure, messageOf } from "../admin/failure.js";
-import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topic-spec.js";
+import { type TopicSpec as ParsedTopic, parseTopicSpec } from "../admin/topics/topic-spec.js";
 import type { ClusterSnapshot } from "../cluster/snapshots/cluster-snapshot.js";
 import { asHoldfastError, formatValue, HoldfastError, type HoldfastErrorCode } from "./error.js";
 import type { SecureOptions } from "./secure-options.js";

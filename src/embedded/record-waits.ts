@@ -1,13 +1,13 @@
 // The conditions of `waitFor` that require reading records.
 
 import type { Admin } from "../admin/admin.js";
+import { recordPorts } from "../admin/client/record-ports.js";
 import { Failure, NoResponseFailure } from "../admin/failure.js";
 import { describeIfExists, isRebalancing, topicExists } from "../admin/lookups.js";
-import { LATEST, offsetsAt } from "../admin/partition-offsets.js";
 import { pause } from "../admin/readiness.js";
-import { recordPorts } from "../admin/record-ports.js";
-import { RecordReader } from "../admin/record-reader.js";
-import { describeTopics } from "../admin/topics.js";
+import { LATEST, offsetsAt } from "../admin/records/partition-offsets.js";
+import { RecordReader } from "../admin/records/record-reader.js";
+import { describeTopics } from "../admin/topics/topics.js";
 import { nameOf, type TopicPartition } from "../core/base/topic-partition.js";
 import { afterAwakeMs, awakeMs } from "../runtime/time/awake-time.js";
 import type { ClusterAccess } from "./cluster-client.js";

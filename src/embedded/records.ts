@@ -1,11 +1,11 @@
 import type { Admin } from "../admin/admin.js";
-import type { Isolation } from "../admin/isolation.js";
-import { partitionForKey } from "../admin/partitioner.js";
-import { ProducerTransaction } from "../admin/producer-transaction.js";
-import { recordPorts } from "../admin/record-ports.js";
-import { type ReadRecord, RecordReader } from "../admin/record-reader.js";
-import { RecordSender } from "../admin/record-sender.js";
-import { describeTopics } from "../admin/topics.js";
+import { recordPorts } from "../admin/client/record-ports.js";
+import type { Isolation } from "../admin/records/isolation.js";
+import { partitionForKey } from "../admin/records/partitioner.js";
+import { ProducerTransaction } from "../admin/records/producer-transaction.js";
+import { type ReadRecord, RecordReader } from "../admin/records/record-reader.js";
+import { RecordSender } from "../admin/records/record-sender.js";
+import { describeTopics } from "../admin/topics/topics.js";
 import type { RecordInput } from "../core/protocol/records/builder.js";
 import { invalidValue, isPlainObject } from "./options.js";
 

@@ -1,5 +1,5 @@
 import { Admin } from "../admin/admin.js";
-import type { ClientRuntime } from "../admin/client-runtime.js";
+import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { isInSync, waitOnEveryBroker } from "../admin/every-broker.js";
 import { NoResponseFailure } from "../admin/failure.js";
 import { awakeMs } from "../runtime/time/awake-time.js";

@@ -1,5 +1,5 @@
-import { OPERATIONS } from "../admin/acl-operations.js";
-import type { Acl } from "../admin/acls.js";
+import { OPERATIONS } from "../admin/access/acl-operations.js";
+import type { Acl } from "../admin/access/acls.js";
 import { BROKER_USER, CLIENT_USER } from "../cluster/cluster-security.js";
 import { HoldfastError, type HoldfastErrorCode } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";

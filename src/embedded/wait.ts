@@ -1,8 +1,8 @@
 import type { BrokerViews } from "../admin/broker-views.js";
 import { Failure } from "../admin/failure.js";
-import { fetchMembers } from "../admin/group-description.js";
-import { findCoordinator } from "../admin/groups.js";
-import { LATEST, listOffsets } from "../admin/partition-offsets.js";
+import { fetchMembers } from "../admin/groups/group-description.js";
+import { findCoordinator } from "../admin/groups/groups.js";
+import { LATEST, listOffsets } from "../admin/records/partition-offsets.js";
 import { counted } from "../core/base/text.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { awakeMs } from "../runtime/time/awake-time.js";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import { serveConsole } from "../../src/console/server/serve.js";
 import type { SavedRun } from "../../src/learn/story/run-file.js";
 import { leaderOf, untilInSync, withAdmin } from "../support/cluster.js";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
-import { GroupReader } from "../../src/admin/group-reader.js";
-import { commitOffsets } from "../../src/admin/groups.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
-import { describeTopics } from "../../src/admin/topics.js";
+import { GroupReader } from "../../src/admin/groups/group-reader.js";
+import { commitOffsets } from "../../src/admin/groups/groups.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import { executeCommand } from "../../src/cluster/faults.js";
 import { describeGroup } from "../../src/console/server/groups.js";
 import { serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";

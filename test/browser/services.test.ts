@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { type Acl, createAcl } from "../../src/admin/acls.js";
-import { commitOffsets } from "../../src/admin/groups.js";
+import { type Acl, createAcl } from "../../src/admin/access/acls.js";
+import { commitOffsets } from "../../src/admin/groups/groups.js";
 import {
   type MockRequest,
   type MockService,

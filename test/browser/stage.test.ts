@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { Chapter, Step } from "../../src/learn/chapters/chapter.js";
 import { findChapter } from "../../src/learn/chapters/chapters.js";
 import { until, untilInSync, withAdmin } from "../support/cluster.js";

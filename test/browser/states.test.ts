@@ -3,7 +3,7 @@ import { open, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { recordPorts } from "../../src/admin/record-ports.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { serveConsole } from "../../src/console/server/serve.js";
 import { batchBytes, computeCrc } from "../../src/core/protocol/records/batch.js";
 import { until, untilInSync } from "../support/cluster.js";

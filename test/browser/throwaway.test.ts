@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { describeTopics } from "../../src/admin/topics.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import { makeTopic, withAdmin } from "../support/cluster.js";
 import { Stage } from "./browser.js";
 import { checkPagesAfterEachTest, expect } from "./fixture.js";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import type { Page } from "playwright-core";
-import { commitOffsets } from "../../src/admin/groups.js";
+import { commitOffsets } from "../../src/admin/groups/groups.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { makeTopic, until, withAdmin } from "../support/cluster.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { BrokerLink, type ResponseOf } from "../../src/admin/broker-link.js";
+import { BrokerLink, type ResponseOf } from "../../src/admin/client/broker-link.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { METADATA_TOPIC_ID } from "../../src/core/base/uuid.js";
 import { type Api, Apis } from "../../src/core/protocol/apis.js";

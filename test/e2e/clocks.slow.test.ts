@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { after, before, describe, test } from "node:test";
-import type { HttpAddress } from "../../src/admin/broker-link.js";
+import type { HttpAddress } from "../../src/admin/client/broker-link.js";
 import { runProgram } from "../../src/cluster/engines/kafka.js";
 import type { ConsoleEvent } from "../../src/console/event.js";
 import { ConsoleFeed } from "../../src/console/server/feed.js";

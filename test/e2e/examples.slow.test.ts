@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/broker-link.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { filesBelow, read, root } from "../house/source.js";
 import { type Program, Project } from "../support/project.js";

@@ -5,7 +5,7 @@ import { createConnection } from "node:net";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client-security.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { read } from "../house/source.js";
 import { engine, until } from "../support/cluster.js";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { after, afterEach, before, beforeEach, test } from "node:test";
-import { BrokerLink } from "../../src/admin/broker-link.js";
-import { electLeaders } from "../../src/admin/elections.js";
-import { reassign } from "../../src/admin/reassignments.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { clusterStatus } from "../../src/admin/status.js";
-import { describeTopics } from "../../src/admin/topics.js";
+import { electLeaders } from "../../src/admin/topics/elections.js";
+import { reassign } from "../../src/admin/topics/reassignments.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { GroupReader } from "../../src/admin/group-reader.js";
-import { coordinatorOf } from "../../src/admin/groups.js";
-import { ProducerTransaction } from "../../src/admin/producer-transaction.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { GroupReader } from "../../src/admin/groups/group-reader.js";
+import { coordinatorOf } from "../../src/admin/groups/groups.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { ASSIGNORS } from "../../src/core/client/assignors.js";
 import { until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { get } from "node:http";
 import { after, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/broker-link.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { RELEASE } from "../../src/runtime/release.js";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { onCluster, onTopic } from "../../src/admin/rights.js";
-import { createTopic } from "../../src/admin/topics.js";
+import { onCluster, onTopic } from "../../src/admin/access/rights.js";
+import { createTopic } from "../../src/admin/topics/topics.js";
 import { CommandTarget, targetProperties } from "../support/command-target.js";
 import { commandTests } from "../support/command-tests.js";
 import { freePorts, NodeGroup } from "../support/node-group.js";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
+import { describeUsers } from "../../src/admin/access/users.js";
 import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client-security.js";
-import { describeUsers } from "../../src/admin/users.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
 import { type ClusterSecurity, javaSettings } from "../../src/cluster/cluster-security.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { serveConsole } from "../../src/console/server/serve.js";

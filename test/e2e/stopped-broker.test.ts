@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { parseTopicSpec } from "../../src/admin/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { leaderOf, makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.js";
 import { kafkaJs } from "../support/kafkajs.js";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { retry } from "../../src/admin/groups.js";
+import { retry } from "../../src/admin/groups/groups.js";
 import { writeSnapshotFile } from "../../src/cluster/snapshots/snapshot-file.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { unwrapSnapshot } from "../../src/embedded/snapshot.js";

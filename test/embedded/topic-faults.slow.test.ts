@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/broker-link.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";
 import { buildBatch } from "../../src/core/protocol/records/builder.js";

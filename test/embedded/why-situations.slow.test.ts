@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import type { Explanation } from "../../src/admin/reports.js";
-import { createTopic, deleteTopics } from "../../src/admin/topics.js";
-import { why } from "../../src/admin/why.js";
+import { createTopic, deleteTopics } from "../../src/admin/topics/topics.js";
+import { why } from "../../src/admin/why/why.js";
 import { brokerAddresses } from "../../src/console/server/target.js";
 import { SeededRandom } from "../../src/core/base/random.js";
 import { PROTOCOLS, type Protocol, ScriptedConsumer } from "../support/scripted-consumer.js";

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { securedRuntime } from "../../src/admin/client-security.js";
-import { deleteRecords, planDeletion } from "../../src/admin/delete-records.js";
-import { callCoordinator, commitOffsets } from "../../src/admin/groups.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { THIS_PROCESS } from "../../src/admin/this-process.js";
-import { why } from "../../src/admin/why.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { THIS_PROCESS } from "../../src/admin/client/this-process.js";
+import { callCoordinator, commitOffsets } from "../../src/admin/groups/groups.js";
+import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
+import { why } from "../../src/admin/why/why.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { Holdfast } from "../../src/index.js";
 import { engine, until } from "../support/cluster.js";

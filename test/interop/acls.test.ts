@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
-import { setPassword } from "../../src/admin/users.js";
+import { setPassword } from "../../src/admin/access/users.js";
 import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../src/cluster/cluster-security.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";

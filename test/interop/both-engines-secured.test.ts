@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect } from "node:tls";
 import kafkajs from "kafkajs";
-import { securedRuntime } from "../../src/admin/client-security.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
 import { alterConfigs } from "../../src/admin/configs.js";
 import { CertificateAuthority, type CertifiedKey } from "../../src/cluster/certificates.js";
 import type { EngineName } from "../../src/cluster/engine.js";

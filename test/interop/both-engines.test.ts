@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { clusterStatus } from "../../src/admin/status.js";
-import { describeTopics } from "../../src/admin/topics.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import { makeTopic, until, untilInSync, untilServing, withAdmin } from "../support/cluster.js";
 import type { ExchangeClient } from "../support/exchange-client.js";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Admin } from "../../src/admin/admin.js";
-import { findRebalance } from "../../src/admin/group-rebalance.js";
-import type { RebalanceReport } from "../../src/admin/group-rebalance-report.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
-import { createTopic } from "../../src/admin/topics.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import { findRebalance } from "../../src/admin/groups/group-rebalance.js";
+import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { createTopic } from "../../src/admin/topics/topics.js";
 import { engine, makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { sendHeartbeat } from "../support/group-heartbeat.js";

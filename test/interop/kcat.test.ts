@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { pause } from "../../src/admin/readiness.js";
-import { describeTopics } from "../../src/admin/topics.js";
+import { describeTopics } from "../../src/admin/topics/topics.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { barrier } from "../support/barrier.js";
 import { makeTopic, startCluster, untilInSync, withAdmin } from "../support/cluster.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../src/admin/record-ports.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { type Api, Apis, type ResponseOf } from "../../src/core/protocol/apis.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import type { BrokerLink } from "../../src/admin/broker-link.js";
+import type { BrokerLink } from "../../src/admin/client/broker-link.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { errorName } from "../../src/core/protocol/errors.js";

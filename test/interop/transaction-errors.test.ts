@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { BrokerLink } from "../../src/admin/broker-link.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { pause } from "../../src/admin/readiness.js";
 import type { EngineName } from "../../src/cluster/engine.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";

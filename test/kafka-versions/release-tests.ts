@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { fetchVersions } from "../../src/admin/broker-versions.js";
-import { describeQuotas } from "../../src/admin/quotas.js";
+import { describeQuotas } from "../../src/admin/access/quotas.js";
+import { fetchVersions } from "../../src/admin/client/broker-versions.js";
 import { until } from "../support/cluster.js";
 import { commandTests } from "../support/command-tests.js";
 import { RECORDED_API_VERSIONS } from "../support/recorded-api-versions.js";

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { after, afterEach, before, test } from "node:test";
 import { Admin } from "../../src/admin/admin.js";
-import { parseTopicSpec } from "../../src/admin/topic-spec.js";
-import { createTopic, deleteTopics } from "../../src/admin/topics.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
+import { createTopic, deleteTopics } from "../../src/admin/topics/topics.js";
 import { CommandLine } from "../support/command-line.js";
 import { MAIN, type Running } from "../support/main-process.js";
 

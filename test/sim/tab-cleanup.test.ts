@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { before, test } from "node:test";
-import type { GroupListing } from "../../src/admin/groups.js";
+import type { GroupListing } from "../../src/admin/groups/groups.js";
 import type { StoryBase } from "../../src/console/event.js";
 import { type RouteResponse, TabWorld } from "../../src/learn/tab/tab-world.js";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { RebalanceReport } from "../../src/admin/group-rebalance-report.js";
+import type { RebalanceReport } from "../../src/admin/groups/group-rebalance-report.js";
 import type { ConsoleEvent } from "../../src/console/event.js";
 import {
   buildGroupStates,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import type { Admin } from "../../src/admin/admin.js";
-import type { BrokerLink } from "../../src/admin/broker-link.js";
+import type { BrokerLink } from "../../src/admin/client/broker-link.js";
 import { alterConfigs } from "../../src/admin/configs.js";
-import { listGroups } from "../../src/admin/groups.js";
+import { listGroups } from "../../src/admin/groups/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { leaderOf, makeTopic, restartStopped, startCluster, until, untilInSync, withAdmin } from "./cluster.js";

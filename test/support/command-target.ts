@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../../src/admin/acls.js";
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../../src/admin/access/acls.js";
+import type { Right } from "../../src/admin/access/rights.js";
 import { Admin } from "../../src/admin/admin.js";
-import type { ClientRuntime } from "../../src/admin/client-runtime.js";
-import { securedRuntime } from "../../src/admin/client-security.js";
-import type { Right } from "../../src/admin/rights.js";
+import type { ClientRuntime } from "../../src/admin/client/client-runtime.js";
+import { securedRuntime } from "../../src/admin/client/client-security.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import { until } from "./cluster.js";
 import type { Outcome } from "./main-process.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Right, rightText } from "../../src/admin/rights.js";
+import { type Right, rightText } from "../../src/admin/access/rights.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { writeBatch } from "../../src/sim/workload/records.js";
 import { COMMAND_CASES, type CommandCase } from "./command-cases.js";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { electLeaders } from "../../src/admin/elections.js";
-import { parseTopicSpec } from "../../src/admin/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics.js";
+import { electLeaders } from "../../src/admin/topics/elections.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
 import { corruptLog } from "../../src/cluster/corrupt-log.js";
 import type { CorruptionSpec } from "../../src/cluster/corruption.js";
 import { metaProperties, newUuid } from "../../src/cluster/engines/meta-properties.js";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/rights.js";
+import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.js";
 import { repositoryRoot } from "./repository.js";
 
 export interface DocumentedRights {

@@ -1,5 +1,5 @@
 import type { Admin } from "../../src/admin/admin.js";
-import { callCoordinator } from "../../src/admin/groups.js";
+import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 
 /**

@@ -1,6 +1,6 @@
-import { BrokerLink } from "../../src/admin/broker-link.js";
+import { BrokerLink } from "../../src/admin/client/broker-link.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { Failure } from "../../src/admin/failure.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { errorName } from "../../src/core/protocol/errors.js";
 import { buildBatch } from "../../src/core/protocol/records/builder.js";

@@ -1,7 +1,7 @@
-import type { Isolation } from "../../src/admin/isolation.js";
-import { LATEST, offsetsAt } from "../../src/admin/partition-offsets.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { RecordReader } from "../../src/admin/record-reader.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
+import type { Isolation } from "../../src/admin/records/isolation.js";
+import { LATEST, offsetsAt } from "../../src/admin/records/partition-offsets.js";
+import { RecordReader } from "../../src/admin/records/record-reader.js";
 import { type RunningCluster, until, withAdmin } from "./cluster.js";
 
 /** Timeout for starting a program on a busy machine, in ms. */

@@ -1,4 +1,4 @@
-import { coordinatorOf } from "../../src/admin/groups.js";
+import { coordinatorOf } from "../../src/admin/groups/groups.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
 import { untilInSync, withAdmin } from "./cluster.js";
 import { untilCommitted } from "./records.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/rights.js";
+import { onCluster, onGroup, onTopic, onTransactionalId, type Right } from "../../src/admin/access/rights.js";
 import { ClusterPages } from "../../src/console/server/cluster-pages.js";
 import { Target } from "../../src/console/server/target.js";
 import type { CommandTarget } from "./command-target.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Admin } from "../../src/admin/admin.js";
-import { callCoordinator } from "../../src/admin/groups.js";
+import { callCoordinator } from "../../src/admin/groups/groups.js";
 import { encodeAssignment, encodeSubscription } from "../../src/core/client/consumer-protocol.js";
 import { Apis } from "../../src/core/protocol/apis.js";
 import { ErrorCode } from "../../src/core/protocol/errors.js";

@@ -1,12 +1,12 @@
 // Situations with a known cause for a missing record, for testing `why` on simulated brokers.
 
 import type { Admin } from "../../src/admin/admin.js";
-import { deleteRecords, planDeletion } from "../../src/admin/delete-records.js";
-import { deleteGroup } from "../../src/admin/groups.js";
-import { ProducerTransaction } from "../../src/admin/producer-transaction.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
+import { deleteGroup } from "../../src/admin/groups/groups.js";
+import { deleteRecords, planDeletion } from "../../src/admin/records/delete-records.js";
+import { ProducerTransaction } from "../../src/admin/records/producer-transaction.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import type { Explanation } from "../../src/admin/reports.js";
-import type { Cause } from "../../src/admin/why-causes.js";
+import type { Cause } from "../../src/admin/why/why-causes.js";
 import type { Protocol, ScriptedConsumer } from "./scripted-consumer.js";
 
 type Reason = Explanation["reason"];

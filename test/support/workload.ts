@@ -1,8 +1,8 @@
 import { Admin } from "../../src/admin/admin.js";
-import type { Isolation } from "../../src/admin/isolation.js";
+import { recordPorts } from "../../src/admin/client/record-ports.js";
 import { pause } from "../../src/admin/readiness.js";
-import { recordPorts } from "../../src/admin/record-ports.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
+import type { Isolation } from "../../src/admin/records/isolation.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
 import type { RunningCluster } from "./cluster.js";
 import { type Acknowledged, assertExactlyOnceInOrder, type Read } from "./history.js";
 import { allRecords } from "./records.js";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { alterConfigs, describeConfigs } from "../../src/admin/configs.js";
-import { commitOffsets, committedOffsets, deleteGroup, listGroups } from "../../src/admin/groups.js";
-import { parseTopicSpec } from "../../src/admin/topic-spec.js";
-import { createTopic, describeTopics } from "../../src/admin/topics.js";
+import { commitOffsets, committedOffsets, deleteGroup, listGroups } from "../../src/admin/groups/groups.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
+import { createTopic, describeTopics } from "../../src/admin/topics/topics.js";
 import { SimulatedConsole } from "../support/simulated-console.js";
 
 // Tests the admin client on simulated brokers, where waiting for a timeout costs no real time.

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { alterQuotas } from "../../src/admin/access/quotas.js";
 import { Admin } from "../../src/admin/admin.js";
-import type { Throttling } from "../../src/admin/client-runtime.js";
-import { GroupReader } from "../../src/admin/group-reader.js";
-import { alterQuotas } from "../../src/admin/quotas.js";
-import { RecordSender } from "../../src/admin/record-sender.js";
-import { parseTopicSpec } from "../../src/admin/topic-spec.js";
-import { createTopic, deleteTopics, describeTopics } from "../../src/admin/topics.js";
+import type { Throttling } from "../../src/admin/client/client-runtime.js";
+import { GroupReader } from "../../src/admin/groups/group-reader.js";
+import { RecordSender } from "../../src/admin/records/record-sender.js";
+import { parseTopicSpec } from "../../src/admin/topics/topic-spec.js";
+import { createTopic, deleteTopics, describeTopics } from "../../src/admin/topics/topics.js";
 import { SimulatedConsole } from "../support/simulated-console.js";
 import { sample } from "../support/variants.js";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { commitOffsets } from "../../src/admin/groups.js";
-import { partitionForKey } from "../../src/admin/partitioner.js";
+import { commitOffsets } from "../../src/admin/groups/groups.js";
+import { partitionForKey } from "../../src/admin/records/partitioner.js";
 import type {
   ClusterLag,
   ConfigEntry,

@@ -1,6 +1,6 @@
 import { Command } from "commander";
-import { OPERATIONS } from "../../admin/acl-operations.js";
-import type { Acl } from "../../admin/acls.js";
+import { OPERATIONS } from "../../admin/access/acl-operations.js";
+import type { Acl } from "../../admin/access/acls.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { nonEmpty } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
@@ -65,7 +65,7 @@ function parseOperation(value: string): string {
 async function list(options: AclOptions): Promise<void> {
   const filter = toFilter(options);
   await withAdmin(options, async (admin) => {
-    const { describeAcls } = await import("../../admin/acls.js");
+    const { describeAcls } = await import("../../admin/access/acls.js");
     await show(await describeAcls(admin, filter), options);
   });
 }
@@ -90,7 +90,7 @@ async function create(options: AclOptions): Promise<void> {
     permission: options.deny ? "deny" : "allow",
   };
   await withAdmin(options, async (admin) => {
-    const { createAcl } = await import("../../admin/acls.js");
+    const { createAcl } = await import("../../admin/access/acls.js");
     await createAcl(admin, acl);
     await show([acl], options);
   });
@@ -101,7 +101,7 @@ async function remove(options: AclOptions): Promise<void> {
   if (filter.resourceName === null && filter.principal === null)
     throw new Failure("This would delete every ACL.", "Specify a resource or a --principal.", ExitCode.usage);
   await withAdmin(options, async (admin) => {
-    const { deleteAcls } = await import("../../admin/acls.js");
+    const { deleteAcls } = await import("../../admin/access/acls.js");
     await show(await deleteAcls(admin, filter), options);
   });
 }

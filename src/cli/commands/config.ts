@@ -133,7 +133,7 @@ export async function alterResource(
  * in `deleted`.
  */
 export async function configChanges(words: readonly string[], deleted: readonly string[]): Promise<ConfigChange[]> {
-  const { parseAssignments } = await import("../../admin/assignments.js");
+  const { parseAssignments } = await import("../../admin/topics/assignments.js");
   const changes: ConfigChange[] = Object.entries(parseAssignments(words, "")).map(([name, value]) => ({
     name,
     value: value === "" ? null : value,

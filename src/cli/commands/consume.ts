@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
+import { onTopic } from "../../admin/access/rights.js";
 import type { Admin } from "../../admin/admin.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { ISOLATIONS, type Isolation } from "../../admin/isolation.js";
-import type { ReadOptions, ReadRecord } from "../../admin/record-reader.js";
-import { onTopic } from "../../admin/rights.js";
+import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
+import type { ReadOptions, ReadRecord } from "../../admin/records/record-reader.js";
 import { ASSIGNORS, type Assignor } from "../../core/client/assignors.js";
 import { nonEmpty, topicName, wholeNumber } from "../options.js";
 import { GapNotes } from "../output/gap-notes.js";
@@ -136,8 +136,8 @@ async function read(
   { show, onGap }: Output,
 ): Promise<void> {
   const [{ RecordReader }, { recordPorts }] = await Promise.all([
-    import("../../admin/record-reader.js"),
-    import("../../admin/record-ports.js"),
+    import("../../admin/records/record-reader.js"),
+    import("../../admin/client/record-ports.js"),
   ]);
   const reader = new RecordReader(admin, topic, await recordPorts(), {
     partitions: partitions.length === 0 ? null : partitions,
@@ -159,9 +159,9 @@ async function readNewest(
   { show, onGap }: Output,
 ): Promise<void> {
   const [{ newestRecords }, { RecordReader }, { recordPorts }] = await Promise.all([
-    import("../../admin/newest-records.js"),
-    import("../../admin/record-reader.js"),
-    import("../../admin/record-ports.js"),
+    import("../../admin/records/newest-records.js"),
+    import("../../admin/records/record-reader.js"),
+    import("../../admin/client/record-ports.js"),
   ]);
   const ports = await recordPorts();
   const partitions = partition.length === 0 ? null : partition;
@@ -181,9 +181,9 @@ async function readAsGroup(
   { show, onGap }: Output,
 ): Promise<void> {
   const [{ GroupReader }, { recordPorts }, { requireTopicRight }] = await Promise.all([
-    import("../../admin/group-reader.js"),
-    import("../../admin/record-ports.js"),
-    import("../../admin/topic-rights.js"),
+    import("../../admin/groups/group-reader.js"),
+    import("../../admin/client/record-ports.js"),
+    import("../../admin/access/topic-rights.js"),
   ]);
   // A member that may not read would take partitions from the others until its session timed out.
   await requireTopicRight(admin, "read", topic);

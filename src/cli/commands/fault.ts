@@ -157,7 +157,7 @@ async function kill(broker: string | undefined, options: Options): Promise<void>
 
 async function coordinatorFor(transactionalId: string, options: Options): Promise<number> {
   const [{ coordinatorOf }, { chosenCluster, connectToChosen }] = await Promise.all([
-    import("../../admin/groups.js"),
+    import("../../admin/groups/groups.js"),
     import("../which-cluster.js"),
   ]);
   const admin = await connectToChosen({ ...options, bootstrapServer: (await chosenCluster(options)).bootstrapServers });

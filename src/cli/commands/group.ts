@@ -1,8 +1,8 @@
 import { Command } from "commander";
+import { onGroup, onTopic } from "../../admin/access/rights.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { withFormerNames } from "../../admin/former-names.js";
-import type { ResetTarget } from "../../admin/groups.js";
-import { onGroup, onTopic } from "../../admin/rights.js";
+import type { ResetTarget } from "../../admin/groups/groups.js";
 import { formatTime, timeParser } from "../instant.js";
 import { assignment, each, integer, nonEmptyName } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
@@ -107,8 +107,8 @@ async function list(options: CommonOptions): Promise<void> {
 async function describe(names: readonly string[], options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeGroup }, { findRebalance }, { groupText }, { print, printJson }, ports] = await Promise.all([
-      import("../../admin/group-description.js"),
-      import("../../admin/group-rebalance.js"),
+      import("../../admin/groups/group-description.js"),
+      import("../../admin/groups/group-rebalance.js"),
       import("../output/group-text.js"),
       import("../output/output.js"),
       admin.runtime.recordPorts(),
@@ -202,7 +202,7 @@ async function remove(names: readonly string[], options: CommonOptions & { reado
 }
 
 function loadModules() {
-  return Promise.all([import("../../admin/groups.js"), import("../output/output.js")]);
+  return Promise.all([import("../../admin/groups/groups.js"), import("../output/output.js")]);
 }
 
 function toResetTarget(options: ResetOptions): ResetTarget {

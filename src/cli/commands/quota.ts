@@ -57,7 +57,7 @@ function parseAddress(value: string): string {
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeQuotas }, output] = await Promise.all([
-      import("../../admin/quotas.js"),
+      import("../../admin/access/quotas.js"),
       import("../output/output.js"),
     ]);
     const { quotas } = await describeQuotas(admin);
@@ -93,7 +93,7 @@ async function remove(names: readonly string[], options: QuotaOptions): Promise<
 async function applyQuotaChanges(limits: readonly QuotaChange[], options: QuotaOptions): Promise<void> {
   const clients = selectedClients(options);
   await withAdmin(options, async (admin) => {
-    const { alterQuotas } = await import("../../admin/quotas.js");
+    const { alterQuotas } = await import("../../admin/access/quotas.js");
     await alterQuotas(admin, clients, limits);
     if (options.json) (await import("../output/output.js")).printJson({ clients, limits });
   });

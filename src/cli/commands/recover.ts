@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { ISOLATIONS, type Isolation } from "../../admin/isolation.js";
+import { ISOLATIONS, type Isolation } from "../../admin/records/isolation.js";
 import { each, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
 import { keyFormatOption, keySeparatorOption, type RecordFormat } from "../output/record-output.js";
 import { addCommonOptions, type CommonOptions } from "../with-admin.js";

@@ -1,7 +1,7 @@
 import type { Command } from "commander";
-import type { DeletionTarget } from "../../admin/delete-records.js";
+import { onTopic } from "../../admin/access/rights.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { onTopic } from "../../admin/rights.js";
+import type { DeletionTarget } from "../../admin/records/delete-records.js";
 import { confirmLoss } from "../confirm.js";
 import { timeParser } from "../instant.js";
 import { each, topicName, wholeNumber } from "../options.js";
@@ -60,7 +60,7 @@ async function deleteFrom(topic: string, options: DeleteRecordsOptions): Promise
     options,
     async (admin) => {
       const [{ deleteRecords, planDeletion }, { note, print, printJson }] = await Promise.all([
-        import("../../admin/delete-records.js"),
+        import("../../admin/records/delete-records.js"),
         import("../output/output.js"),
       ]);
       const partitions = options.partition.length === 0 ? null : options.partition;

@@ -43,7 +43,7 @@ async function elect(topic: string, options: ElectOptions): Promise<void> {
   const kind = options.unclean === true ? "unclean" : "preferred";
   await withAdmin(options, async (admin) => {
     const [{ electLeaders, planElections }, { note, print, printJson }] = await Promise.all([
-      import("../../admin/elections.js"),
+      import("../../admin/topics/elections.js"),
       import("../output/output.js"),
     ]);
     const partitions = options.partition.length === 0 ? null : options.partition;

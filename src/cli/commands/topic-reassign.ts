@@ -1,7 +1,7 @@
 import type { Command } from "commander";
+import { onCluster } from "../../admin/access/rights.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import type { Placement } from "../../admin/reassignments.js";
-import { onCluster } from "../../admin/rights.js";
+import type { Placement } from "../../admin/topics/reassignments.js";
 import { each, topicName, wholeNumber } from "../options.js";
 import { addCommonOptions, type CommonOptions, withAdmin } from "../with-admin.js";
 
@@ -69,8 +69,8 @@ async function reassignTopic(topic: string, options: ReassignOptions): Promise<v
         { describeTopics },
         { counted, note, print, printJson },
       ] = await Promise.all([
-        import("../../admin/reassignments.js"),
-        import("../../admin/topics.js"),
+        import("../../admin/topics/reassignments.js"),
+        import("../../admin/topics/topics.js"),
         import("../output/output.js"),
       ]);
       if (options.cancel === true) {

@@ -84,7 +84,7 @@ Examples:
 
 async function list(options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { describeTopics } = await import("../../admin/topics.js");
+    const { describeTopics } = await import("../../admin/topics/topics.js");
     const { print, printJson, table } = await import("../output/output.js");
     const topics = (await describeTopics(admin, null)).map((topic) => ({
       name: topic.name,
@@ -102,7 +102,7 @@ async function list(options: TopicOptions): Promise<void> {
 
 async function describe(names: readonly string[], options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { describeTopics } = await import("../../admin/topics.js");
+    const { describeTopics } = await import("../../admin/topics/topics.js");
     const { print, printJson, table } = await import("../output/output.js");
     const topics = await describeTopics(admin, names.length === 0 ? null : names);
     if (options.json) return printJson(topics);
@@ -128,9 +128,9 @@ async function describe(names: readonly string[], options: TopicOptions): Promis
 }
 
 async function create(name: string, options: TopicOptions): Promise<void> {
-  const { parseTopicSpec } = await import("../../admin/topic-spec.js");
-  const { createTopic } = await import("../../admin/topics.js");
-  const { parseAssignments } = await import("../../admin/assignments.js");
+  const { parseTopicSpec } = await import("../../admin/topics/topic-spec.js");
+  const { createTopic } = await import("../../admin/topics/topics.js");
+  const { parseAssignments } = await import("../../admin/topics/assignments.js");
   const spec = parseTopicSpec(name);
   spec.partitions = mergeValues(spec.partitions, options.partitions, "--partitions", name);
   spec.replicationFactor = mergeValues(spec.replicationFactor, options.replicationFactor, "--replication-factor", name);
@@ -166,7 +166,7 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
   const resource = { type: "topic", name } as const;
   const changes = await configChanges(options.config, []);
   await withAdmin(options, async (admin) => {
-    const { addPartitions } = await import("../../admin/topics.js");
+    const { addPartitions } = await import("../../admin/topics/topics.js");
     const { alterConfigs } = await import("../../admin/configs.js");
     const { print, printJson } = await import("../output/output.js");
     const hasChanges = changes.length > 0;
@@ -190,7 +190,7 @@ async function alter(name: string, options: TopicOptions): Promise<void> {
 
 async function remove(names: readonly string[], options: TopicOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const { deleteTopics } = await import("../../admin/topics.js");
+    const { deleteTopics } = await import("../../admin/topics/topics.js");
     const { print, printJson } = await import("../output/output.js");
     await deleteTopics(admin, names);
     if (options.json) printJson({ deleted: names });

@@ -2,8 +2,8 @@ import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { withFormerNames } from "../../admin/former-names.js";
-import type { RecordPorts } from "../../admin/record-sender.js";
-import type { PartitionTrace } from "../../admin/trace.js";
+import type { RecordPorts } from "../../admin/records/record-sender.js";
+import type { PartitionTrace } from "../../admin/records/trace.js";
 import { formatTimestampIso } from "../../console/moment.js";
 import { addresses, nonEmpty } from "../options.js";
 import { textOrBase64, withExactTimestamp } from "../output/record-text.js";
@@ -60,10 +60,10 @@ async function run(given: string, options: TraceOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ tracePartition }, { recordPorts }, { describeTopics }, { requireTopicRight }, { print }] =
       await Promise.all([
-        import("../../admin/trace.js"),
-        import("../../admin/record-ports.js"),
-        import("../../admin/topics.js"),
-        import("../../admin/topic-rights.js"),
+        import("../../admin/records/trace.js"),
+        import("../../admin/client/record-ports.js"),
+        import("../../admin/topics/topics.js"),
+        import("../../admin/access/topic-rights.js"),
         import("../output/output.js"),
       ]);
     const ports = await recordPorts();
@@ -98,7 +98,7 @@ async function runSend(
     await Promise.all([
       import("../launch/broker-listeners.js"),
       import("../output/trace-journey.js"),
-      import("../../admin/trace.js"),
+      import("../../admin/records/trace.js"),
       import("../which-cluster.js"),
       import("../output/output.js"),
       import("../../admin/admin.js"),

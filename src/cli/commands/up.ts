@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { parseTopicSpec } from "../../admin/topic-spec.js";
+import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
 import {
   assignment,
   connectOption,

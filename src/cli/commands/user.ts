@@ -31,7 +31,7 @@ export function define(): Command {
 async function list(options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
     const [{ describeUsers }, output] = await Promise.all([
-      import("../../admin/users.js"),
+      import("../../admin/access/users.js"),
       import("../output/output.js"),
     ]);
     const users = await describeUsers(admin);
@@ -51,7 +51,7 @@ async function create(user: string, options: PasswordOptions): Promise<void> {
   const password = given ?? randomBytes(PASSWORD_BYTES).toString("base64url");
   await withAdmin(options, async (admin) => {
     const [{ setPassword }, output] = await Promise.all([
-      import("../../admin/users.js"),
+      import("../../admin/access/users.js"),
       import("../output/output.js"),
     ]);
     await setPassword(await admin.anyWithController(), user, password, mechanism);
@@ -72,7 +72,10 @@ async function readPasswordFromStdin(): Promise<string> {
 
 async function remove(user: string, options: CommonOptions): Promise<void> {
   await withAdmin(options, async (admin) => {
-    const [{ deleteUser }, output] = await Promise.all([import("../../admin/users.js"), import("../output/output.js")]);
+    const [{ deleteUser }, output] = await Promise.all([
+      import("../../admin/access/users.js"),
+      import("../output/output.js"),
+    ]);
     await deleteUser(admin, user);
     if (options.json) output.printJson({ user, deleted: true });
   });

@@ -35,8 +35,8 @@ async function explain(record: string, options: WhyOptions): Promise<void> {
     );
   await withAdmin(options, async (admin) => {
     const [{ why }, { recordPorts }, { print, printJson, table }] = await Promise.all([
-      import("../../admin/why.js"),
-      import("../../admin/record-ports.js"),
+      import("../../admin/why/why.js"),
+      import("../../admin/client/record-ports.js"),
       import("../output/output.js"),
     ]);
     const question = { topic, partition: Number(partition), offset: Number(offset), group: options.group };

@@ -1,11 +1,11 @@
+import { requireTopicRight } from "../../admin/access/topic-rights.js";
 import type { Admin } from "../../admin/admin.js";
-import { parseAssignment } from "../../admin/assignments.js";
+import { recordPorts } from "../../admin/client/record-ports.js";
 import { describeConfigs, type Resource } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";
-import type { ProducerTransaction } from "../../admin/producer-transaction.js";
-import { recordPorts } from "../../admin/record-ports.js";
-import { RecordSender, type SentBatch } from "../../admin/record-sender.js";
-import { requireTopicRight } from "../../admin/topic-rights.js";
+import type { ProducerTransaction } from "../../admin/records/producer-transaction.js";
+import { RecordSender, type SentBatch } from "../../admin/records/record-sender.js";
+import { parseAssignment } from "../../admin/topics/assignments.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { ACKS, CODECS, type ProduceOptions } from "../commands/produce.js";
@@ -59,7 +59,7 @@ async function sendInTransaction(
   batches: Batches,
 ): Promise<void> {
   const [{ ProducerTransaction }, { runInTransaction }] = await Promise.all([
-    import("../../admin/producer-transaction.js"),
+    import("../../admin/records/producer-transaction.js"),
     import("./in-transaction.js"),
   ]);
   const transaction = new ProducerTransaction(admin, transactionalId);

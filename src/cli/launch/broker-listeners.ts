@@ -1,4 +1,4 @@
-import type { HttpAddress } from "../../admin/broker-link.js";
+import type { HttpAddress } from "../../admin/client/broker-link.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import type { ClusterChoice } from "../options.js";
 
@@ -16,7 +16,7 @@ export interface ListenerSelection extends ClusterChoice {
 export async function brokerListeners(options: ListenerSelection): Promise<HttpAddress[]> {
   if (options.http !== undefined) {
     const [{ parseBootstrapServers }, { probeClock }] = await Promise.all([
-      import("../../admin/addresses.js"),
+      import("../../admin/client/addresses.js"),
       import("../../admin/clock-probe.js"),
     ]);
     // Each broker reports its own id. If a broker does not respond, its position in the list serves

@@ -1,5 +1,5 @@
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { parseTopicSpec } from "../../admin/topic-spec.js";
+import { parseTopicSpec } from "../../admin/topics/topic-spec.js";
 import type { LocalClusterOptions } from "../../cluster/local-cluster.js";
 import type { ClusterSnapshot } from "../../cluster/snapshots/cluster-snapshot.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";

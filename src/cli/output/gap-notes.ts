@@ -1,6 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
 import { Failure } from "../../admin/failure.js";
-import { offsetsText } from "../../admin/offset-ranges.js";
+import { offsetsText } from "../../admin/records/offset-ranges.js";
 import type { OffsetRange } from "../../admin/reports.js";
 import { note } from "./output.js";
 
@@ -29,7 +29,7 @@ export class GapNotes {
   }
 
   private async fetchIsCompacted(): Promise<boolean> {
-    const { topicConfigs } = await import("../../admin/topic-configs.js");
+    const { topicConfigs } = await import("../../admin/topics/topic-configs.js");
     try {
       const policy = (await topicConfigs(this.admin, [this.topic], "cleanup.policy")).get(this.topic);
       return policy?.includes("compact") ?? true;

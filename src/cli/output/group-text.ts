@@ -1,5 +1,5 @@
-import type { GroupMember, GroupReport } from "../../admin/group-description.js";
-import { type RebalanceReport, rebalanceText } from "../../admin/group-rebalance-report.js";
+import type { GroupMember, GroupReport } from "../../admin/groups/group-description.js";
+import { type RebalanceReport, rebalanceText } from "../../admin/groups/group-rebalance-report.js";
 import { groupPartitionsByTopic } from "../../core/base/topic-partition.js";
 import { formatTime } from "../instant.js";
 import { counted, table } from "./output.js";

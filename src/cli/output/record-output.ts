@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import type { ReadRecord } from "../../admin/record-reader.js";
+import type { ReadRecord } from "../../admin/records/record-reader.js";
 import { formatKey, KEY_FORMATS, type KeyFormat } from "../input/number-keys.js";
 import { separator } from "../options.js";
 import { textOrBase64, withExactTimestamp } from "./record-text.js";

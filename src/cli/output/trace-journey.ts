@@ -1,9 +1,9 @@
 import { randomBytes } from "node:crypto";
 import type { Admin } from "../../admin/admin.js";
-import type { HttpAddress } from "../../admin/broker-link.js";
+import type { HttpAddress } from "../../admin/client/broker-link.js";
 import type { EventSource, StreamedEvent } from "../../admin/event-source.js";
 import { Failure } from "../../admin/failure.js";
-import type { RecordPorts } from "../../admin/record-sender.js";
+import type { RecordPorts } from "../../admin/records/record-sender.js";
 import type { ConsoleEvent } from "../../console/event.js";
 import type { Journey, JourneyStop } from "../../learn/story/journey.js";
 
@@ -44,8 +44,8 @@ export async function sendAndWatch(
 ): Promise<SentRecord> {
   const [{ Journey, explainBounds }, { RecordSender }, { fetchRecord }] = await Promise.all([
     import("../../learn/story/journey.js"),
-    import("../../admin/record-sender.js"),
-    import("../../admin/fetch-records.js"),
+    import("../../admin/records/record-sender.js"),
+    import("../../admin/records/fetch-records.js"),
   ]);
   const id = randomBytes(4).toString("hex");
   const run = {

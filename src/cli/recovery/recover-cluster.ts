@@ -1,11 +1,11 @@
 import type { Admin } from "../../admin/admin.js";
 import { damageText } from "../../admin/broker-health.js";
 import { ExitCode, Failure, NoResponseFailure } from "../../admin/failure.js";
-import { offsetsText } from "../../admin/offset-ranges.js";
-import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery.js";
-import { splitUnreadable } from "../../admin/recovery-plan.js";
+import { offsetsText } from "../../admin/records/offset-ranges.js";
+import { applyRecovery, needsDecision, surveyCluster } from "../../admin/recovery/recovery.js";
+import { splitUnreadable } from "../../admin/recovery/recovery-plan.js";
+import { brokersText } from "../../admin/recovery/unclean-election.js";
 import type { PartitionRecovery, RecoveryReport } from "../../admin/reports.js";
-import { brokersText } from "../../admin/unclean-election.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { RecoverOptions } from "../commands/recover.js";
 import { confirmPlan } from "../confirm.js";

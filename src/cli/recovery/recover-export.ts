@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { countOffsets, offsetsText } from "../../admin/offset-ranges.js";
+import { countOffsets, offsetsText } from "../../admin/records/offset-ranges.js";
 import type { OffsetRange } from "../../admin/reports.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { Disk } from "../../core/ports/index.js";

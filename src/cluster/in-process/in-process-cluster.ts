@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClientRuntime, ScheduledCall } from "../../admin/client-runtime.js";
+import type { ClientRuntime, ScheduledCall } from "../../admin/client/client-runtime.js";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { pause, waitForBrokers } from "../../admin/readiness.js";
 import type { Loss } from "../../admin/reports.js";

@@ -1,4 +1,4 @@
-import type { ClientRuntime } from "../../admin/client-runtime.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { SeededRandom } from "../../core/base/random.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
 import { START_WALL_MS } from "../../sim/kernel/simulation.js";

@@ -1,9 +1,9 @@
 import type { Hono } from "hono";
-import { type Acl, createAcl, deleteAcls, describeAcls } from "../../admin/acls.js";
+import { type Acl, createAcl, deleteAcls, describeAcls } from "../../admin/access/acls.js";
+import { alterQuotas, describeQuotas } from "../../admin/access/quotas.js";
+import { deleteUser, describeUsers, setPassword } from "../../admin/access/users.js";
 import { Failure } from "../../admin/failure.js";
-import { alterQuotas, describeQuotas } from "../../admin/quotas.js";
 import type { QuotaChange, QuotaClient } from "../../admin/reports.js";
-import { deleteUser, describeUsers, setPassword } from "../../admin/users.js";
 import { describeAccess } from "../access.js";
 import { FieldFailure, requireTypedName } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { connectToBroker } from "../../admin/admin.js";
-import { fetchVersions } from "../../admin/broker-versions.js";
+import { fetchVersions } from "../../admin/client/broker-versions.js";
 import { configsWithFallbacks } from "../../admin/config-fallbacks.js";
 import { alterConfigs } from "../../admin/configs.js";
 import { Failure } from "../../admin/failure.js";

@@ -1,4 +1,4 @@
-import type { Address } from "../../admin/broker-link.js";
+import type { Address } from "../../admin/client/broker-link.js";
 import { type ClockReading, probeClock } from "../../admin/clock-probe.js";
 import { EventSource, type EventSourceListener, type StreamedEvent } from "../../admin/event-source.js";
 import type { ReportedEvent } from "./feed.js";

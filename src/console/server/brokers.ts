@@ -1,6 +1,6 @@
 import { type Admin, connectToBroker } from "../../admin/admin.js";
-import type { BrokerLink } from "../../admin/broker-link.js";
-import { fetchVersions } from "../../admin/broker-versions.js";
+import type { BrokerLink } from "../../admin/client/broker-link.js";
+import { fetchVersions } from "../../admin/client/broker-versions.js";
 import { Failure } from "../../admin/failure.js";
 import { describeLogDirectories } from "../../admin/log-directories.js";
 import type { BrokerReport } from "../shapes.js";

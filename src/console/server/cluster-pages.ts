@@ -1,6 +1,6 @@
 import { Hono } from "hono";
-import type { HttpAddress } from "../../admin/broker-link.js";
-import type { ClientRuntime } from "../../admin/client-runtime.js";
+import type { HttpAddress } from "../../admin/client/broker-link.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { courseRoutes } from "../../learn/server/routes.js";
 import { Scratch } from "../../learn/server/scratch.js";
 import { CLUSTERS_PATH } from "../shapes.js";

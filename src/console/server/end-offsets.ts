@@ -1,6 +1,6 @@
 import type { Admin } from "../../admin/admin.js";
-import { logOffsets } from "../../admin/partition-offsets.js";
-import { describeTopics } from "../../admin/topics.js";
+import { logOffsets } from "../../admin/records/partition-offsets.js";
+import { describeTopics } from "../../admin/topics/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { TopicEndOffsets } from "../shapes.js";
 

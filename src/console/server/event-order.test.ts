@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { THIS_PROCESS } from "../../admin/this-process.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { EventOrder } from "./event-order.js";
 
 test("events from several brokers are emitted in the order in which they happened", async () => {

@@ -1,6 +1,6 @@
-import type { ClientRuntime, ScheduledCall } from "../../admin/client-runtime.js";
+import type { ClientRuntime, ScheduledCall } from "../../admin/client/client-runtime.js";
 import { type ClockReading, probeClock } from "../../admin/clock-probe.js";
-import type { Rebalance } from "../../admin/group-rebalance-report.js";
+import type { Rebalance } from "../../admin/groups/group-rebalance-report.js";
 import type { RunningBroker } from "../../cluster/running-cluster.js";
 import type { BrokerEvent } from "../../core/base/events.js";
 import { clientText } from "../../core/base/text.js";

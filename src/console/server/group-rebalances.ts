@@ -1,5 +1,5 @@
-import { findRebalance } from "../../admin/group-rebalance.js";
-import type { RebalanceReport } from "../../admin/group-rebalance-report.js";
+import { findRebalance } from "../../admin/groups/group-rebalance.js";
+import type { RebalanceReport } from "../../admin/groups/group-rebalance-report.js";
 import { dropOldest } from "./committed-changes.js";
 import type { ConsoleFeed } from "./feed.js";
 import type { Target } from "./target.js";

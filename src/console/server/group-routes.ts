@@ -1,7 +1,7 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
-import { fetchGroupLags, type RequestedGroup } from "../../admin/group-lags.js";
-import { deleteGroup } from "../../admin/groups.js";
+import { fetchGroupLags, type RequestedGroup } from "../../admin/groups/group-lags.js";
+import { deleteGroup } from "../../admin/groups/groups.js";
 import { MAX_GROUPS_PER_ROUND } from "../lag-rounds.js";
 import { GroupRebalances } from "./group-rebalances.js";
 import { describeGroup, describeReset, fetchClusterLag, listGroups, parseReset, resetGroup } from "./groups.js";

@@ -1,12 +1,12 @@
 import type { Admin } from "../../admin/admin.js";
-import { describeGroupWithoutLags } from "../../admin/group-description.js";
+import { describeGroupWithoutLags } from "../../admin/groups/group-description.js";
 import {
   comparePartitions,
   fetchProgress,
   type GroupProgress,
   measureProgress,
   sumLags,
-} from "../../admin/group-lags.js";
+} from "../../admin/groups/group-lags.js";
 import {
   commitOffsets,
   committedOffsets,
@@ -14,8 +14,8 @@ import {
   listGroups as groupsOf,
   planResets,
   type ResetTarget,
-} from "../../admin/groups.js";
-import { partitionLag } from "../../admin/partition-lag.js";
+} from "../../admin/groups/groups.js";
+import { partitionLag } from "../../admin/groups/partition-lag.js";
 import type { PartitionReading } from "../../admin/reports.js";
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { ClusterLag, Reading } from "../shapes.js";

@@ -1,5 +1,5 @@
 import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client-runtime.js";
+import type { ScheduledCall } from "../../admin/client/client-runtime.js";
 import { Failure } from "../../admin/failure.js";
 import { LagHistory } from "../lag-history.js";
 import { HISTORY_MS, type Throughput } from "../shapes.js";

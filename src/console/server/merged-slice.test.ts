@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Admin } from "../../admin/admin.js";
+import { recordPorts } from "../../admin/client/record-ports.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { Failure } from "../../admin/failure.js";
-import { EARLIEST, LATEST } from "../../admin/partition-offsets.js";
-import { recordPorts } from "../../admin/record-ports.js";
-import { THIS_PROCESS } from "../../admin/this-process.js";
+import { EARLIEST, LATEST } from "../../admin/records/partition-offsets.js";
 import { type Api, Apis } from "../../core/protocol/apis.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { buildBatch } from "../../core/protocol/records/builder.js";

@@ -1,9 +1,9 @@
 import type { Hono } from "hono";
 import type { Admin } from "../../admin/admin.js";
 import { Failure } from "../../admin/failure.js";
-import { fetchRecord } from "../../admin/fetch-records.js";
-import { type LogOffsets, logOffsets, offsetsAt } from "../../admin/partition-offsets.js";
-import { RecordSender } from "../../admin/record-sender.js";
+import { fetchRecord } from "../../admin/records/fetch-records.js";
+import { type LogOffsets, logOffsets, offsetsAt } from "../../admin/records/partition-offsets.js";
+import { RecordSender } from "../../admin/records/record-sender.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";

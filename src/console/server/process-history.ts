@@ -1,4 +1,4 @@
-import type { ClientRuntime } from "../../admin/client-runtime.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import type { RunningBroker } from "../../cluster/running-cluster.js";
 import type { ProcessChange } from "../shapes.js";
 import type { Target } from "./target.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { THIS_PROCESS } from "../../admin/this-process.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import { runProducer } from "../../learn/server/story-actions.js";
 import type { PartitionView } from "../event.js";
 import type { ConsoleFeed, ReportedEvent } from "./feed.js";

@@ -1,5 +1,5 @@
 import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client-runtime.js";
+import type { ScheduledCall } from "../../admin/client/client-runtime.js";
 import { Failure } from "../../admin/failure.js";
 import { nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { PartitionView } from "../event.js";

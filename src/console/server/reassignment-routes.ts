@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
-import { cancelReassignments, fetchReassignments, reassign, spreadReplicas } from "../../admin/reassignments.js";
-import { describeTopics } from "../../admin/topics.js";
+import { cancelReassignments, fetchReassignments, reassign, spreadReplicas } from "../../admin/topics/reassignments.js";
+import { describeTopics } from "../../admin/topics/topics.js";
 import { counted } from "../../core/base/text.js";
 import { FieldFailure } from "./request-fields.js";
 import { audit, type ServedCluster } from "./served-cluster.js";

@@ -1,8 +1,8 @@
 import type { Admin } from "../../admin/admin.js";
 import { Failure } from "../../admin/failure.js";
-import { type FetchedRecord, type FetchLimits, fetchPartition, recordsIn } from "../../admin/fetch-records.js";
-import type { RecordPorts } from "../../admin/record-sender.js";
-import { describeTopics } from "../../admin/topics.js";
+import { type FetchedRecord, type FetchLimits, fetchPartition, recordsIn } from "../../admin/records/fetch-records.js";
+import type { RecordPorts } from "../../admin/records/record-sender.js";
+import { describeTopics } from "../../admin/topics/topics.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import type { Decoded, Message, Shown, Slice } from "../shapes.js";

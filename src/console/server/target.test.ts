@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import type { ClientRuntime } from "../../admin/client-runtime.js";
-import { THIS_PROCESS } from "../../admin/this-process.js";
+import type { ClientRuntime } from "../../admin/client/client-runtime.js";
+import { THIS_PROCESS } from "../../admin/client/this-process.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import { Target } from "./target.js";
 

@@ -1,10 +1,10 @@
 import type { Admin } from "../../admin/admin.js";
 import { configsWithFallbacks } from "../../admin/config-fallbacks.js";
 import { Failure } from "../../admin/failure.js";
-import { logOffsets } from "../../admin/partition-offsets.js";
-import { fetchAllEligibleReplicas } from "../../admin/replica-state.js";
-import { fetchLeaderSizes, sumTopic } from "../../admin/topic-figures.js";
-import { describeTopics } from "../../admin/topics.js";
+import { logOffsets } from "../../admin/records/partition-offsets.js";
+import { fetchAllEligibleReplicas } from "../../admin/topics/replica-state.js";
+import { fetchLeaderSizes, sumTopic } from "../../admin/topics/topic-figures.js";
+import { describeTopics } from "../../admin/topics/topics.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 import type { Problem, TopicDetail } from "../shapes.js";
 

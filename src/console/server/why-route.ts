@@ -1,5 +1,5 @@
 import type { Context, Hono } from "hono";
-import { why } from "../../admin/why.js";
+import { why } from "../../admin/why/why.js";
 import { FieldFailure, wholeNumberParam } from "./request-fields.js";
 import type { ServedCluster } from "./served-cluster.js";
 

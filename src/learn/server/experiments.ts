@@ -1,8 +1,8 @@
 import type { Admin } from "../../admin/admin.js";
 import { alterConfigs } from "../../admin/configs.js";
-import { electLeaders } from "../../admin/elections.js";
 import { Failure } from "../../admin/failure.js";
-import { createTopic, deleteTopics, describeTopics } from "../../admin/topics.js";
+import { electLeaders } from "../../admin/topics/elections.js";
+import { createTopic, deleteTopics, describeTopics } from "../../admin/topics/topics.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { Target } from "../../console/server/target.js";
 

@@ -1,4 +1,4 @@
-import { commitOffsets, committedOffsets } from "../../admin/groups.js";
+import { commitOffsets, committedOffsets } from "../../admin/groups/groups.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import { fetchSlice, findLeader } from "../../console/server/records.js";
 import type { Target } from "../../console/server/target.js";

@@ -1,5 +1,5 @@
 import { Failure } from "../../admin/failure.js";
-import { deleteTopics, describeTopics } from "../../admin/topics.js";
+import { deleteTopics, describeTopics } from "../../admin/topics/topics.js";
 import type { ClusterFault } from "../../cluster/cluster-faults.js";
 import { type ControlRequest, executeCommand, type ProcessReport } from "../../cluster/faults.js";
 import type { RunningBroker, RunningCluster } from "../../cluster/running-cluster.js";

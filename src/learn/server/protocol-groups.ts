@@ -1,11 +1,11 @@
 import type { Hono } from "hono";
 import type { Admin } from "../../admin/admin.js";
-import type { ScheduledCall } from "../../admin/client-runtime.js";
+import type { ScheduledCall } from "../../admin/client/client-runtime.js";
 import { Failure, messageOf } from "../../admin/failure.js";
-import { HeartbeatMember } from "../../admin/group-heartbeat-member.js";
-import { GroupReader } from "../../admin/group-reader.js";
-import { retry } from "../../admin/groups.js";
-import { createTopic } from "../../admin/topics.js";
+import { HeartbeatMember } from "../../admin/groups/group-heartbeat-member.js";
+import { GroupReader } from "../../admin/groups/group-reader.js";
+import { retry } from "../../admin/groups/groups.js";
+import { createTopic } from "../../admin/topics/topics.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import type { ServedCluster } from "../../console/server/served-cluster.js";
 import type { Target } from "../../console/server/target.js";

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
-import { describeTopics } from "../../admin/topics.js";
+import { describeTopics } from "../../admin/topics/topics.js";
 import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { StoryBase } from "../../console/event.js";

@@ -1,9 +1,14 @@
 import type { Admin } from "../../admin/admin.js";
 import { Failure, messageOf, NoResponseFailure } from "../../admin/failure.js";
-import { commitOffsets } from "../../admin/groups.js";
-import type { Isolation } from "../../admin/isolation.js";
-import { initProducerId, produceBatch, produceUnacknowledged, rejectionReason } from "../../admin/produce-batch.js";
-import { createTopic, describeTopics } from "../../admin/topics.js";
+import { commitOffsets } from "../../admin/groups/groups.js";
+import type { Isolation } from "../../admin/records/isolation.js";
+import {
+  initProducerId,
+  produceBatch,
+  produceUnacknowledged,
+  rejectionReason,
+} from "../../admin/records/produce-batch.js";
+import { createTopic, describeTopics } from "../../admin/topics/topics.js";
 import type { ConsoleFeed } from "../../console/server/feed.js";
 import { fetchSlice } from "../../console/server/records.js";
 import { FieldFailure } from "../../console/server/request-fields.js";

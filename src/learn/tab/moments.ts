@@ -1,6 +1,6 @@
 import { Failure } from "../../admin/failure.js";
-import { fetchPartition, recordsIn } from "../../admin/fetch-records.js";
-import { produceBatch } from "../../admin/produce-batch.js";
+import { fetchPartition, recordsIn } from "../../admin/records/fetch-records.js";
+import { produceBatch } from "../../admin/records/produce-batch.js";
 import type { Death, Fate, Mark, MomentRuns, Setup, Way } from "../../console/moments.js";
 import type { BrokerEvent } from "../../core/base/events.js";
 import { ErrorCode } from "../../core/protocol/errors.js";

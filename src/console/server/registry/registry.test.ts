@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
-import { recordPorts } from "../../../admin/record-ports.js";
+import { recordPorts } from "../../../admin/client/record-ports.js";
 import { toMessages } from "../records.js";
 import { avroSchema } from "./avro.js";
 import { protobufSchema } from "./protobuf.js";

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import type { RebalanceReport } from "../../../admin/group-rebalance-report";
+import type { RebalanceReport } from "../../../admin/groups/group-rebalance-report";
 import { LagHistory } from "../../lag-history";
 import type { GroupLag, GroupTrends, Reading } from "../../shapes";
 import { ask } from "../ui/api";

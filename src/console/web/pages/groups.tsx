@@ -1,7 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link, useNavigate, useSearch } from "@tanstack/react-router";
 import { useMemo, useState } from "react";
-import { rebalanceText } from "../../../admin/group-rebalance-report";
+import { rebalanceText } from "../../../admin/groups/group-rebalance-report";
 import type { GroupLag } from "../../shapes";
 import { ResourceAccess } from "../access/resource-access";
 import { type Member, useGroup } from "../groups/group";

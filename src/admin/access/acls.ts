@@ -1,0 +1,141 @@
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { Admin } from "../admin.js";
+import { errorFailure } from "../error-failure.js";
+import { ExitCode, Failure } from "../failure.js";
+import { OPERATIONS } from "./acl-operations.js";
+import { onCluster } from "./rights.js";
+
+// Protocol codes of the resource types, keyed by the names that Apache Kafka's tools use.
+const RESOURCE_TYPES = {
+  any: 1,
+  topic: 2,
+  group: 3,
+  cluster: 4,
+  "transactional-id": 5,
+  "delegation-token": 6,
+  user: 7,
+};
+const PATTERN_TYPES = { any: 1, match: 2, literal: 3, prefixed: 4 };
+const PERMISSIONS = { any: 1, deny: 2, allow: 3 };
+
+/**
+ * An access control entry, or a filter for entries. A filter matches any value if a type, the
+ * operation or the permission is "any", or if the principal, host or name is null.
+ */
+export interface Acl {
+  readonly resourceType: string;
+  readonly resourceName: string | null;
+  readonly patternType: string;
+  readonly principal: string | null;
+  readonly host: string | null;
+  readonly operation: string;
+  readonly permission: string;
+}
+
+export async function describeAcls(admin: Pick<Admin, "any">, filter: Acl): Promise<Acl[]> {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
+  const link = await admin.any();
+  const response = await link.call(Apis.DescribeAcls, {
+    resourceTypeFilter: resourceType,
+    resourceNameFilter: resourceName,
+    patternTypeFilter: patternType,
+    principalFilter: principal,
+    hostFilter: host,
+    operation,
+    permissionType: permission,
+  });
+  throwIfRejected(response.errorCode, response.errorMessage, "Cannot list the ACLs", "describe");
+  return response.resources.flatMap((resource) => resource.acls.map((acl) => toAcl({ ...resource, ...acl })));
+}
+
+export async function createAcl(admin: Admin, acl: Acl): Promise<void> {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(acl);
+  const link = await admin.anyWithController();
+  const { results } = await link.call(Apis.CreateAcls, {
+    creations: [
+      {
+        resourceType,
+        resourceName: resourceName ?? "",
+        resourcePatternType: patternType,
+        principal: principal ?? "",
+        host: host ?? "*",
+        operation,
+        permissionType: permission,
+      },
+    ],
+  });
+  throwIfRejected(results[0].errorCode, results[0].errorMessage, "Could not create the ACL", "alter");
+}
+
+/** Deletes the matching entries and returns them. */
+export async function deleteAcls(admin: Admin, filter: Acl): Promise<Acl[]> {
+  const { resourceType, resourceName, patternType, principal, host, operation, permission } = withCodes(filter);
+  const link = await admin.anyWithController();
+  const { filterResults } = await link.call(Apis.DeleteAcls, {
+    filters: [
+      {
+        resourceTypeFilter: resourceType,
+        resourceNameFilter: resourceName,
+        patternTypeFilter: patternType,
+        principalFilter: principal,
+        hostFilter: host,
+        operation,
+        permissionType: permission,
+      },
+    ],
+  });
+  const [{ errorCode, errorMessage: text, matchingAcls }] = filterResults;
+  throwIfRejected(errorCode, text, "No ACL was deleted", "alter");
+  return matchingAcls.map(toAcl);
+}
+
+function throwIfRejected(errorCode: number, text: string | null, what: string, needs: "describe" | "alter"): void {
+  if (errorCode === ErrorCode.NONE) return;
+  const failure = errorFailure(errorCode, text, what, onCluster(needs));
+  if (errorCode !== ErrorCode.SECURITY_DISABLED) throw failure;
+  throw new Failure(
+    failure.message,
+    "Set `authorizer.class.name` on all brokers and controllers to use access control lists.",
+  );
+}
+
+function withCodes(acl: Acl) {
+  return {
+    ...acl,
+    resourceType: codeFor(RESOURCE_TYPES, acl.resourceType, "--resource"),
+    patternType: codeFor(PATTERN_TYPES, acl.patternType, "--pattern"),
+    operation: codeFor(OPERATIONS, acl.operation, "--operation"),
+    permission: codeFor(PERMISSIONS, acl.permission, "--permission"),
+  };
+}
+
+function codeFor(codes: Readonly<Record<string, number>>, name: string, option: string): number {
+  const key = name.toLowerCase();
+  if (Object.hasOwn(codes, key)) return codes[key];
+  throw new Failure(`Invalid ${option}: ${name}. Use one of ${Object.keys(codes).join(", ")}.`, "", ExitCode.usage);
+}
+
+function toAcl(found: {
+  resourceType: number;
+  resourceName: string;
+  patternType: number;
+  principal: string;
+  host: string;
+  operation: number;
+  permissionType: number;
+}): Acl {
+  return {
+    resourceType: nameFor(RESOURCE_TYPES, found.resourceType),
+    resourceName: found.resourceName,
+    patternType: nameFor(PATTERN_TYPES, found.patternType),
+    principal: found.principal,
+    host: found.host,
+    operation: nameFor(OPERATIONS, found.operation),
+    permission: nameFor(PERMISSIONS, found.permissionType),
+  };
+}
+
+function nameFor(codes: Readonly<Record<string, number>>, value: number): string {
+  return Object.entries(codes).find(([, each]) => each === value)?.[0] ?? String(value);
+}

@@ -1,0 +1,23 @@
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { Admin } from "../admin.js";
+import { OPERATIONS } from "./acl-operations.js";
+import { DeniedFailure, onTopic } from "./rights.js";
+
+/** First version of Metadata that reports the operations that the user may perform on a topic. */
+const FIRST_VERSION_WITH_OPERATIONS = 8;
+const NOT_REPORTED = -(2 ** 31);
+
+/**
+ * Throws a `DeniedFailure` if the brokers report that this user may not read or write a topic. Use it
+ * before requests whose denial would be mistaken for a broker's failure, or would come too late.
+ */
+export async function requireTopicRight(admin: Admin, operation: "read" | "write", topic: string): Promise<void> {
+  if (((await admin.any()).versionOf(Apis.Metadata) ?? 0) < FIRST_VERSION_WITH_OPERATIONS) return;
+  const request = { topics: [{ name: topic }], allowAutoTopicCreation: false, includeTopicAuthorizedOperations: true };
+  const [{ response }] = await admin.queryBrokers(Apis.Metadata, request);
+  const [{ errorCode, topicAuthorizedOperations: allowed }] = response.topics;
+  const isOmitted = allowed !== NOT_REPORTED && (allowed & (1 << OPERATIONS[operation])) === 0;
+  if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED || (errorCode === ErrorCode.NONE && isOmitted))
+    throw new DeniedFailure(`Topic ${topic}`, onTopic(operation, topic));
+}

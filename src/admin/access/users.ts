@@ -1,0 +1,84 @@
+import { pbkdf2, randomBytes } from "node:crypto";
+import { promisify } from "node:util";
+import { Apis } from "../../core/protocol/apis.js";
+import {
+  findScramMechanism,
+  MIN_ITERATIONS,
+  SCRAM_MECHANISMS,
+  type ScramMechanism,
+} from "../../core/protocol/sasl/scram-mechanisms.js";
+import type { Input } from "../../core/protocol/schema.js";
+import { type Admin, throwIfError } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
+import { Failure } from "../failure.js";
+import { needing, onCluster } from "./rights.js";
+
+const SALT_BYTES = 24;
+const KEY_BYTES = { sha256: 32, sha512: 64 };
+
+/** The SCRAM credentials of one user. */
+export interface UserReport {
+  readonly user: string;
+  readonly mechanisms: readonly { readonly mechanism: string; readonly iterations: number }[];
+}
+
+/** Returns all users with SCRAM credentials, sorted by name. */
+export async function describeUsers(admin: Admin): Promise<UserReport[]> {
+  const link = await admin.any();
+  // Null also means all users, but Apache Kafka then sends no response if it denies the request.
+  const { errorCode, errorMessage, results } = await link.call(Apis.DescribeUserScramCredentials, { users: [] });
+  throwIfError(errorCode, errorMessage, "Could not list users", onCluster("describe"));
+  return results
+    .map(({ user, credentialInfos }) => ({
+      user,
+      mechanisms: credentialInfos.map(({ mechanism, iterations }) => ({
+        mechanism: mechanismNameFor(mechanism),
+        iterations,
+      })),
+    }))
+    .sort((a, b) => (a.user < b.user ? -1 : 1));
+}
+
+function mechanismNameFor(id: number): string {
+  return SCRAM_MECHANISMS.find((mechanism) => mechanism.id === id)?.name ?? `mechanism ${id}`;
+}
+
+/**
+ * Sets a user's password for one SCRAM mechanism. Sends only the salted password, never the
+ * password itself.
+ */
+export async function setPassword(
+  link: BrokerLink,
+  user: string,
+  password: string,
+  mechanismName: string,
+  iterations = MIN_ITERATIONS,
+): Promise<void> {
+  const { id: mechanism, hash } = findScramMechanism(mechanismName) as ScramMechanism;
+  const salt = randomBytes(SALT_BYTES);
+  const saltedPassword = await promisify(pbkdf2)(password, salt, iterations, KEY_BYTES[hash], hash);
+  const upsertion = { name: user, mechanism, iterations, salt, saltedPassword };
+  await alter(link, user, { deletions: [], upsertions: [upsertion] }, "set");
+}
+
+/** Deletes all SCRAM credentials of a user. Throws a `Failure` if the user has none. */
+export async function deleteUser(admin: Admin, user: string): Promise<void> {
+  const found = (await needing([onCluster("alter")], () => describeUsers(admin))).find((each) => each.user === user);
+  if (found === undefined) throw new Failure(`User ${user} does not exist.`, "`holdfast user list` shows all users.");
+  const link = await admin.anyWithController();
+  // A request may change each user only once, so each mechanism needs its own request.
+  for (const { mechanism } of found.mechanisms) {
+    const deletion = { name: user, mechanism: findScramMechanism(mechanism)?.id ?? 0 };
+    await alter(link, user, { deletions: [deletion], upsertions: [] }, "deleted");
+  }
+}
+
+type Changes = Input<(typeof Apis.AlterUserScramCredentials)["request"]>;
+
+async function alter(link: BrokerLink, user: string, changes: Changes, action: string): Promise<void> {
+  const { results } = await link.call(Apis.AlterUserScramCredentials, changes);
+  const what = `The password for user ${user} could not be ${action}`;
+  if (results.length === 0)
+    throw new Failure(`${what}, probably because this user lacks Alter on the cluster (the response has no result).`);
+  throwIfError(results[0].errorCode, results[0].errorMessage, what, onCluster("alter"));
+}

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type JaasEntry, parseJaas } from "../../core/config/jaas.js";
+import { inJavaForm, parseClientProperties } from "./client-properties.js";
+
+const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+const FILES: Readonly<Record<string, string>> = {
+  "jaas.conf": `KafkaServer { ${PLAIN} username=b password=b; }; KafkaClient { ${PLAIN} username=shop password=secret; };`,
+  "login.properties": "pw=secret",
+  "ca.pem": "the authority",
+  "client.key": "the key",
+};
+
+function translate(text: string, environment: Record<string, string> = {}): Map<string, string> {
+  const given = parseClientProperties(`security.protocol=sasl_ssl\n${text}`);
+  const read = (path: string) => (path in FILES ? { text: FILES[path] } : { problem: "the file does not exist" });
+  return inJavaForm(given, { read, environment }, (message) => new Error(message));
+}
+
+test("a client's login may be in librdkafka's form, in a JAAS file or behind a config provider", () => {
+  const provider =
+    "config.providers=f\nconfig.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider";
+  for (const properties of [
+    translate("sasl.mechanisms=PLAIN\nsasl.username=shop\nsasl.password=secret"),
+    translate("sasl.mechanism=PLAIN", { KAFKA_OPTS: "-Djava.security.auth.login.config=jaas.conf" }),
+    translate(
+      `sasl.mechanism=PLAIN\n${provider}\nsasl.jaas.config=${PLAIN} username=shop password="$\{f:login.properties:pw}";`,
+    ),
+  ]) {
+    const { options } = parseJaas(properties.get("sasl.jaas.config") ?? "") as JaasEntry;
+    assert.deepEqual([properties.get("sasl.mechanism"), ...options.values()], ["PLAIN", "shop", "secret"]);
+  }
+  assert.throws(() => translate("sasl.mechanism=PLAIN"), /PLAIN needs sasl.jaas.config, or sasl.username and/);
+});
+
+test("librdkafka's certificate files are read", () => {
+  const properties = translate("ssl.ca.location=ca.pem\nssl.key.location=client.key");
+  assert.deepEqual(
+    [properties.get("ssl.truststore.certificates"), properties.get("ssl.keystore.key")],
+    ["the authority", "the key"],
+  );
+  assert.throws(() => translate("ssl.key.location=none.key"), /ssl.key.location=none.key: the file does not exist/);
+});
+
+test("librdkafka's special values and literal backslashes keep their meaning", () => {
+  const properties = translate("sasl.mechanisms=PLAIN\nsasl.username=corp\\tom\nssl.ca.location=probe");
+  assert.equal((parseJaas(properties.get("sasl.jaas.config") ?? "") as JaasEntry).options.get("username"), "corp\\tom");
+  assert.equal(properties.has("ssl.truststore.certificates"), false);
+  assert.throws(() => translate("enable.ssl.certificate.verification=false"), /=false: it must be true/);
+});

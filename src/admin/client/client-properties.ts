@@ -1,0 +1,73 @@
+import type { ConfigFiles } from "../../core/config/config-files.js";
+import { formatJaas } from "../../core/config/jaas.js";
+import { JaasFile } from "../../core/config/jaas-file.js";
+import { MECHANISMS, moduleOf } from "../../core/config/login-settings.js";
+import { parseProperties } from "../../core/config/properties.js";
+import { resolveProviders } from "../../core/config/providers.js";
+
+const JAAS = "sasl.jaas.config";
+/** librdkafka's names for settings that Java has too. */
+const LIBRDKAFKA_NAMES: Readonly<Record<string, string>> = {
+  "sasl.mechanisms": "sasl.mechanism",
+  "ssl.ca.pem": "ssl.truststore.certificates",
+  "ssl.key.pem": "ssl.keystore.key",
+  "ssl.certificate.pem": "ssl.keystore.certificate.chain",
+};
+const LIBRDKAFKA_FILES: Readonly<Record<string, string>> = {
+  "ssl.ca.location": "ssl.truststore.certificates",
+  "ssl.key.location": "ssl.keystore.key",
+  "ssl.certificate.location": "ssl.keystore.certificate.chain",
+};
+
+/** Parses a client's file. A backslash is an escape in Java's settings, but not in librdkafka's login and paths. */
+export function parseClientProperties(text: string): Map<string, string> {
+  const isLiteral = (name: string): boolean => name in LIBRDKAFKA_FILES || /^sasl\.(username|password)$/.test(name);
+  return new Map(
+    [...parseProperties(text)].map(([name, { value, rawValue = value }]) => [name, isLiteral(name) ? rawValue : value]),
+  );
+}
+
+/**
+ * Returns a client's properties in Java's plain form: with values from config providers, with the
+ * login from a JAAS file, and with librdkafka's names translated. Throws what `invalid` returns.
+ */
+export function inJavaForm(
+  given: ReadonlyMap<string, string>,
+  files: ConfigFiles,
+  invalid: (text: string) => Error,
+): Map<string, string> {
+  const resolved = resolveProviders(given, files, ({ name, reason }) => {
+    throw invalid(`${name}: ${reason}.`);
+  });
+  const properties = new Map([...given, ...resolved]);
+  if (properties.get("enable.ssl.certificate.verification")?.trim() === "false")
+    throw invalid("enable.ssl.certificate.verification=false: it must be true; put the authority in ssl.ca.location.");
+  // This value selects the system's authorities, which are the default.
+  if (properties.get("ssl.ca.location")?.trim() === "probe" || properties.has("ssl.truststore.location"))
+    properties.delete("ssl.ca.location");
+  for (const [own, name] of Object.entries({ ...LIBRDKAFKA_NAMES, ...LIBRDKAFKA_FILES })) {
+    const value = properties.get(own)?.trim();
+    if (value === undefined || properties.has(name)) continue;
+    const found = own in LIBRDKAFKA_FILES ? files.read(value) : { text: value };
+    if ("problem" in found) throw invalid(`${own}=${value}: ${found.problem}.`);
+    properties.set(name, found.text);
+  }
+  const identification = "ssl.endpoint.identification.algorithm";
+  if (properties.get(identification)?.trim() === "none") properties.set(identification, "");
+  const mechanism = properties.get("sasl.mechanism")?.trim() ?? "";
+  const usesSasl = /^\s*SASL/i.test(properties.get("security.protocol") ?? "");
+  if (!usesSasl || properties.has(JAAS) || !MECHANISMS.includes(mechanism)) return properties;
+  const module = moduleOf(mechanism);
+  const options = new Map<string, string>();
+  for (const name of ["username", "password"]) {
+    const value = properties.get(`sasl.${name}`);
+    if (value !== undefined) options.set(name, value);
+  }
+  if (options.size > 0) return properties.set(JAAS, formatJaas({ module, options }));
+  const file = JaasFile.load(files);
+  if (typeof file === "string") throw invalid(`${file}.`);
+  const line = file?.lineOf(["KafkaClient"], module) ?? null;
+  if (line !== null) return properties.set(JAAS, line);
+  const alternative = file === null ? "sasl.username and sasl.password" : `a KafkaClient section in ${file.origin}`;
+  throw invalid(`${mechanism} needs ${JAAS}, or ${alternative}.`);
+}

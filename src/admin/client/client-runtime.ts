@@ -1,0 +1,40 @@
+import type { Network } from "../../core/ports/index.js";
+import type { RecordPorts } from "../records/record-sender.js";
+
+/**
+ * Services that a cluster client uses: network, codecs, time and random numbers. A simulated
+ * cluster replaces them with simulated versions.
+ */
+export interface ClientRuntime {
+  readonly network: Network;
+  /** Whether connections log in with a password or a certificate. */
+  readonly hasCredentials?: boolean;
+  recordPorts(): Promise<RecordPorts>;
+  /** Returns the time in ms since 1970. */
+  wallMs(): number;
+  /** Returns the current time on the monotonic clock that timestamps events, in ns. */
+  monotonicNs(): number;
+  /**
+   * Calls `body` once after `ms` milliseconds. If `keepsProcessAlive` is false, the pending call
+   * does not keep the process running.
+   */
+  later(ms: number, body: () => void, keepsProcessAlive?: boolean): ScheduledCall;
+  pause(ms: number): Promise<void>;
+  /** Returns a random integer from 0 to `bound` − 1. */
+  below(bound: number): number;
+  /** Called when a request has to wait because the client exceeds a quota. */
+  onThrottle?(throttling: Throttling): void;
+}
+
+export interface Throttling {
+  /** Address of the broker. */
+  readonly broker: string;
+  /** Name of the API whose requests exceed the quota. */
+  readonly api: string;
+  /** Time to wait, in ms; null if the broker does not report it. */
+  readonly ms: number | null;
+}
+
+export interface ScheduledCall {
+  cancel(): void;
+}

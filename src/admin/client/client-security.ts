@@ -1,0 +1,86 @@
+import { readFileSync } from "node:fs";
+import { PropertyValues } from "../../core/config/file-config.js";
+import { decodeTextFile } from "../../core/config/file-text.js";
+import { parseJaas } from "../../core/config/jaas.js";
+import type { NamedValues } from "../../core/config/listener-values.js";
+import { MECHANISMS, type PeerLogin } from "../../core/config/login-settings.js";
+import { LoginNetwork } from "../../core/security/login/login-network.js";
+import { NodeNetwork } from "../../runtime/network/network.js";
+import { TlsContexts } from "../../runtime/network/tls-contexts.js";
+import { TlsSettingError } from "../../runtime/network/tls-setting-error.js";
+import { PROCESS_FILES } from "../../runtime/process/config-files.js";
+import { NodeRandom } from "../../runtime/process/random.js";
+import { NodeSecrets } from "../../runtime/process/secrets.js";
+import { NodeClock } from "../../runtime/time/clock.js";
+import { NodeLoop } from "../../runtime/time/loop.js";
+import { NodeTimers } from "../../runtime/time/timers.js";
+import { ExitCode, Failure, messageOf } from "../failure.js";
+import { inJavaForm, parseClientProperties } from "./client-properties.js";
+import type { ClientRuntime } from "./client-runtime.js";
+import { THIS_PROCESS } from "./this-process.js";
+
+const PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+const CONNECT_TIMEOUT_MS = 10_000;
+const BACKLOG = 1;
+
+/** Configs of a Kafka client. The TLS configs have the same names as those of a broker. */
+class ClientValues extends PropertyValues implements NamedValues {
+  nameOf(name: string): string {
+    return name;
+  }
+}
+
+/**
+ * Returns a client runtime that uses the security settings in a Kafka client properties file.
+ * Throws a usage `Failure` that names the file and the invalid setting.
+ */
+export function runtimeFromFile(path: string): ClientRuntime {
+  let text: string;
+  try {
+    text = decodeTextFile(readFileSync(path));
+  } catch (error) {
+    throw new Failure(`The client properties file ${path} cannot be read: ${messageOf(error)}.`, "", ExitCode.usage);
+  }
+  return securedRuntime(parseClientProperties(text), path);
+}
+
+/** Like `runtimeFromFile`, with properties that come from `source`. */
+export function securedRuntime(given: ReadonlyMap<string, string>, source: string): ClientRuntime {
+  const invalidSetting = (text: string): Failure => new Failure(`${source}: ${text}`, "", ExitCode.usage);
+  const properties = inJavaForm(given, PROCESS_FILES, invalidSetting);
+  const protocol = properties.get("security.protocol")?.trim().toUpperCase() ?? PROTOCOLS[0];
+  const id = PROTOCOLS.indexOf(protocol);
+  if (id < 0) throw invalidSetting(`security.protocol=${protocol}: it must be one of ${PROTOCOLS.join(", ")}.`);
+  if (id === 0) return THIS_PROCESS;
+  const usesTls = protocol.endsWith("SSL");
+  let tls: TlsContexts | undefined;
+  try {
+    if (usesTls) tls = TlsContexts.ofClient(new ClientValues(properties));
+  } catch (error) {
+    if (error instanceof TlsSettingError) throw invalidSetting(error.message);
+    throw error;
+  }
+  const login = protocol.startsWith("SASL") ? parseLogin(properties, invalidSetting) : null;
+  const clock = new NodeClock();
+  const settings = { connectTimeoutMs: CONNECT_TIMEOUT_MS, backlog: BACKLOG, tls };
+  const inner = new NodeNetwork(new NodeLoop(clock), new NodeTimers(clock), settings);
+  const ports = { clock, secrets: new NodeSecrets(), random: new NodeRandom() };
+  const network = new LoginNetwork(inner, ports, { tls: usesTls ? "client" : null, login });
+  // Copying the methods is safe, because the methods of `THIS_PROCESS` do not use `this`.
+  return { ...THIS_PROCESS, network, hasCredentials: login !== null || tls?.client("client").key !== undefined };
+}
+
+function parseLogin(properties: ReadonlyMap<string, string>, invalidSetting: (text: string) => Failure): PeerLogin {
+  const mechanism = properties.get("sasl.mechanism")?.trim() ?? "GSSAPI";
+  if (!MECHANISMS.includes(mechanism)) {
+    throw invalidSetting(`sasl.mechanism=${mechanism}: it must be one of ${MECHANISMS.join(", ")}.`);
+  }
+  const name = "sasl.jaas.config";
+  const entry = parseJaas(properties.get(name) ?? "");
+  if (typeof entry === "string") throw invalidSetting(`${name}: ${entry}.`);
+  const username = entry.options.get("username");
+  const password = entry.options.get("password");
+  if (username === undefined || password === undefined)
+    throw invalidSetting(`${name}: it needs username and password.`);
+  return { mechanism, username, password };
+}

@@ -1,0 +1,34 @@
+import { NoResponseFailure } from "../failure.js";
+
+const NOT_RUNNING = "Is the cluster running? `holdfast doctor` lists the clusters on this machine.";
+
+/** Advice by the error code of a connection that a broker accepted, the most specific first. */
+const REMEDIES: readonly (readonly [code: RegExp, advice: string])[] = [
+  [/^EACCES$/, "Check sasl.mechanism, the user name and the password in the client properties (--command-config)."],
+  [/ALTNAME/, "Connect with a host name that the broker's certificate contains."],
+  [/^CERT_(HAS_EXPIRED|NOT_YET_VALID)/, "Renew the broker's certificate, or check this machine's clock."],
+  [
+    /SELF_SIGNED|^UNABLE_TO_(GET|VERIFY)|^CERT_|^INVALID_(CA|PURPOSE)/,
+    "Set ssl.truststore.location in the client properties (--command-config) to the authority that issued the broker's certificate.",
+  ],
+  [
+    /ALERT_(CERTIFICATE|BAD_CERTIFICATE|UNKNOWN_CA)/,
+    "The broker requires a client certificate that it trusts. Set ssl.keystore.location in the client properties (--command-config).",
+  ],
+  [
+    /^ERR_SSL_/,
+    "The TLS handshake failed. Check security.protocol and the ssl settings against the broker's listener.",
+  ],
+];
+const CLOSED = /^(ECONNRESET|EPIPE|closed)$/;
+const MAYBE_SECURED =
+  "The broker may be stopping, or its listener may need another security.protocol, a login or a client certificate. Pass them with --command-config FILE.";
+
+/** Returns the error for a cluster in which every connection failed, given the failures and their codes. */
+export function unreachableFailure(reasons: readonly string[], codes: readonly string[]): NoResponseFailure {
+  const detail = reasons.slice(0, 3).join(" ");
+  const remedy = REMEDIES.find(([pattern]) => codes.some((code) => pattern.test(code)));
+  if (remedy !== undefined) return new NoResponseFailure(`No broker accepts this client. ${detail}`, remedy[1]);
+  const isClosed = codes.length === reasons.length && codes.every((code) => CLOSED.test(code));
+  return new NoResponseFailure(`No broker is responding. ${detail}`, isClosed ? MAYBE_SECURED : NOT_RUNNING);
+}

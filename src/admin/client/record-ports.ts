@@ -1,0 +1,8 @@
+import { loadCompression } from "../../runtime/codecs/compression.js";
+import { loadDigest } from "../../runtime/codecs/digest.js";
+import type { RecordPorts } from "../records/record-sender.js";
+
+/** Returns this machine's codecs for record batches. */
+export async function recordPorts(): Promise<RecordPorts> {
+  return { digest: loadDigest(), compression: await loadCompression() };
+}

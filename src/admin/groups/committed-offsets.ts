@@ -1,0 +1,84 @@
+import type { TopicPartition } from "../../core/base/topic-partition.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import type { OffsetFetchResponse } from "../../core/protocol/messages/09-offset-fetch.js";
+import type { BrokerLink } from "../client/broker-link.js";
+
+/** Last version of OffsetFetch that identifies topics by name. */
+const LAST_VERSION_WITH_NAMES = 9;
+/** First version of OffsetFetch that accepts several groups in one request. */
+const FIRST_BATCHED_VERSION = 8;
+const RESPONSE_TIMEOUT_MS = 4_000;
+
+export interface CommittedOffset extends TopicPartition {
+  readonly committed: number;
+}
+
+export interface CommittedOffsets {
+  readonly errorCode: number;
+  readonly offsets: readonly CommittedOffset[];
+}
+
+/**
+ * Returns all committed offsets of groups that have the same coordinator. For a share group, these
+ * are its start offsets, below which all records are acknowledged. Before version 8, each group
+ * needs its own request.
+ */
+export async function fetchCommitted(
+  link: BrokerLink,
+  groups: readonly string[],
+): Promise<Map<string, CommittedOffsets>> {
+  const found = new Map<string, CommittedOffsets>();
+  if ((link.versionOf(Apis.OffsetFetch) ?? 0) >= FIRST_BATCHED_VERSION) {
+    const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
+    const response = await link.call(Apis.OffsetFetch, request, RESPONSE_TIMEOUT_MS, LAST_VERSION_WITH_NAMES);
+    for (const each of response.groups) found.set(each.groupId, parseCommittedOffsets(each));
+  } else {
+    for (const groupId of groups) {
+      const response = await link.call(
+        Apis.OffsetFetch,
+        { groupId, topics: null },
+        RESPONSE_TIMEOUT_MS,
+        LAST_VERSION_WITH_NAMES,
+      );
+      found.set(groupId, parseCommittedOffsets(response));
+    }
+  }
+  // The response contains no offsets for share groups, so their start offsets are requested
+  // separately.
+  const others = [...found].filter(([, { offsets }]) => offsets.length === 0).map(([group]) => group);
+  if (others.length > 0 && link.versionOf(Apis.DescribeShareGroupOffsets) !== null)
+    for (const [group, starts] of await fetchShareStartOffsets(link, others))
+      if (starts.errorCode === ErrorCode.NONE) found.set(group, starts);
+  return found;
+}
+
+async function fetchShareStartOffsets(
+  link: BrokerLink,
+  groups: readonly string[],
+): Promise<Map<string, CommittedOffsets>> {
+  const request = { groups: groups.map((groupId) => ({ groupId, topics: null })) };
+  const response = await link.call(Apis.DescribeShareGroupOffsets, request, RESPONSE_TIMEOUT_MS);
+  return new Map(
+    response.groups.map(({ groupId, errorCode, topics }) => {
+      const offsets = topics.flatMap(({ topicName: topic, partitions }) =>
+        partitions
+          .filter((each) => each.errorCode === ErrorCode.NONE && each.startOffset >= 0)
+          .map((each) => ({ topic, partition: each.partitionIndex, committed: each.startOffset })),
+      );
+      return [groupId, { errorCode, offsets }];
+    }),
+  );
+}
+
+function parseCommittedOffsets({
+  errorCode,
+  topics,
+}: Pick<OffsetFetchResponse, "errorCode" | "topics">): CommittedOffsets {
+  const offsets = topics.flatMap(({ name, partitions }) =>
+    partitions
+      .filter(({ committedOffset }) => committedOffset >= 0)
+      .map((each) => ({ topic: name, partition: each.partitionIndex, committed: each.committedOffset })),
+  );
+  return { errorCode, offsets };
+}

@@ -1,0 +1,280 @@
+import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
+import { decodeAssignment } from "../../core/client/consumer-protocol.js";
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { ProtocolError } from "../../core/protocol/protocol-error.js";
+import type { Admin } from "../admin.js";
+import type { BrokerLink } from "../client/broker-link.js";
+import { LATEST, offsetsAt } from "../records/partition-offsets.js";
+import { type CommittedOffset, fetchCommitted } from "./committed-offsets.js";
+import { callCoordinator, groupNotFound } from "./groups.js";
+
+export interface GroupMember {
+  readonly memberId: string;
+  readonly instanceId: string | null;
+  readonly clientId: string;
+  readonly host: string;
+  /** Epoch of the member's current assignment; null in a classic group. */
+  readonly epoch: number | null;
+  readonly partitions: readonly TopicPartition[];
+}
+
+/** Members and committed offsets of a group, whatever its protocol. */
+export interface GroupDescription {
+  readonly state: string;
+  /**
+   * Name of the assignment strategy that the members agreed on, or of the coordinator's assignor.
+   */
+  readonly protocol: string;
+  /** Group epoch; null for a classic group, which has generations instead. */
+  readonly epoch: number | null;
+  /**
+   * Epoch of the target assignment, on which the members converge one by one; null for a classic
+   * group.
+   */
+  readonly assignmentEpoch: number | null;
+  readonly members: readonly (GroupMember & {
+    /**
+     * Size of an assignment that is not in the consumer protocol's format, in bytes; 0 if there is
+     * none.
+     */
+    readonly otherBytes: number;
+  })[];
+}
+
+export interface GroupReport {
+  readonly group: string;
+  readonly state: string;
+  readonly protocol: string;
+  /** Group epoch; null for a classic group. */
+  readonly epoch: number | null;
+  readonly assignmentEpoch: number | null;
+  readonly coordinator: number;
+  readonly members: readonly GroupMember[];
+  readonly offsets: readonly GroupPartition[];
+}
+
+export interface GroupPartition extends TopicPartition {
+  /** Committed offset; null if there is none. */
+  readonly committed: number | null;
+  /** High watermark, which is the end of the log for consumers. */
+  readonly end: number;
+  /** Number of offsets between the committed offset and `end`; null without a committed offset. */
+  readonly lag: number | null;
+  /**
+   * Id of the member that owns the partition; null if there is none. In a share group, a partition
+   * may have several owners, whose ids are separated by commas.
+   */
+  readonly memberId: string | null;
+  /**
+   * Ids of the members that own the partition. Only in a share group can there be more than one.
+   */
+  readonly memberIds: readonly string[];
+}
+
+const RESPONSE_TIMEOUT_MS = 4_000;
+
+/**
+ * Returns a group's state, members, committed offsets and lag. Throws a `Failure` if the group does
+ * not exist.
+ */
+export async function describeGroup(admin: Admin, group: string): Promise<GroupReport> {
+  const { coordinator, state, protocol, epoch, assignmentEpoch, members, committed } = await describeGroupWithoutLags(
+    admin,
+    group,
+  );
+  return {
+    group,
+    state,
+    protocol,
+    epoch,
+    assignmentEpoch,
+    coordinator,
+    members: members.map(({ otherBytes: _, ...member }) => member),
+    offsets: await withLags(admin, committed, members),
+  };
+}
+
+/**
+ * Like `describeGroup`, but without the lag, which would require requests to the partitions'
+ * leaders.
+ */
+export async function describeGroupWithoutLags(
+  admin: Admin,
+  group: string,
+): Promise<GroupDescription & { readonly coordinator: number; readonly committed: readonly CommittedOffset[] }> {
+  return callCoordinator(admin, group, async (link, coordinator) => {
+    const { errorCode, found } = await fetchMembers(link, group);
+    if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND) throw groupNotFound(group);
+    if (found === null) return { errorCode, result: null as never };
+    const fetched = (await fetchCommitted(link, [group])).get(group) ?? { errorCode: ErrorCode.NONE, offsets: [] };
+    return { errorCode: fetched.errorCode, result: { ...found, coordinator, committed: fetched.offsets } };
+  });
+}
+
+/**
+ * Returns a group's state from its coordinator. The error code is `GROUP_ID_NOT_FOUND` if the
+ * broker does not know the group.
+ */
+export async function fetchMembers(
+  link: BrokerLink,
+  group: string,
+): Promise<{ readonly errorCode: number; readonly found: GroupDescription | null }> {
+  for (const { api, describe } of GROUP_KINDS) {
+    if (link.versionOf(api) === null) continue;
+    const { errorCode, found } = await describe(link, group);
+    if (errorCode === ErrorCode.NONE) return { errorCode, found };
+    // Apache Kafka offers the requests of group types that are disabled, but rejects them.
+    const isOtherType = errorCode === ErrorCode.GROUP_ID_NOT_FOUND || errorCode === ErrorCode.UNSUPPORTED_VERSION;
+    if (!isOtherType) return { errorCode, found: null };
+  }
+  return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
+}
+
+interface GroupTypeHandler {
+  readonly api: (typeof Apis)[keyof typeof Apis];
+  /**
+   * Describes a group of this type. The error code is `GROUP_ID_NOT_FOUND` if there is no group of
+   * this type with that name.
+   */
+  describe(link: BrokerLink, group: string): Promise<{ errorCode: number; found: GroupDescription | null }>;
+}
+
+/** Group types. Each type has its own describe request, which fails for groups of other types. */
+const GROUP_KINDS: readonly GroupTypeHandler[] = [
+  { api: Apis.DescribeGroups, describe: describeClassic },
+  { api: Apis.ConsumerGroupDescribe, describe: describeConsumer },
+  { api: Apis.ShareGroupDescribe, describe: describeShare },
+  { api: Apis.StreamsGroupDescribe, describe: describeStreams },
+];
+
+async function describeClassic(link: BrokerLink, group: string) {
+  const { groups } = await link.call(Apis.DescribeGroups, { groups: [group] }, RESPONSE_TIMEOUT_MS);
+  const [{ errorCode, groupState: state, protocolType, protocolData: protocol, members }] = groups;
+  if (errorCode !== ErrorCode.NONE) return { errorCode, found: null };
+  // Before version 6, brokers return this state if the group does not exist or has another type.
+  if (state === "Dead" && members.length === 0) return { errorCode: ErrorCode.GROUP_ID_NOT_FOUND, found: null };
+  const found = members.map((member) => {
+    const partitions = protocolType === CONSUMER_PROTOCOL_TYPE ? parseAssignment(member.memberAssignment) : null;
+    return {
+      memberId: member.memberId,
+      instanceId: member.groupInstanceId,
+      clientId: member.clientId,
+      host: member.clientHost,
+      epoch: null,
+      partitions: partitions ?? [],
+      otherBytes: partitions === null ? member.memberAssignment.length : 0,
+    };
+  });
+  return { errorCode, found: { state, protocol, epoch: null, assignmentEpoch: null, members: found } };
+}
+
+async function describeConsumer(link: BrokerLink, group: string) {
+  const { groups } = await link.call(Apis.ConsumerGroupDescribe, { groupIds: [group] }, RESPONSE_TIMEOUT_MS);
+  const [{ errorCode, groupState: state, assignorName: protocol, groupEpoch: epoch, assignmentEpoch, members }] =
+    groups;
+  const found = members.map((member) => toMember(member, member.instanceId, partitionsOf(member.assignment)));
+  return { errorCode, found: { state, protocol, epoch, assignmentEpoch, members: found } };
+}
+
+async function describeShare(link: BrokerLink, group: string) {
+  const { groups } = await link.call(Apis.ShareGroupDescribe, { groupIds: [group] }, RESPONSE_TIMEOUT_MS);
+  const [{ errorCode, groupState: state, assignorName: protocol, groupEpoch: epoch, assignmentEpoch, members }] =
+    groups;
+  const found = members.map((member) => toMember(member, null, partitionsOf(member.assignment)));
+  return { errorCode, found: { state, protocol, epoch, assignmentEpoch, members: found } };
+}
+
+async function describeStreams(link: BrokerLink, group: string) {
+  const { groups } = await link.call(Apis.StreamsGroupDescribe, { groupIds: [group] }, RESPONSE_TIMEOUT_MS);
+  const [{ errorCode, groupState: state, groupEpoch: epoch, assignmentEpoch, topology, members }] = groups;
+  const topicsOf = new Map(
+    (topology?.subtopologies ?? []).map((each) => [
+      each.subtopologyId,
+      [...each.sourceTopics, ...each.repartitionSourceTopics.map(({ name }) => name)],
+    ]),
+  );
+  const found = members.map((member) => {
+    const partitions = member.assignment.activeTasks.flatMap(({ subtopologyId, partitions: tasks }) =>
+      (topicsOf.get(subtopologyId) ?? []).flatMap((topic) => tasks.map((partition) => ({ topic, partition }))),
+    );
+    return toMember(member, member.instanceId, partitions);
+  });
+  return { errorCode, found: { state, protocol: "", epoch, assignmentEpoch, members: found } };
+}
+
+function toMember(
+  {
+    memberId,
+    clientId,
+    clientHost: host,
+    memberEpoch: epoch,
+  }: { memberId: string; clientId: string; clientHost: string; memberEpoch: number },
+  instanceId: string | null,
+  partitions: readonly TopicPartition[],
+) {
+  return { memberId, instanceId, clientId, host, epoch, partitions, otherBytes: 0 };
+}
+
+function partitionsOf(assignment: {
+  readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
+}): TopicPartition[] {
+  return assignment.topicPartitions.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((partition) => ({ topic, partition })),
+  );
+}
+
+const CONSUMER_PROTOCOL_TYPE = "consumer";
+
+/**
+ * Decodes an assignment in the consumer protocol's format. Returns null if the bytes have a
+ * different format.
+ */
+function parseAssignment(bytes: Uint8Array): TopicPartition[] | null {
+  try {
+    return decodeAssignment(bytes);
+  } catch (error) {
+    if (!(error instanceof ProtocolError)) throw error;
+    return null;
+  }
+}
+
+async function withLags(
+  admin: Admin,
+  committedOffsets: readonly CommittedOffset[],
+  members: readonly GroupMember[],
+): Promise<GroupPartition[]> {
+  const committed = new Map(committedOffsets.map((each) => [nameOf(each), each.committed]));
+  const all = new Map<string, TopicPartition>(committedOffsets.map((each) => [nameOf(each), each]));
+  const owners = new Map<string, string[]>();
+  for (const { memberId, partitions } of members) {
+    for (const { topic, partition } of partitions) {
+      const name = nameOf({ topic, partition });
+      owners.set(name, [...(owners.get(name) ?? []), memberId]);
+      if (!all.has(name)) all.set(name, { topic, partition });
+    }
+  }
+  // Ignore the offsets of deleted topics, because including those topics would make the request for
+  // end offsets fail for all topics.
+  const existing = await existingPartitions(admin, [...all.values()]);
+  const ends = await offsetsAt(admin, existing, LATEST);
+  return existing
+    .map(({ topic, partition }) => {
+      const name = nameOf({ topic, partition });
+      const offset = committed.get(name) ?? null;
+      const end = ends.get(name) as number;
+      const lag = offset === null ? null : Math.max(0, end - offset);
+      const memberIds = owners.get(name) ?? [];
+      const memberId = memberIds.length === 0 ? null : memberIds.join(",");
+      return { topic, partition, committed: offset, end, lag, memberId, memberIds };
+    })
+    .sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1));
+}
+
+async function existingPartitions(admin: Admin, partitions: readonly TopicPartition[]): Promise<TopicPartition[]> {
+  if (partitions.length === 0) return [];
+  const { topics } = await admin.metadata([...groupPartitionsByTopic(partitions).keys()]);
+  return partitions.filter(({ topic, partition }) =>
+    topics.some(({ name, partitions: each }) => name === topic && each.some((p) => p.partitionIndex === partition)),
+  );
+}

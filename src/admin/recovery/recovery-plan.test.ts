@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { PartitionRecovery, ReplicaEvidence } from "../reports.js";
+import { planRecovery } from "./recovery-plan.js";
+
+function replica(broker: number, fields: Partial<ReplicaEvidence> = {}): ReplicaEvidence {
+  const log = { start: 0, end: 100, lastEpoch: 1, highWatermark: 100, damage: null, holes: [] };
+  return { broker, state: "intact", isEligible: false, ...log, ...fields };
+}
+
+function silent(broker: number, isEligible: boolean): ReplicaEvidence {
+  return replica(broker, {
+    state: "no response",
+    isEligible,
+    start: null,
+    end: null,
+    lastEpoch: null,
+    highWatermark: null,
+  });
+}
+
+function withHole(broker: number, from: number, to: number): ReplicaEvidence {
+  return replica(broker, { state: "holes", isEligible: true, holes: [{ from, to, detail: "", isIrreparable: false }] });
+}
+
+function cutAt(broker: number, end: number): ReplicaEvidence {
+  return replica(broker, { state: "damaged", end, highWatermark: end, damage: { from: end, to: 100, detail: "" } });
+}
+
+function plan(leader: number | null, replicas: ReplicaEvidence[], without: number[] = []): PartitionRecovery {
+  return planRecovery({ topic: "t", partition: 0, leader, replicas }, without);
+}
+
+test("the most complete replica is elected even if it is damaged, and the known loss is named", () => {
+  const { action, elects, lostEnd, says } = plan(null, [cutAt(1, 20), cutAt(2, 70), cutAt(3, 50)]);
+  assert.deepEqual([action, elects, lostEnd], ["elect", 2, { from: 70, to: 100 }]);
+  assert.match(says, /at least offsets 70–99/);
+});
+
+test("a later leader epoch counts for more than a longer log, but not more than committed records", () => {
+  const later = replica(2, { end: 60, highWatermark: 60, lastEpoch: 2 });
+  assert.equal(plan(null, [replica(1, { highWatermark: 50 }), later]).elects, 2);
+  assert.equal(plan(null, [replica(1), later]).elects, 1);
+});
+
+test("an election waits for a missing broker unless the operator gives it up", () => {
+  const replicas = [silent(1, true), cutAt(2, 70)];
+  const waiting = plan(null, replicas);
+  assert.deepEqual([waiting.action, waiting.waitFor], ["wait", [1]]);
+  assert.match(waiting.says, /^Waiting loses nothing: bring back broker 1.*--without 1: Broker 2 becomes leader/);
+  assert.equal(plan(null, replicas, [1]).action, "elect");
+  assert.match(plan(null, [silent(1, false), cutAt(2, 70)]).says, /^Bring back broker 1, which may have more/);
+  assert.equal(plan(null, [silent(1, true)], [1]).action, "wait");
+});
+
+test("only the offsets that every replica lacks are given up", () => {
+  assert.equal(plan(1, [withHole(1, 10, 20), withHole(2, 20, 30)]).action, "none");
+  const { action, unreadable } = plan(1, [withHole(1, 10, 20), withHole(2, 15, 30), cutAt(3, 17)]);
+  assert.deepEqual([action, unreadable], ["give-up", [{ from: 17, to: 20 }]]);
+});
+
+test("a bad batch is not given up while a missing broker may have it", () => {
+  const replicas = [withHole(1, 10, 20), silent(2, false)];
+  assert.equal(plan(1, replicas).action, "wait");
+  assert.equal(plan(1, replicas, [2]).action, "give-up");
+});
+
+test("with brokers that report no damage, the first running replica is elected", () => {
+  const unknown = (broker: number, end: number): ReplicaEvidence => ({
+    ...silent(broker, false),
+    state: "unknown",
+    end,
+  });
+  assert.equal(plan(null, [silent(1, true), unknown(2, 10), unknown(3, 90)], [1]).elects, 2);
+});

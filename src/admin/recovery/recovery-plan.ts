@@ -1,0 +1,78 @@
+import { countOffsets, offsetsText, subtractRanges } from "../records/offset-ranges.js";
+import type { OffsetRange, PartitionRecovery, ReplicaEvidence } from "../reports.js";
+import { isAvailable, type PartitionEvidence, unreadableRanges } from "./replica-evidence.js";
+import { brokersText, uncleanElection } from "./unclean-election.js";
+
+const NOTHING = { waitFor: [], elects: null, lostEnd: null, unreadable: [] } as const;
+
+/**
+ * Chooses the remedy for a partition. The plan loses nothing that an unavailable replica may have,
+ * unless the replica's broker is in `without`.
+ */
+export function planRecovery(evidence: PartitionEvidence, without: readonly number[]): PartitionRecovery {
+  const { replicas } = evidence;
+  const awaited = replicas.filter((each) => !isAvailable(each) && !without.includes(each.broker));
+  const leader = replicas.find(({ broker }) => broker === evidence.leader);
+  if (leader === undefined) return planElection(evidence, awaited);
+  const unreadable = unreadableRanges(leader, replicas);
+  if (unreadable.length === 0) {
+    const says = "The damaged replicas are being repaired from the others. Nothing is lost, and nothing needs doing.";
+    if (isAvailable(leader)) return { ...evidence, ...NOTHING, action: "none", says };
+    const waitFor = [leader.broker];
+    return {
+      ...evidence,
+      ...NOTHING,
+      action: "wait",
+      waitFor,
+      says: `The leader, broker ${leader.broker}, is not available.`,
+    };
+  }
+  const problem = `No ${awaited.length > 0 ? "available " : ""}replica can read ${offsetsText(unreadable)}.`;
+  const plan = { ...evidence, ...NOTHING, unreadable };
+  if (awaited.length === 0) return { ...plan, action: "give-up", says: `${problem} ${givingUp(unreadable, leader)}` };
+  const waitFor = awaited.map(({ broker }) => broker);
+  const says = `${problem} Bring back ${brokersText(waitFor)}, which may have an intact copy. ${alternative(waitFor)} ${givingUp(unreadable, leader)}`;
+  return { ...plan, action: "wait", waitFor, says };
+}
+
+function planElection(evidence: PartitionEvidence, awaited: readonly ReplicaEvidence[]): PartitionRecovery {
+  const { replicas } = evidence;
+  const { elects, isComplete, lostEnd, says: effect } = uncleanElection(replicas);
+  if (elects === null)
+    return { ...evidence, ...NOTHING, action: "wait", waitFor: replicas.map(({ broker }) => broker), says: effect };
+  const unreadable = unreadableRanges(elects, replicas);
+  const holes =
+    unreadable.length === 0 ? "" : ` It cannot read ${offsetsText(unreadable)}. ${givingUp(unreadable, elects)}`;
+  const plan = { ...evidence, ...NOTHING, elects: elects.broker, lostEnd, unreadable };
+  if (awaited.length === 0 || (isComplete && unreadable.length === 0 && elects.state !== "unverified"))
+    return { ...plan, action: "elect", says: `${effect}${holes}` };
+  const waitFor = awaited.map(({ broker }) => broker);
+  const complete = awaited.filter(({ isEligible }) => isEligible).map(({ broker }) => broker);
+  const advice =
+    complete.length === 0
+      ? `Bring back ${brokersText(waitFor)}, which may have more records.`
+      : `Waiting loses nothing: bring back broker ${complete.join(" or ")}, which had all acknowledged records.`;
+  return { ...plan, action: "wait", waitFor, says: `${advice} ${alternative(waitFor)} ${effect}${holes}` };
+}
+
+function alternative(waitFor: readonly number[]): string {
+  return `If that is impossible, use ${waitFor.map((id) => `--without ${id}`).join(" ")}:`;
+}
+
+function givingUp(unreadable: readonly OffsetRange[], leader: ReplicaEvidence): string {
+  const { corrected, lost } = splitUnreadable(unreadable, leader);
+  const count = countOffsets(lost);
+  const loss = count === 1 ? "loses 1 record" : `loses up to ${count} records`;
+  if (corrected.length === 0) return `Giving ${count === 1 ? "it" : "them"} up ${loss}.`;
+  const correction = `The CRC points to one flipped bit per batch in ${offsetsText(corrected)}, which can be corrected.`;
+  return count === 0 ? correction : `${correction} Giving up the rest ${loss}.`;
+}
+
+/** Divides the unreadable ranges into those that the leader can correct and those that are lost. */
+export function splitUnreadable(
+  unreadable: readonly OffsetRange[],
+  leader: ReplicaEvidence | undefined,
+): { corrected: OffsetRange[]; lost: OffsetRange[] } {
+  const lost = subtractRanges(unreadable, leader?.holes.filter(({ isCorrectable }) => isCorrectable) ?? []);
+  return { corrected: subtractRanges(unreadable, lost), lost };
+}

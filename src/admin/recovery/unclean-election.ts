@@ -1,0 +1,73 @@
+import { offsetsText } from "../records/offset-ranges.js";
+import type { OffsetRange, ReplicaEvidence } from "../reports.js";
+import { isAvailable, trustedEnd } from "./replica-evidence.js";
+
+/** The effect of an unclean election on one partition. */
+export interface UncleanElection {
+  /** Replica that the controller would elect; null if no replica is available. */
+  readonly elects: ReplicaEvidence | null;
+  /** Whether that replica is known to have all acknowledged records. */
+  readonly isComplete: boolean;
+  /** Brokers that have acknowledged records that the election would discard. */
+  readonly givenUp: readonly number[];
+  /** Offsets that some replica is known to have had, and that the elected replica lacks. */
+  readonly lostEnd: OffsetRange | null;
+  readonly says: string;
+}
+
+export function uncleanElection(replicas: readonly ReplicaEvidence[]): UncleanElection {
+  const elects = choose(replicas.filter(isAvailable));
+  const none = { elects, isComplete: false, givenUp: [], lostEnd: null };
+  if (elects === null) {
+    const brokers = replicas.map(({ broker }) => broker).join(", ");
+    return { ...none, says: `None of the brokers with a replica (${brokers}) is running. Start one first.` };
+  }
+  const end = trustedEnd(elects);
+  const knownEnd = Math.max(
+    ...replicas.flatMap(({ highWatermark, damage }) => [highWatermark ?? -1, damage?.to ?? -1]),
+  );
+  const lostEnd = end >= 0 && knownEnd > end ? { from: end, to: knownEnd } : null;
+  const leads = `Broker ${elects.broker} becomes leader`;
+  if (elects.isEligible && elects.damage === null && lostEnd === null)
+    return { ...none, isComplete: true, says: `${leads}. It has all acknowledged records.` };
+  if (lostEnd === null && replicas.every(({ lastEpoch }) => lastEpoch !== null))
+    return {
+      ...none,
+      says: `${leads}; its log ends at ${end}. No replica is known to have had later acknowledged records.`,
+    };
+  const givenUp = replicas
+    .filter((each) => each.isEligible && each.damage === null && each !== elects)
+    .map(({ broker }) => broker)
+    .sort((a, b) => a - b);
+  const records = end < 0 ? ". Records" : `; its log ends at ${end}. Later records`;
+  const which =
+    givenUp.length === 0
+      ? "that it lacks"
+      : `that only ${brokersText(givenUp)} ${givenUp.length === 1 ? "has" : "have"}`;
+  const known = lostEnd === null ? "" : ` That is at least ${offsetsText([lostEnd])}.`;
+  const says = `${leads}${records} ${which} are lost permanently, including acknowledged ones.${known}`;
+  return { ...none, givenUp, lostEnd, says };
+}
+
+/**
+ * Returns the replica that the controller would elect. Holdfast elects the most complete one, and
+ * Apache Kafka the first in the assignment.
+ */
+function choose(available: readonly ReplicaEvidence[]): ReplicaEvidence | null {
+  const reported = available.filter(({ lastEpoch }) => lastEpoch !== null);
+  const committed = Math.max(...reported.map(({ highWatermark }) => highWatermark ?? 0));
+  const [best] = reported
+    .filter(({ end }) => (end ?? 0) >= committed)
+    .sort(
+      (a, b) =>
+        (b.lastEpoch ?? 0) - (a.lastEpoch ?? 0) ||
+        (b.end ?? 0) - (a.end ?? 0) ||
+        (a.damage?.to ?? -1) - (b.damage?.to ?? -1),
+    );
+  return best ?? available[0] ?? null;
+}
+
+/** Formats broker ids, as in "broker 1" or "brokers 1, 2". */
+export function brokersText(ids: readonly number[]): string {
+  return `${ids.length === 1 ? "broker" : "brokers"} ${ids.join(", ")}`;
+}

@@ -1,0 +1,135 @@
+import { Apis } from "../../core/protocol/apis.js";
+import { ErrorCode } from "../../core/protocol/errors.js";
+import { onCluster } from "../access/rights.js";
+import { type Admin, throwIfError } from "../admin.js";
+import { Failure } from "../failure.js";
+import type { PartitionReport, Reassignment } from "../reports.js";
+import { describeTopics } from "./topics.js";
+
+const DECISION_TIMEOUT_MS = 30_000;
+
+/** New replicas of a partition; the first one is the preferred leader. */
+export interface Placement {
+  readonly partition: number;
+  readonly replicas: readonly number[];
+}
+
+/**
+ * Returns an assignment that spreads partitions evenly over `brokers` and moves as few replicas as
+ * possible. If `replicationFactor` is null, each partition keeps its number of replicas.
+ */
+export function spreadReplicas(
+  partitions: readonly Pick<PartitionReport, "partition" | "replicas">[],
+  brokers: readonly number[],
+  replicationFactor: number | null,
+): Placement[] {
+  const sizeOf = (replicas: readonly number[]): number => replicationFactor ?? replicas.length;
+  const largest = Math.max(0, ...partitions.map(({ replicas }) => sizeOf(replicas)));
+  if (largest > brokers.length)
+    throw new Failure(`${largest} replicas need at least ${largest} brokers, but only ${brokers.length} were given.`);
+  const total = partitions.reduce((sum, { replicas }) => sum + sizeOf(replicas), 0);
+  const replicasMax = Math.ceil(total / brokers.length);
+  const leadersMax = Math.ceil(partitions.length / brokers.length);
+  const replicaCounts = new Map(brokers.map((id) => [id, 0]));
+  const leaderCounts = new Map(brokers.map((id) => [id, 0]));
+  const replicaCountOf = (id: number): number => replicaCounts.get(id) ?? Number.POSITIVE_INFINITY;
+  const leaderCountOf = (id: number): number => leaderCounts.get(id) ?? Number.POSITIVE_INFINITY;
+
+  // First, keep each replica on its current broker, unless that broker already has its share of
+  // replicas.
+  const kept = partitions.map(({ replicas }) => {
+    const staying = replicas.filter((id) => replicaCountOf(id) < replicasMax).slice(0, sizeOf(replicas));
+    for (const id of staying) replicaCounts.set(id, replicaCountOf(id) + 1);
+    return staying;
+  });
+  return partitions.map(({ partition, replicas: before }, index) => {
+    const replicas = [...kept[index]];
+    while (replicas.length < sizeOf(before)) {
+      const [next] = brokers
+        .filter((id) => !replicas.includes(id))
+        .sort((a, b) => replicaCountOf(a) - replicaCountOf(b) || a - b);
+      replicaCounts.set(next, replicaCountOf(next) + 1);
+      replicas.push(next);
+    }
+    const isFair = leaderCountOf(replicas[0]) < leadersMax;
+    const first = isFair ? replicas[0] : [...replicas].sort((a, b) => leaderCountOf(a) - leaderCountOf(b))[0];
+    leaderCounts.set(first, leaderCountOf(first) + 1);
+    return { partition, replicas: [first, ...replicas.filter((id) => id !== first)] };
+  });
+}
+
+/** Starts a reassignment. Old replicas are removed only after the new ones have caught up. */
+export async function reassign(admin: Admin, topic: string, placements: readonly Placement[]): Promise<void> {
+  await alter(
+    admin,
+    topic,
+    placements.map(({ partition, replicas }) => ({ partitionIndex: partition, replicas: [...replicas] })),
+  );
+}
+
+/**
+ * Cancels a topic's reassignments, which restores the previous replicas. Returns the number of
+ * cancelled reassignments.
+ */
+export async function cancelReassignments(admin: Admin, topic: string): Promise<number> {
+  const open = await fetchReassignments(admin, topic);
+  if (open.length > 0)
+    await alter(
+      admin,
+      topic,
+      open.map(({ partition }) => ({ partitionIndex: partition, replicas: null })),
+    );
+  return open.length;
+}
+
+async function alter(
+  admin: Admin,
+  name: string,
+  partitions: { partitionIndex: number; replicas: number[] | null }[],
+): Promise<void> {
+  const link = await admin.anyWithController();
+  const request = { topics: [{ name, partitions }], timeoutMs: DECISION_TIMEOUT_MS };
+  const response = await link.call(Apis.AlterPartitionReassignments, request, DECISION_TIMEOUT_MS);
+  throwIfError(
+    response.errorCode,
+    response.errorMessage,
+    `Could not reassign the replicas of ${name}`,
+    onCluster("alter"),
+  );
+  // A reassignment that has completed in the meantime cannot be cancelled, but that is not an
+  // error.
+  for (const topic of response.responses)
+    for (const { partitionIndex, errorCode, errorMessage } of topic.partitions)
+      if (errorCode !== ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
+        throwIfError(
+          errorCode,
+          errorMessage,
+          `Could not reassign the replicas of ${name}-${partitionIndex}`,
+          onCluster("alter"),
+        );
+}
+
+/** Returns a topic's ongoing reassignments. */
+export async function fetchReassignments(admin: Admin, topic: string): Promise<Reassignment[]> {
+  const [{ partitions }] = await describeTopics(admin, [topic]);
+  const link = await admin.anyWithController();
+  const request = {
+    topics: [{ name: topic, partitionIndexes: partitions.map(({ partition }) => partition) }],
+    timeoutMs: DECISION_TIMEOUT_MS,
+  };
+  const { errorCode, errorMessage, topics } = await link.call(
+    Apis.ListPartitionReassignments,
+    request,
+    DECISION_TIMEOUT_MS,
+  );
+  throwIfError(errorCode, errorMessage, `Could not list the reassignments of ${topic}`, onCluster("describe"));
+  return topics.flatMap((each) =>
+    each.partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
+      topic: each.name,
+      partition: partitionIndex,
+      replicas,
+      adding: addingReplicas,
+      removing: removingReplicas,
+    })),
+  );
+}

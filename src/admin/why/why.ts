@@ -1,0 +1,76 @@
+import type { Admin } from "../admin.js";
+import type { RecordPorts } from "../records/record-sender.js";
+import { CAUSES, type Cause } from "./why-causes.js";
+import { GroupInquiry } from "./why-group.js";
+import { LeaderFailure, LogInquiry } from "./why-log.js";
+import { Evidence, type Explanation, type Finding, type WhyQuestion } from "./why-report.js";
+
+/**
+ * How long to watch a group that may be reading the partition, in ms. Kafka's Java consumer commits
+ * every 5 s by default.
+ */
+const WATCH_MS = 6_000;
+/** Time allowed for a new leader to take over, and the pause between attempts, in ms. */
+const FAILOVER_MS = 5_000;
+const RETRY_PAUSE_MS = 100;
+
+/**
+ * Reports what the brokers show about a record that a consumer group has not received. Kafka's
+ * protocol does not reveal what a consumer does with its records, or which isolation level and reset
+ * policy it uses, so the explanation lists all causes that fit. Throws a `Failure` if the topic or
+ * the group cannot be described.
+ */
+export async function why(
+  admin: Admin,
+  ports: RecordPorts,
+  question: WhyQuestion,
+  watchMs = WATCH_MS,
+): Promise<Explanation> {
+  const { runtime } = admin;
+  for (let deadline: number | null = null; ; await runtime.pause(RETRY_PAUSE_MS)) {
+    const evidence = new Evidence();
+    try {
+      return explanationOf(await investigate(admin, ports, question, evidence, watchMs), evidence);
+    } catch (error) {
+      if (!(error instanceof LeaderFailure)) throw error;
+      deadline ??= runtime.wallMs() + FAILOVER_MS;
+      if (runtime.wallMs() >= deadline) return explanationOf({ reason: "no-leader", message: error.message }, evidence);
+    }
+  }
+}
+
+async function investigate(
+  admin: Admin,
+  ports: RecordPorts,
+  question: WhyQuestion,
+  evidence: Evidence,
+  watchMs: number,
+): Promise<Finding> {
+  const log = new LogInquiry(admin, ports, question, evidence);
+  const inLog = await log.explain();
+  if (inLog !== null) return inLog;
+  const group = new GroupInquiry(admin, question, log, evidence);
+  const inGroup = await group.explain(watchMs);
+  const causes: Cause[] = [...(inGroup.causes ?? []), ...log.unexcluded];
+  if (log.stable > question.offset) return { ...inGroup, causes };
+  // A transaction was open before the record. Whether it still is, and how it ended, may have changed.
+  const nowInLog = await log.explain();
+  if (nowInLog !== null) return nowInLog;
+  // A consumer that has committed beyond the last stable offset does not wait for transactions.
+  if ((group.committed ?? 0) > log.stable || (group.committed ?? 0) > question.offset) return { ...inGroup, causes };
+  causes.unshift("transaction-open");
+  if (log.stable > question.offset) return { ...inGroup, causes };
+  return { reason: "transaction-open", message: `${await log.describeOpenTransaction()} ${inGroup.message}`, causes };
+}
+
+function explanationOf({ reason, message, causes = [] }: Finding, { found, unavailable }: Evidence): Explanation {
+  const possible = causes.map((cause) => ({ cause, description: CAUSES[cause] }));
+  const sentences = [
+    message,
+    ...(possible.length === 0
+      ? []
+      : [`Possible reasons: ${possible.map(({ description }) => description).join("; ")}.`]),
+    ...unavailable.map(({ request, problem }) => `No evidence from ${request}: ${problem}.`),
+  ];
+  return { reason, message: sentences.join(" "), possible, evidence: found, unavailable };
+}
