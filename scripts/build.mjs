@@ -26,6 +26,7 @@ const IMPORTED_BY_PAGES = [
   "src/learn/tab/protocol.ts",
   "src/learn/tab/script-actions.ts",
   "src/learn/tab/worker-backend.ts",
+  "src/schemas/json-text.ts",
 ];
 
 /**

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { root } from "./build.mjs";
 
 /** Matches tests that leave no state in their process, and captures their folder. */
-const JOINABLE = /^(src\/(?:core|sim|admin|console|learn|cli)|test\/(?:sim|house|unit))\//;
+const JOINABLE = /^(src\/(?:core|sim|schemas|admin|console|learn|cli)|test\/(?:sim|house|unit))\//;
 
 /**
  * Matches code that would affect the tests of other files in the same process. The simulator's

@@ -24,6 +24,7 @@ const LAYERS = [
   "core/security",
   "core/server",
   "sim",
+  "schemas",
   "runtime",
   "admin",
   "cluster",

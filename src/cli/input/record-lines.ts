@@ -1,6 +1,6 @@
 import { Failure, messageOf } from "../../admin/failure.js";
-import { parseMembers } from "../../console/json-text.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { parseMembers } from "../../schemas/json-text.js";
 import { type KeyFormat, keyBytes } from "./number-keys.js";
 
 export interface LineFormat {

@@ -2,10 +2,10 @@ import { Failure } from "../../admin/failure.js";
 import type { CodecId } from "../../core/ports/compression.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
 import { CODEC_NAMES } from "../../core/protocol/records/compression.js";
+import { EncodingError } from "../../schemas/typed-value.js";
 import { type InputFormat, MAX_SEND_RECORDS, type ProduceRequest } from "../shapes.js";
 import { NO_REGISTRY } from "./records.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
-import { EncodingError } from "./registry/typed-value.js";
 import { FieldFailure } from "./request-fields.js";
 
 /** The records that a page wants to send. */

@@ -5,8 +5,8 @@ import type { RecordPorts } from "../../admin/records/record-sender.js";
 import { describeTopics } from "../../admin/topics/topics.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { RecordInput } from "../../core/protocol/records/builder.js";
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../schemas/schema-id.js";
 import type { Decoded, Message, Shown, Slice } from "../shapes.js";
-import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "./registry/schema-id.js";
 import type { SchemaKey, SchemaRegistry } from "./registry/schema-registry.js";
 
 /** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */

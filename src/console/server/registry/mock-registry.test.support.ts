@@ -1,4 +1,4 @@
-import { isJson } from "../../json-text.js";
+import { isJson } from "../../../schemas/json-text.js";
 import type { SchemaVersion } from "../../shapes.js";
 import { type MockRequest, ok, type Reply } from "../mock-service.test.support.js";
 

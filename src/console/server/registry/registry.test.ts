@@ -3,12 +3,12 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { after, before, test } from "node:test";
 import { recordPorts } from "../../../admin/client/record-ports.js";
+import { avroSchema } from "../../../schemas/avro/avro.js";
+import { protobufSchema } from "../../../schemas/protobuf/protobuf.js";
+import { splitSchemaId } from "../../../schemas/schema-id.js";
+import { toShownDecimal } from "../../../schemas/shown-value.js";
 import { toMessages } from "../records.js";
-import { avroSchema } from "./avro.js";
-import { protobufSchema } from "./protobuf.js";
-import { splitSchemaId } from "./schema-id.js";
 import { SchemaRegistry } from "./schema-registry.js";
-import { toShownDecimal } from "./shown-value.js";
 
 const ORDER = JSON.stringify({
   type: "record",

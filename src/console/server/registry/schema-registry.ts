@@ -1,18 +1,18 @@
 import { Failure } from "../../../admin/failure.js";
 import { wallMs } from "../../../runtime/time/real-time.js";
-import { quoteLongNumbers } from "../../json-text.js";
+import { type AvroNames, avroSchema } from "../../../schemas/avro/avro.js";
+import { avroEncoder } from "../../../schemas/avro/avro-encoder.js";
+import { jsonValidator } from "../../../schemas/json-check.js";
+import { quoteLongNumbers } from "../../../schemas/json-text.js";
+import { protobufSchema } from "../../../schemas/protobuf/protobuf.js";
+import { protobufEncoder } from "../../../schemas/protobuf/protobuf-encoder.js";
+import { type DataWithSchemaId, prependSchemaId, protobufBody } from "../../../schemas/schema-id.js";
+import { DecodingError, type ShownValue } from "../../../schemas/shown-value.js";
+import { EncodingError, type Reference } from "../../../schemas/typed-value.js";
 import type { SchemaChoice } from "../../shapes.js";
-import { type AvroNames, avroSchema } from "./avro.js";
-import { avroEncoder } from "./avro-encoder.js";
-import { jsonValidator } from "./json-check.js";
-import { protobufSchema } from "./protobuf.js";
-import { protobufEncoder } from "./protobuf-encoder.js";
 import type { RegistryAccess } from "./registry-access.js";
 import { RegistryFailure, RegistryHttp } from "./registry-http.js";
-import { type DataWithSchemaId, prependSchemaId, protobufBody } from "./schema-id.js";
-import { DecodingError, type ShownValue } from "./shown-value.js";
 import { Subjects } from "./subjects.js";
-import { EncodingError, type Reference } from "./typed-value.js";
 
 /**
  * Delay before a failed schema request is retried, in ms. Without this delay, every record on a

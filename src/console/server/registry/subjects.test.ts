@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { splitSchemaId } from "../../../schemas/schema-id.js";
 import { type MockRequest, mockService, ok, type Reply } from "../mock-service.test.support.js";
 import { avroRecord, MockRegistry } from "./mock-registry.test.support.js";
-import { splitSchemaId } from "./schema-id.js";
 import { SchemaRegistry } from "./schema-registry.js";
 import { parseNewSchema, UncheckedSchemaFailure } from "./subjects.js";
 

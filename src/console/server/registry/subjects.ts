@@ -1,9 +1,9 @@
 import { Failure } from "../../../admin/failure.js";
-import { indentJson } from "../../json-text.js";
+import { indentJson } from "../../../schemas/json-text.js";
+import { isDescriptor } from "../../../schemas/protobuf/proto-descriptor.js";
+import { decodeDescriptor } from "../../../schemas/protobuf/protobuf.js";
+import { protobufMessages } from "../../../schemas/protobuf/protobuf-encoder.js";
 import type { CompatibilityCheck, NewSchema, SchemaVersion, Subject, SubjectDetail } from "../../shapes.js";
-import { isDescriptor } from "./proto-descriptor.js";
-import { decodeDescriptor } from "./protobuf.js";
-import { protobufMessages } from "./protobuf-encoder.js";
 import { RegistryFailure, type RegistryHttp } from "./registry-http.js";
 
 /**

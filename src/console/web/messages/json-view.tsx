@@ -1,5 +1,5 @@
 import { type ReactNode, useMemo, useState } from "react";
-import { indentedLines } from "../../json-text";
+import { indentedLines } from "../../../schemas/json-text";
 
 /** Shows indented JSON in colours. Each object and array can be folded. */
 export function JsonView({ indented }: { indented: string }) {

@@ -1,5 +1,5 @@
 import { useMemo, useState } from "react";
-import { indentJson, isJson } from "../../json-text";
+import { indentJson, isJson } from "../../../schemas/json-text";
 import type { Decoded, Message, Shown } from "../../shapes";
 import { useAction } from "../ui/act";
 import { ApiError } from "../ui/api";

@@ -4,11 +4,9 @@ import type {
   EnumDescriptorProtoSchema,
   FieldDescriptorProto_Type,
 } from "@bufbuild/protobuf/wkt";
-import { concatBytes } from "../../../core/base/bytes.js";
-import { varintSize, writeVarint } from "../../../core/protocol/records/varint.js";
-import type { ProtoField, ProtoMessage } from "./proto-file.js";
-import { type ProtobufFile, protobufFile, resolveType } from "./protobuf.js";
-import { DecodingError } from "./shown-value.js";
+import { concatBytes } from "../../core/base/bytes.js";
+import { varintSize, writeVarint } from "../../core/protocol/records/varint.js";
+import { DecodingError } from "../shown-value.js";
 import {
   type Encoder,
   EncodingError,
@@ -20,7 +18,9 @@ import {
   type Reference,
   twosComplement,
   unknownField,
-} from "./typed-value.js";
+} from "../typed-value.js";
+import type { ProtoField, ProtoMessage } from "./proto-file.js";
+import { type ProtobufFile, protobufFile, resolveType } from "./protobuf.js";
 
 const LIBRARY_TYPES = "google.protobuf.";
 const DECIMAL = "confluent.type.Decimal";

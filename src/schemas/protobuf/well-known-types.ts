@@ -1,5 +1,5 @@
+import { type ShownValue, toShownDecimal } from "../shown-value.js";
 import { DESCRIPTOR_TYPES } from "./descriptor-types.js";
-import { type ShownValue, toShownDecimal } from "./shown-value.js";
 
 /**
  * The types of the .proto files that are built into Confluent's deserializers. Schemas import these

@@ -1,4 +1,4 @@
-import { concatBytes, writeInt32 } from "../../../core/base/bytes.js";
+import { concatBytes, writeInt32 } from "../core/base/bytes.js";
 import { DecodingError } from "./shown-value.js";
 
 /**

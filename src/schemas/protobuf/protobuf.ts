@@ -1,6 +1,4 @@
-import { ByteSource } from "./byte-source.js";
-import { isDescriptor, readDescriptor } from "./proto-descriptor.js";
-import { type ProtoEnum, type ProtoField, type ProtoMessage, type ProtoTypes, readProto } from "./proto-file.js";
+import { ByteSource } from "../byte-source.js";
 import {
   DecodingError,
   MAX_DEPTH,
@@ -9,7 +7,9 @@ import {
   toShownFloat,
   toShownFloat32,
   toShownInteger,
-} from "./shown-value.js";
+} from "../shown-value.js";
+import { isDescriptor, readDescriptor } from "./proto-descriptor.js";
+import { type ProtoEnum, type ProtoField, type ProtoMessage, type ProtoTypes, readProto } from "./proto-file.js";
 import { formatWellKnown, WELL_KNOWN_TYPES } from "./well-known-types.js";
 
 export interface ProtobufSchema {

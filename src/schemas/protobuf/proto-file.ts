@@ -1,4 +1,4 @@
-import { DecodingError } from "./shown-value.js";
+import { DecodingError } from "../shown-value.js";
 
 export interface ProtoField {
   readonly name: string;

@@ -1,5 +1,5 @@
+import { DecodingError, type ShownValue } from "../shown-value.js";
 import type { ProtoEnum, ProtoField, ProtoMessage, ProtoTypes } from "./proto-file.js";
-import { DecodingError, type ShownValue } from "./shown-value.js";
 
 /** The fields of a decoded `google.protobuf.FileDescriptorProto` that are used here. */
 interface FileDescriptor {

@@ -1,5 +1,5 @@
-import { counted } from "../../../core/base/text.js";
-import { ByteSource } from "./byte-source.js";
+import { counted } from "../../core/base/text.js";
+import { ByteSource } from "../byte-source.js";
 import {
   DecodingError,
   MAX_DEPTH,
@@ -10,7 +10,7 @@ import {
   toShownFloat,
   toShownFloat32,
   toShownInteger,
-} from "./shown-value.js";
+} from "../shown-value.js";
 
 interface ReadState {
   readonly source: ByteSource;

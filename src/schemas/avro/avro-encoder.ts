@@ -1,5 +1,5 @@
 import type { Type, types } from "avsc";
-import { isJson, quoteLongNumbers } from "../../json-text.js";
+import { isJson, quoteLongNumbers } from "../json-text.js";
 import {
   type Encoder,
   EncodingError,
@@ -11,7 +11,7 @@ import {
   type Reference,
   twosComplement,
   unknownField,
-} from "./typed-value.js";
+} from "../typed-value.js";
 
 /** Avro's logical type `decimal`, which the Avro library does not implement. */
 interface DecimalType extends types.LogicalType {
