@@ -10,7 +10,7 @@ const REPLACEMENTS = {
   // This module provides real sockets and clocks.
   "admin/client/this-process": "export const THIS_PROCESS = undefined;",
   // These modules request events, clock readings and server names from brokers over HTTP.
-  "console/server/broker-stream": "export class BrokerStream {}",
+  "console/server/feed/broker-stream": "export class BrokerStream {}",
   "admin/clock-probe": "export const probeClock = undefined;",
   "cluster/broker-http": "export const serverNameOf = undefined;",
   // These modules implement SASL and TLS, but the simulated brokers have only plaintext listeners.

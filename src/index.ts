@@ -3,9 +3,9 @@
  * @packageDocumentation
  */
 export type { Explanation } from "./admin/reports.js";
-export type { ClientSettings } from "./cluster/cluster-security.js";
-export type { Corruption, CorruptionSpec, Damage } from "./cluster/corruption.js";
-export type { PowerLoss } from "./cluster/power-losses.js";
+export type { Corruption, CorruptionSpec, Damage } from "./cluster/faults/corruption.js";
+export type { PowerLoss } from "./cluster/faults/power-losses.js";
+export type { ClientSettings } from "./cluster/security/cluster-security.js";
 export type { BrokerHandle } from "./embedded/broker-handle.js";
 export type { WhyQuestion } from "./embedded/cluster-client.js";
 export type { ConnectedCluster, ConnectOptions } from "./embedded/connected-cluster.js";

@@ -1,5 +1,5 @@
 import type { ConsoleEvent, StoryBase } from "../console/event.js";
-import { CommittedChanges } from "../console/server/committed-changes.js";
+import { CommittedChanges } from "../console/server/feed/committed-changes.js";
 import type { BrokerEvent } from "../core/base/events.js";
 import type { SavedRun } from "../learn/story/run-file.js";
 import { INVARIANTS, type Recorder, type Violation } from "../sim/index.js";

@@ -2,8 +2,8 @@ import { rm } from "node:fs/promises";
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { ExitCode, Failure, messageOf } from "../admin/failure.js";
 import { setTimeout } from "../runtime/time/real-time.js";
-import { type CorruptionSpec, DAMAGES } from "./corruption.js";
-import { type ControlRequest, DATA_FAULTS, executeCommand, FAULTS, type ProcessReport } from "./faults.js";
+import { type CorruptionSpec, DAMAGES } from "./faults/corruption.js";
+import { type ControlRequest, DATA_FAULTS, executeCommand, FAULTS, type ProcessReport } from "./faults/faults.js";
 import type { RunningCluster } from "./running-cluster.js";
 import type { SnapshotSummary } from "./snapshots/snapshot-file.js";
 

@@ -3,9 +3,9 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
-import { openSecurity } from "./cluster-security.js";
 import { openPersistentDirectory, release, type SavedClusterState, saveClusterState } from "./data-directory.js";
-import { PowerLosses } from "./power-losses.js";
+import { PowerLosses } from "./faults/power-losses.js";
+import { openSecurity } from "./security/cluster-security.js";
 
 let directory = "";
 before(async () => {

@@ -12,17 +12,17 @@ import { BrokerDirectories } from "./broker-directories.js";
 import { explainEnd } from "./broker-end.js";
 import { sendPut } from "./broker-http.js";
 import { BrokerProcess } from "./broker-process.js";
-import { ClusterFaults } from "./cluster-faults.js";
-import { createClusterUser } from "./cluster-login.js";
-import type { Corruption, CorruptionSpec } from "./corruption.js";
 import { type Engine, loadEngine } from "./engine.js";
+import { ClusterFaults } from "./faults/cluster-faults.js";
+import type { Corruption, CorruptionSpec } from "./faults/corruption.js";
+import { type PowerLoss, PowerLosses, powerLossOf } from "./faults/power-losses.js";
 import { Guardian } from "./guardian.js";
 import type { ClusterObserver, LocalClusterOptions } from "./local-cluster-options.js";
 import { hasLogBytes } from "./log-bytes.js";
 import { makePlan, releaseResources, writeConfiguration } from "./make-plan.js";
 import { bootstrapServersOf, type ClusterPlan } from "./plan.js";
-import { type PowerLoss, PowerLosses, powerLossOf } from "./power-losses.js";
 import { type RunningCluster, requireBroker } from "./running-cluster.js";
+import { createClusterUser } from "./security/cluster-login.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 import { stopCleanly } from "./stop-in-order.js";
 import { asFailure } from "./system-failure.js";
@@ -266,7 +266,7 @@ export class LocalCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findSoleReplicas } = await import("./losses.js");
+    const { findSoleReplicas } = await import("./faults/losses.js");
     this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
@@ -279,7 +279,7 @@ export class LocalCluster implements RunningCluster {
   async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
     const { dataDir } = this.broker(id).plan;
     const [{ corruptLog }, { NodeDisk }] = await Promise.all([
-      import("./corrupt-log.js"),
+      import("./faults/corrupt-log.js"),
       import("../runtime/disk/disk.js"),
     ]);
     return corruptLog(new NodeDisk(), id, dataDir, spec);

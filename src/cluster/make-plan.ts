@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { ExitCode, Failure } from "../admin/failure.js";
 import { formatProperties } from "../core/config/properties.js";
 import { makeDirectoriesDurably, replaceFileDurably } from "../runtime/disk/durable-files.js";
-import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./cluster-security.js";
 import {
   createTemporaryDirectory,
   type ExistingCluster,
@@ -28,6 +27,7 @@ import {
   releasePorts,
   requirePorts,
 } from "./port-plan.js";
+import { openSecurity, requireAuthorizedBrokers, wasSecured } from "./security/cluster-security.js";
 
 const HOST = "127.0.0.1";
 const IPV6_LOOPBACK = "::1";

@@ -1,6 +1,6 @@
 import { clusterDefaults } from "./cluster-defaults.js";
-import { type ClusterSecurity, securityProperties } from "./cluster-security.js";
 import type { ClusterPorts } from "./port-plan.js";
+import { type ClusterSecurity, securityProperties } from "./security/cluster-security.js";
 
 /** The fixed layout of a local cluster, which is decided before any broker starts. */
 export interface ClusterPlan {

@@ -2,11 +2,11 @@ import type { ClientRuntime } from "../admin/client/client-runtime.js";
 import { ExitCode, Failure } from "../admin/failure.js";
 import type { Loss } from "../admin/reports.js";
 import type { BrokerEvent, EventFeed } from "../core/base/events.js";
-import type { ClusterFaults } from "./cluster-faults.js";
-import type { Corruption, CorruptionSpec } from "./corruption.js";
 import type { EngineName } from "./engine.js";
+import type { ClusterFaults } from "./faults/cluster-faults.js";
+import type { Corruption, CorruptionSpec } from "./faults/corruption.js";
+import type { PowerLoss } from "./faults/power-losses.js";
 import type { BrokerPlan, ClusterPlan } from "./plan.js";
-import type { PowerLoss } from "./power-losses.js";
 import type { ClusterSnapshot } from "./snapshots/cluster-snapshot.js";
 
 /**

@@ -6,8 +6,8 @@ import { securedRuntime } from "../admin/client/client-security.js";
 import { Failure } from "../admin/failure.js";
 import { pause, waitForBrokers } from "../admin/readiness.js";
 import { awakeRuntime } from "../cluster/awake-runtime.js";
-import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/cluster-security.js";
 import type { ClusterPlan } from "../cluster/plan.js";
+import { CLIENT_MECHANISM, type ClusterSecurity, javaSettings } from "../cluster/security/cluster-security.js";
 import { awakeMs } from "../runtime/time/awake-time.js";
 import { formatValue, HoldfastError } from "./error.js";
 

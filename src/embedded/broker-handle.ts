@@ -1,5 +1,5 @@
-import type { Corruption, CorruptionSpec } from "../cluster/corruption.js";
-import type { PowerLoss } from "../cluster/power-losses.js";
+import type { Corruption, CorruptionSpec } from "../cluster/faults/corruption.js";
+import type { PowerLoss } from "../cluster/faults/power-losses.js";
 import type { Fault } from "./faults.js";
 
 /** One broker of a cluster, with methods to inject faults and recover from them. */

@@ -1,5 +1,5 @@
 import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
-import { type CorruptionSpec, DAMAGES } from "../cluster/corruption.js";
+import { type CorruptionSpec, DAMAGES } from "../cluster/faults/corruption.js";
 import { checkOptionNames, invalidValue, isPlainObject } from "./options.js";
 
 /** Validates the argument of `corrupt` and returns it. Throws a `HoldfastError` if it is invalid. */

@@ -1,5 +1,5 @@
 import { isTopicName, TOPIC_NAMES } from "../admin/topics/topic-spec.js";
-import type { ClusterFault } from "../cluster/cluster-faults.js";
+import type { ClusterFault } from "../cluster/faults/cluster-faults.js";
 import { Apis } from "../core/protocol/apis.js";
 import { ErrorCode } from "../core/protocol/errors.js";
 import { TOPIC_LISTS } from "../core/server/front/topic-faults.js";

@@ -1,5 +1,5 @@
-import { CertificateAuthority } from "../cluster/certificates.js";
-import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/cluster-security.js";
+import { CertificateAuthority } from "../cluster/security/certificates.js";
+import { type ClientSettings, type ClusterSecurity, clientSettings } from "../cluster/security/cluster-security.js";
 import { type ExpiredEndpoint, openExpiredEndpoint } from "./expired-endpoint.js";
 import { invalidValue } from "./options.js";
 

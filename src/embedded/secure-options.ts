@@ -1,6 +1,6 @@
 import { OPERATIONS } from "../admin/access/acl-operations.js";
 import type { Acl } from "../admin/access/acls.js";
-import { BROKER_USER, CLIENT_USER } from "../cluster/cluster-security.js";
+import { BROKER_USER, CLIENT_USER } from "../cluster/security/cluster-security.js";
 import { HoldfastError, type HoldfastErrorCode } from "./error.js";
 import { invalidValue, isPlainObject } from "./options.js";
 

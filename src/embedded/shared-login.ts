@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "../admin/failure.js";
-import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/cluster-security.js";
+import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
 import { decodeTextFile } from "../core/config/file-text.js";
 import { parseJaas } from "../core/config/jaas.js";
 import { formatProperties, parseProperties } from "../core/config/properties.js";

@@ -7,7 +7,7 @@ import { GroupReader } from "../../src/admin/groups/group-reader.js";
 import { commitOffsets } from "../../src/admin/groups/groups.js";
 import { RecordSender } from "../../src/admin/records/record-sender.js";
 import { describeTopics } from "../../src/admin/topics/topics.js";
-import { executeCommand } from "../../src/cluster/faults.js";
+import { executeCommand } from "../../src/cluster/faults/faults.js";
 import { describeGroup } from "../../src/console/server/groups.js";
 import { serveConsole, serveConsoleForCluster } from "../../src/console/server/serve.js";
 import { RELEASE } from "../../src/runtime/release.js";

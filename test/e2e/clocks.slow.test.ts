@@ -4,7 +4,7 @@ import { after, before, describe, test } from "node:test";
 import type { HttpAddress } from "../../src/admin/client/broker-link.js";
 import { runProgram } from "../../src/cluster/engines/kafka.js";
 import type { ConsoleEvent } from "../../src/console/event.js";
-import { ConsoleFeed } from "../../src/console/server/feed.js";
+import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
 import { Target } from "../../src/console/server/target.js";
 import { runProducer, runReader } from "../../src/learn/server/story-actions.js";
 import { explainBounds, isExact } from "../../src/learn/story/journey.js";

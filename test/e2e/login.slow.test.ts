@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import type { ClientSettings } from "../../src/cluster/cluster-security.js";
+import type { ClientSettings } from "../../src/cluster/security/cluster-security.js";
 import { formatProperties } from "../../src/core/config/properties.js";
 import { until } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";

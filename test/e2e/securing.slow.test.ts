@@ -4,7 +4,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { securedRuntime } from "../../src/admin/client/client-security.js";
-import { CertificateAuthority } from "../../src/cluster/certificates.js";
+import { CertificateAuthority } from "../../src/cluster/security/certificates.js";
 import { formatProperties, parseProperties } from "../../src/core/config/properties.js";
 import { engine, makeTopic, type RunningCluster, untilInSync, untilServing } from "../support/cluster.js";
 import { freePorts, holdfast, NodeGroup } from "../support/node-group.js";

@@ -2,8 +2,12 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import kafkajs from "kafkajs";
 import { setPassword } from "../../src/admin/access/users.js";
-import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../src/cluster/cluster-security.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import {
+  type ClusterSecurity,
+  clientPropertiesPath,
+  clientSettings,
+} from "../../src/cluster/security/cluster-security.js";
 import { makeTopic, startCluster, until, withAdmin } from "../support/cluster.js";
 import { CommandLine } from "../support/command-line.js";
 import { KafkaTools } from "../support/java.js";

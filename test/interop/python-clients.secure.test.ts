@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { type ClusterSecurity, clientSettings } from "../../src/cluster/cluster-security.js";
 import type { LocalCluster } from "../../src/cluster/local-cluster.js";
+import { type ClusterSecurity, clientSettings } from "../../src/cluster/security/cluster-security.js";
 import { makeTopic, startCluster } from "../support/cluster.js";
 import { ExchangeClient } from "../support/exchange-client.js";
 import { assertExactlyOnceInOrder } from "../support/history.js";

@@ -3,10 +3,10 @@ import { setImmediate } from "node:timers/promises";
 import { Hono } from "hono";
 import type { Admin } from "../../src/admin/admin.js";
 import type { SimulatedCluster } from "../../src/cluster/simulated/simulated-cluster.js";
-import { ConsoleFeed } from "../../src/console/server/feed.js";
+import { ConsoleFeed } from "../../src/console/server/feed/feed.js";
+import { ProcessHistory } from "../../src/console/server/feed/process-history.js";
 import { HistoryRecorder } from "../../src/console/server/history-recorder.js";
-import { ProcessHistory } from "../../src/console/server/process-history.js";
-import { addRoutes } from "../../src/console/server/routes.js";
+import { addRoutes } from "../../src/console/server/routes/routes.js";
 import { ClientWorld } from "../../src/learn/tab/client-world.js";
 
 /** Virtual time that an operation may take, in µs. */

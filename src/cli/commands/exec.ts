@@ -1,10 +1,10 @@
 import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
-import { clientPropertiesPath } from "../../cluster/cluster-security.js";
 import type { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
 import type { ClusterObserver, LocalCluster, LocalClusterOptions } from "../../cluster/local-cluster.js";
 import { bootstrapServersOf, type ClusterPlan } from "../../cluster/plan.js";
+import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
 import type { StopSignal, StopSignals } from "../launch/stop-signals.js";
 import { addClusterShapeOptions, explicitOptionChecker, type UpOptions } from "./up.js";
 

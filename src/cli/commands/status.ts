@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import type { Admin } from "../../admin/admin.js";
-import type { ProcessReport } from "../../cluster/faults.js";
+import type { ProcessReport } from "../../cluster/faults/faults.js";
 import { withCommandPrefix } from "../invocation.js";
 import { type ClusterChoice, clusterOptions, jsonOption } from "../options.js";
 

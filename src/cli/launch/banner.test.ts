@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { javaSettings, newSecurity } from "../../cluster/cluster-security.js";
+import { javaSettings, newSecurity } from "../../cluster/security/cluster-security.js";
 import { parseProperties } from "../../core/config/properties.js";
 import { securityLines } from "./banner.js";
 

@@ -1,6 +1,6 @@
-import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/cluster-security.js";
 import type { LocalCluster } from "../../cluster/local-cluster.js";
 import { bracketIpv6 } from "../../cluster/plan.js";
+import { type ClusterSecurity, clientPropertiesPath, clientSettings } from "../../cluster/security/cluster-security.js";
 import { formatProperties } from "../../core/config/properties.js";
 import { bold, counted, dim } from "../output/output.js";
 

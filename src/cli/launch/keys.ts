@@ -1,5 +1,5 @@
 import { messageOf } from "../../admin/failure.js";
-import { executeCommand, type FaultVerb } from "../../cluster/faults.js";
+import { executeCommand, type FaultVerb } from "../../cluster/faults/faults.js";
 import type { LocalCluster } from "../../cluster/local-cluster.js";
 import { note } from "../output/output.js";
 import { processLine } from "./process-line.js";

@@ -1,4 +1,3 @@
-import { clientPropertiesPath } from "../../cluster/cluster-security.js";
 import { serveControl } from "../../cluster/control.js";
 import type { Guardian } from "../../cluster/guardian.js";
 import type { InProcessCluster } from "../../cluster/in-process/in-process-cluster.js";
@@ -13,6 +12,7 @@ import {
   runningClusters,
   runtimeFileName,
 } from "../../cluster/runtime-directory.js";
+import { clientPropertiesPath } from "../../cluster/security/cluster-security.js";
 import { note } from "../output/output.js";
 import type { StopSignals } from "./stop-signals.js";
 

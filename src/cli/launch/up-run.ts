@@ -1,8 +1,8 @@
 import { access, constants, readFile, rm, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
-import { clientSettings } from "../../cluster/cluster-security.js";
 import { type ClusterObserver, LocalCluster, type LocalClusterOptions } from "../../cluster/local-cluster.js";
+import { clientSettings } from "../../cluster/security/cluster-security.js";
 import { asFailure } from "../../cluster/system-failure.js";
 import { replaceFile } from "../../runtime/disk/held-files.js";
 import type { IsExplicit, UpOptions } from "../commands/up.js";

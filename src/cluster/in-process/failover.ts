@@ -1,4 +1,4 @@
-import type { ClusterFaults } from "../cluster-faults.js";
+import type { ClusterFaults } from "../faults/cluster-faults.js";
 import type { InProcessBroker } from "./in-process-broker.js";
 
 /**

@@ -13,17 +13,17 @@ import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
 import { afterAwakeMs, awakeMs } from "../../runtime/time/awake-time.js";
 import { setImmediate } from "../../runtime/time/real-time.js";
 import { awakeRuntime } from "../awake-runtime.js";
-import { ClusterFaults } from "../cluster-faults.js";
-import { createClusterUser } from "../cluster-login.js";
-import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../cluster-security.js";
-import type { Corruption, CorruptionSpec } from "../corruption.js";
 import { type ExistingCluster, openPersistentDirectory, release, saveClusterState } from "../data-directory.js";
 import { newUuid } from "../engines/meta-properties.js";
+import { ClusterFaults } from "../faults/cluster-faults.js";
+import type { Corruption, CorruptionSpec } from "../faults/corruption.js";
+import { type PowerLoss, PowerLosses, powerLossOf } from "../faults/power-losses.js";
 import { hasLogBytes } from "../log-bytes.js";
 import { type BrokerPlan, brokerProperties, type ClusterPlan } from "../plan.js";
 import { type ClusterPorts, choosePorts, portsForBrokers, releasePorts, requirePorts } from "../port-plan.js";
-import { type PowerLoss, PowerLosses, powerLossOf } from "../power-losses.js";
 import { type RunningCluster, requireBroker, subscribeToAll } from "../running-cluster.js";
+import { createClusterUser } from "../security/cluster-login.js";
+import { newSecurity, openSecurity, requireAuthorizedBrokers, wasSecured } from "../security/cluster-security.js";
 import {
   type ClusterSnapshot,
   MEMORY_DIRECTORY,
@@ -455,7 +455,7 @@ export class InProcessCluster implements RunningCluster {
 
   async recordLosses(id: number): Promise<void> {
     // This module imports the protocol definitions, so load it only when needed.
-    const { findSoleReplicas } = await import("../losses.js");
+    const { findSoleReplicas } = await import("../faults/losses.js");
     this.losses.push(...(await findSoleReplicas(this, id)));
   }
 
@@ -468,7 +468,7 @@ export class InProcessCluster implements RunningCluster {
 
   async corrupt(id: number, spec: CorruptionSpec): Promise<Corruption> {
     const { disk, plan } = this.broker(id);
-    const { corruptLog } = await import("../corrupt-log.js");
+    const { corruptLog } = await import("../faults/corrupt-log.js");
     return corruptLog(disk, id, plan.dataDir, spec);
   }
 

@@ -6,9 +6,9 @@ import { SimCluster } from "../../sim/cluster.js";
 import type { SimProcess } from "../../sim/kernel/process.js";
 import type { SimNode } from "../../sim/sim-node.js";
 import { clusterDefaults } from "../cluster-defaults.js";
-import { ClusterFaults } from "../cluster-faults.js";
-import { corruptLog } from "../corrupt-log.js";
-import type { Corruption, CorruptionSpec } from "../corruption.js";
+import { ClusterFaults } from "../faults/cluster-faults.js";
+import { corruptLog } from "../faults/corrupt-log.js";
+import type { Corruption, CorruptionSpec } from "../faults/corruption.js";
 import {
   type BrokerState,
   type RunningBroker,

@@ -5,7 +5,7 @@ import { BOOTSTRAP_FILE, encodeBootstrap } from "../../core/server/bootstrap-fil
 import { METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/file-names.js";
 import type { MemoryTree } from "../../core/storage/memory-tree.js";
 import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
-import type { ClusterSecurity } from "../cluster-security.js";
+import type { ClusterSecurity } from "../security/cluster-security.js";
 
 /** The state of a cluster at one point in time. */
 export interface ClusterSnapshot {

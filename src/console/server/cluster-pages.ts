@@ -4,19 +4,19 @@ import type { ClientRuntime } from "../../admin/client/client-runtime.js";
 import { courseRoutes } from "../../learn/server/routes.js";
 import { Scratch } from "../../learn/server/scratch.js";
 import { CLUSTERS_PATH } from "../shapes.js";
-import { addAccessRoutes } from "./access-routes.js";
 import { addPages } from "./built-files.js";
 import { ConnectClient } from "./connect/connect-client.js";
-import { addConnectRoutes } from "./connect-routes.js";
-import { eventStream } from "./event-response.js";
-import { ConsoleFeed } from "./feed.js";
+import { eventStream } from "./feed/event-response.js";
+import { ConsoleFeed } from "./feed/feed.js";
+import { ProcessHistory } from "./feed/process-history.js";
 import { type GuardOptions, guard } from "./guard.js";
 import { HistoryRecorder } from "./history-recorder.js";
-import { ProcessHistory } from "./process-history.js";
 import type { RegistryAccess } from "./registry/registry-access.js";
 import { SchemaRegistry } from "./registry/schema-registry.js";
-import { addRegistryRoutes } from "./registry-routes.js";
-import { addRoutes } from "./routes.js";
+import { addAccessRoutes } from "./routes/access-routes.js";
+import { addConnectRoutes } from "./routes/connect-routes.js";
+import { addRegistryRoutes } from "./routes/registry-routes.js";
+import { addRoutes } from "./routes/routes.js";
 import type { Target } from "./target.js";
 
 /** Options for one of the console's clusters and its associated services. */

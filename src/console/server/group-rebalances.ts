@@ -1,7 +1,7 @@
 import { findRebalance } from "../../admin/groups/group-rebalance.js";
 import type { RebalanceReport } from "../../admin/groups/group-rebalance-report.js";
-import { dropOldest } from "./committed-changes.js";
-import type { ConsoleFeed } from "./feed.js";
+import { dropOldest } from "./feed/committed-changes.js";
+import type { ConsoleFeed } from "./feed/feed.js";
 import type { Target } from "./target.js";
 
 /** The parts of a group's description that show whether it has rebalanced. */

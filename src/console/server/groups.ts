@@ -19,8 +19,8 @@ import { partitionLag } from "../../admin/groups/partition-lag.js";
 import type { PartitionReading } from "../../admin/reports.js";
 import { groupPartitionsByTopic, nameOf, type TopicPartition } from "../../core/base/topic-partition.js";
 import type { ClusterLag, Reading } from "../shapes.js";
-import { fetchNextUnread } from "./next-unread.js";
-import { FieldFailure } from "./request-fields.js";
+import { fetchNextUnread } from "./records/next-unread.js";
+import { FieldFailure } from "./routes/request-fields.js";
 
 export interface GroupSummary {
   readonly group: string;

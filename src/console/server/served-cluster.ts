@@ -1,9 +1,9 @@
-import { FAULTS } from "../../cluster/faults.js";
+import { FAULTS } from "../../cluster/faults/faults.js";
 import type { Process } from "../shapes.js";
 import type { ConnectClient } from "./connect/connect-client.js";
-import type { ConsoleFeed } from "./feed.js";
+import type { ConsoleFeed } from "./feed/feed.js";
+import type { ProcessHistory } from "./feed/process-history.js";
 import type { HistoryRecorder } from "./history-recorder.js";
-import type { ProcessHistory } from "./process-history.js";
 import type { SchemaRegistry } from "./registry/schema-registry.js";
 import type { Target } from "./target.js";
 

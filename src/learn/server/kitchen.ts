@@ -1,6 +1,6 @@
 import { commitOffsets, committedOffsets } from "../../admin/groups/groups.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
-import { fetchSlice, findLeader } from "../../console/server/records.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
+import { fetchSlice, findLeader } from "../../console/server/records/records.js";
 import type { Target } from "../../console/server/target.js";
 import { nameOf } from "../../core/base/topic-partition.js";
 

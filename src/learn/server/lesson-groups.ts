@@ -2,7 +2,7 @@ import type { Admin } from "../../admin/admin.js";
 import type { ScheduledCall } from "../../admin/client/client-runtime.js";
 import { Failure } from "../../admin/failure.js";
 import { committedOffsets, deleteGroup, listGroups } from "../../admin/groups/groups.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import { audit } from "../../console/server/served-cluster.js";
 import type { Target } from "../../console/server/target.js";
 

@@ -1,6 +1,6 @@
 import { ProducerTransaction } from "../../admin/records/producer-transaction.js";
 import { RecordSender } from "../../admin/records/record-sender.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { Target } from "../../console/server/target.js";
 import { announceRun, clientIdForRun } from "./story-actions.js";
 

@@ -6,7 +6,7 @@ import { HeartbeatMember } from "../../admin/groups/group-heartbeat-member.js";
 import { GroupReader } from "../../admin/groups/group-reader.js";
 import { retry } from "../../admin/groups/groups.js";
 import { createTopic } from "../../admin/topics/topics.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { ServedCluster } from "../../console/server/served-cluster.js";
 import type { Target } from "../../console/server/target.js";
 import {

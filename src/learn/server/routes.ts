@@ -1,12 +1,12 @@
 import type { Hono } from "hono";
 import { Failure } from "../../admin/failure.js";
 import { describeTopics } from "../../admin/topics/topics.js";
-import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults.js";
+import { type ControlRequest, executeCommand, FAULTS, type FaultVerb } from "../../cluster/faults/faults.js";
 import type { RunningCluster } from "../../cluster/running-cluster.js";
 import type { StoryBase } from "../../console/event.js";
 import { fetchPartitionView } from "../../console/server/partition-view.js";
-import { wholeNumberParam } from "../../console/server/request-fields.js";
-import type { MoreRoutes } from "../../console/server/routes.js";
+import { wholeNumberParam } from "../../console/server/routes/request-fields.js";
+import type { MoreRoutes } from "../../console/server/routes/routes.js";
 import {
   audit,
   brokerProcesses,

@@ -9,9 +9,9 @@ import {
   rejectionReason,
 } from "../../admin/records/produce-batch.js";
 import { createTopic, describeTopics } from "../../admin/topics/topics.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
-import { fetchSlice } from "../../console/server/records.js";
-import { FieldFailure } from "../../console/server/request-fields.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
+import { fetchSlice } from "../../console/server/records/records.js";
+import { FieldFailure } from "../../console/server/routes/request-fields.js";
 import type { Target } from "../../console/server/target.js";
 import type { TopicPartition } from "../../core/base/topic-partition.js";
 import { ErrorCode, errorMessage, errorName, isRetriable } from "../../core/protocol/errors.js";

@@ -2,7 +2,7 @@ import type { Admin } from "../../admin/admin.js";
 import type { ScheduledCall } from "../../admin/client/client-runtime.js";
 import { Failure } from "../../admin/failure.js";
 import { GroupReader } from "../../admin/groups/group-reader.js";
-import type { ConsoleFeed } from "../../console/server/feed.js";
+import type { ConsoleFeed } from "../../console/server/feed/feed.js";
 import type { Target } from "../../console/server/target.js";
 import type { GroupStep } from "../chapters/chapter.js";
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { connect as connectTls, createServer, type TLSSocket } from "node:tls";
-import { CertificateAuthority } from "../../cluster/certificates.js";
+import { CertificateAuthority } from "../../cluster/security/certificates.js";
 import type { Handshake, ListenHandler } from "../../core/ports/index.js";
 import { KEY_STORES } from "./key-stores/examples.test.support.js";
 import { contexts, exchange, networkWith } from "./tls.test.support.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { CertificateAuthority } from "../../../cluster/certificates.js";
+import { CertificateAuthority } from "../../../cluster/security/certificates.js";
 import { mockService, ok } from "../mock-service.test.support.js";
 import { registryAccess } from "./registry-access.js";
 import { RegistryHttp } from "./registry-http.js";

@@ -7,7 +7,7 @@ import { avroSchema } from "../../../schemas/avro/avro.js";
 import { protobufSchema } from "../../../schemas/protobuf/protobuf.js";
 import { splitSchemaId } from "../../../schemas/schema-id.js";
 import { toShownDecimal } from "../../../schemas/shown-value.js";
-import { toMessages } from "../records.js";
+import { toMessages } from "../records/records.js";
 import { SchemaRegistry } from "./schema-registry.js";
 
 const ORDER = JSON.stringify({

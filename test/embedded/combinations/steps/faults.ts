@@ -1,4 +1,4 @@
-import type { Damage } from "../../../../src/cluster/corruption.js";
+import type { Damage } from "../../../../src/cluster/faults/corruption.js";
 import type { BrokerHandle, Fault, FaultSpec, Holdfast } from "../../../../src/index.js";
 import { BROKERS, type Outage, PARTITIONS, visibleValues } from "../model.js";
 import { TOPIC, type World } from "../world.js";

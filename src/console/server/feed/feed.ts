@@ -1,0 +1,312 @@
+import type { ClientRuntime, ScheduledCall } from "../../../admin/client/client-runtime.js";
+import { type ClockReading, probeClock } from "../../../admin/clock-probe.js";
+import type { Rebalance } from "../../../admin/groups/group-rebalance-report.js";
+import type { RunningBroker } from "../../../cluster/running-cluster.js";
+import type { BrokerEvent } from "../../../core/base/events.js";
+import { clientText } from "../../../core/base/text.js";
+import type { TopicPartition } from "../../../core/base/topic-partition.js";
+import { type ConsoleEvent, type Hello, RECORD_KINDS } from "../../event.js";
+import type { Target } from "../target.js";
+import { BrokerStream, type StreamedBroker } from "./broker-stream.js";
+import { CommittedChanges, dropOldest } from "./committed-changes.js";
+import { EventOrder } from "./event-order.js";
+import { ProtocolWatch } from "./protocol-watch.js";
+
+export type ReportedEvent = Omit<ConsoleEvent, "seq" | "tNs"> & { readonly tNs?: number };
+type TimedEvent = Omit<ConsoleEvent, "seq">;
+
+const MAX_STORED_EVENTS = 8192;
+/** Maximum time between a request and a config change that is attributed to it, in ns. */
+const CAUSE_WINDOW_NS = 10e9;
+/** Maximum number of entries in each of `rebalances` and `configRequesters`. */
+const MAX_STORED_CAUSES = 2000;
+/**
+ * How long the console keeps receiving the brokers' events after the last watcher has left, in ms.
+ * Disconnecting saves the brokers the work of publishing events.
+ */
+const IDLE_CLOSE_MS = 30_000;
+
+export interface Watcher {
+  /** Topic whose record events the watcher needs; null if it needs none. */
+  readonly topic: string | null;
+  /** Partition to poll if the brokers publish no events. */
+  readonly partition: number;
+  onEvent(event: ConsoleEvent): void;
+}
+
+/** Merges events from all brokers, their processes and the console itself into one sequence. */
+export class ConsoleFeed {
+  /** Id of the console's process. A new id means that event numbers have restarted at 1. */
+  readonly run: string;
+  private readonly target: Target;
+  private readonly runtime: ClientRuntime;
+  private readonly watchesAll: boolean;
+  private readonly streams: BrokerStream[] = [];
+  private readonly watchers = new Set<Watcher>();
+  private readonly topics = new Map<string, number>();
+  private readonly changes = new CommittedChanges();
+  /** The last client that requested a config change, by resource type and name. */
+  private readonly configRequesters = new Map<string, { readonly client: string; readonly at: number }>();
+  private readonly rebalances = new Map<string, Rebalance>();
+  /** Offset that converts another clock's times to this process's clock, in ns, by clock id. */
+  private readonly shifts = new Map<string, number>();
+  private readonly clockShifts = {
+    shiftOf: (clock: string): number | undefined => this.shifts.get(clock),
+    learn: ({ clock, tNs, fromNs, toNs }: ClockReading): void => {
+      if (!this.shifts.has(clock)) this.shifts.set(clock, Math.round((fromNs + toNs) / 2 - tNs));
+    },
+  };
+  private openSince = 0;
+  private readonly order: EventOrder<TimedEvent>;
+  private recentEvents: ConsoleEvent[] = [];
+  private lastSeq = 0;
+  private idleTimer: ScheduledCall | null = null;
+  private protocol: ProtocolWatch | null = null;
+  private isOpen = false;
+  private unsubscribe: (() => void) | null = null;
+
+  /**
+   * Creates the feed. With `watchesAll`, the feed receives the events of all topics from the start.
+   * This option is for simulated brokers, whose events are never late and whose run must not depend
+   * on watchers.
+   */
+  constructor(target: Target, watchesAll = false) {
+    this.target = target;
+    this.watchesAll = watchesAll;
+    this.runtime = target.runtime;
+    this.run = this.runtime.below(2 ** 48).toString(16);
+    this.order = new EventOrder(this.runtime, (event) => this.publish(event));
+    for (const broker of target.local?.brokers ?? []) broker.stateListeners.add(this.onProcessState);
+    if (watchesAll) this.connect();
+  }
+
+  /** "events" if the brokers publish events, "protocol" if the console polls them. */
+  get source(): "events" | "protocol" {
+    const { local, http } = this.target;
+    if (local === null) return http.length > 0 ? "events" : "protocol";
+    return local.subscribe !== null || local.brokers.some(({ plan }) => plan.httpPort !== null) ? "events" : "protocol";
+  }
+
+  get newest(): number {
+    this.order.flush();
+    return this.lastSeq;
+  }
+
+  /** Returns the first message of an event stream. */
+  hello(): Hello {
+    const { newest, source, run, runtime } = this;
+    // Events have monotonic times. Pair the clock's reading with the wall clock, so that pages can
+    // convert them.
+    return { newest, source, run, tNs: runtime.monotonicNs(), ms: runtime.wallMs() };
+  }
+
+  /**
+   * Sends the watcher all stored events after number `since`, then each new event. Returns a
+   * function that ends the subscription.
+   */
+  watch(since: number, watcher: Watcher): () => void {
+    this.idleTimer?.cancel();
+    this.idleTimer = null;
+    if (watcher.topic !== null) this.topics.set(watcher.topic, (this.topics.get(watcher.topic) ?? 0) + 1);
+    this.connect();
+    const oldest = this.recentEvents[0]?.seq ?? this.lastSeq + 1;
+    if (since > this.lastSeq || since + 1 < oldest) {
+      const cause = "Some events are missing before this point.";
+      watcher.onEvent({
+        seq: Math.max(0, oldest - 1),
+        tNs: this.runtime.monotonicNs(),
+        broker: -1,
+        kind: "gap",
+        cause,
+      });
+    }
+    for (const event of this.recentEvents)
+      if (event.seq > since && isRelevantTo(watcher, event)) watcher.onEvent(event);
+    this.watchers.add(watcher);
+    this.protocol?.watch(this.watchedPartitions());
+    return () => this.removeWatcher(watcher);
+  }
+
+  /**
+   * Returns the group's last rebalance and the time at which observation of rebalances began, in ms
+   * since 1970. The feed keeps receiving events for a while after the call, because pages poll.
+   */
+  rebalanceOf(group: string): { last: Rebalance | null; since: number } {
+    this.connect();
+    if (this.watchers.size === 0) this.scheduleClose();
+    return { last: this.rebalances.get(group) ?? null, since: this.openSince };
+  }
+
+  /**
+   * Adds an event. Brokers report separately, so events that arrive at about the same time are
+   * sorted into the order in which they happened.
+   */
+  add(event: ReportedEvent): void {
+    // Drop record events of topics that no page is watching. Most events are record events, because
+    // brokers report every batch.
+    if (!this.watchesAll && RECORD_KINDS.has(event.kind) && !this.topics.has(event.topic ?? "")) return;
+    // A producer may commit a hundred transactions per second, so keep only aborts.
+    if (event.kind === "transaction" && event.detail?.state !== "PrepareAbort") return;
+    const timed = { ...event, tNs: event.tNs ?? this.runtime.monotonicNs() };
+    if (this.watchesAll) this.publish(timed);
+    else this.order.add(timed);
+  }
+
+  private publish(event: TimedEvent): void {
+    if (this.changes.wasReported(event)) return;
+    if (event.kind === "group") this.recordRebalance(event);
+    const known = event.kind === "config" ? this.withRequester(event) : event;
+    const numbered: ConsoleEvent = { ...known, seq: ++this.lastSeq };
+    this.recentEvents.push(numbered);
+    if (this.recentEvents.length > MAX_STORED_EVENTS * 2)
+      this.recentEvents = this.recentEvents.slice(-MAX_STORED_EVENTS);
+    for (const watcher of [...this.watchers]) if (isRelevantTo(watcher, numbered)) watcher.onEvent(numbered);
+  }
+
+  private recordRebalance({ cause = "", detail = {}, tNs }: TimedEvent): void {
+    const hasNewEpoch = detail.rebalance === true;
+    if (detail.state !== "PreparingRebalance" && !hasNewEpoch) return;
+    // A classic group keeps its generation until the rebalance ends, but a consumer group begins
+    // the rebalance with a new epoch.
+    const generation = Number(detail.generation) - (hasNewEpoch ? 1 : 0);
+    const at = Math.round(this.runtime.wallMs() - (this.runtime.monotonicNs() - tNs) / 1e6);
+    const group = String(detail.group);
+    this.rebalances.delete(group);
+    this.rebalances.set(group, { at, cause, generation });
+    dropOldest(this.rebalances, MAX_STORED_CAUSES);
+  }
+
+  /**
+   * Adds the requesting client to a config change event. All brokers report the change, but only
+   * the broker that received the request knows the client.
+   */
+  private withRequester(event: TimedEvent): TimedEvent {
+    const { type, name, proposed, client, principal, host } = event.detail ?? {};
+    const key = `${type}/${name}`;
+    const at = event.tNs;
+    if (proposed === true) {
+      this.configRequesters.set(key, { client: `${clientText(client)}, ${principal} at ${host}`, at });
+      dropOldest(this.configRequesters, MAX_STORED_CAUSES);
+      return event;
+    }
+    const requester = this.configRequesters.get(key);
+    if (requester === undefined || at - requester.at > CAUSE_WINDOW_NS || at < requester.at) return event;
+    return { ...event, cause: `${event.cause}, by ${requester.client}` };
+  }
+
+  /**
+   * Waits until every running broker's event stream is connected. Returns false if that takes
+   * longer than `limitMs`.
+   */
+  async whenConnected(limitMs: number): Promise<boolean> {
+    const deadline = this.runtime.wallMs() + limitMs;
+    while (this.runtime.wallMs() < deadline) {
+      if (this.streams.every((stream) => stream.isConnected || !stream.broker.isUp())) return true;
+      await this.runtime.pause(10);
+    }
+    return false;
+  }
+
+  /**
+   * Measures the differences between the brokers' clocks if they do not share one. Call this before
+   * and after an operation whose times are shown.
+   */
+  async compareClocks(): Promise<void> {
+    const connected = this.streams.filter((stream) => stream.isConnected && stream.clock !== "");
+    if (this.target.local !== null && new Set(connected.map(({ clock }) => clock)).size < 2) return;
+    await Promise.all(
+      connected.map(async ({ broker, clock }) => {
+        const reading = await probeClock(broker.address);
+        const shift = this.shifts.get(clock) ?? 0;
+        const sample: Readonly<Record<string, number>> =
+          reading?.clock === clock ? { tNs: reading.tNs + shift, fromNs: reading.fromNs, toNs: reading.toNs } : {};
+        this.add({ broker: broker.id, kind: "clock", detail: { clock, ...sample } });
+      }),
+    );
+  }
+
+  /**
+   * Reads a partition's state before an operation that changes it, so that the change is detected.
+   * Needed only if the brokers publish no events.
+   */
+  async lookAt(place: TopicPartition): Promise<void> {
+    await this.protocol?.lookAt(place);
+  }
+
+  close(): void {
+    for (const broker of this.target.local?.brokers ?? []) broker.stateListeners.delete(this.onProcessState);
+    this.order.flush();
+    this.disconnect();
+  }
+
+  /** Returns the partitions that are being watched, without duplicates. */
+  private watchedPartitions(): TopicPartition[] {
+    const places = new Map<string, TopicPartition>();
+    for (const { topic, partition } of this.watchers)
+      if (topic !== null) places.set(`${topic}-${partition}`, { topic, partition });
+    return [...places.values()];
+  }
+
+  private connect(): void {
+    if (this.isOpen) return;
+    this.isOpen = true;
+    this.openSince = this.runtime.wallMs();
+    if (this.source === "protocol") this.protocol = new ProtocolWatch(this.target, (event) => this.add(event));
+    const listener = (broker: number, event: BrokerEvent): void => this.add({ ...event, broker });
+    this.unsubscribe = this.target.local?.subscribe?.(listener) ?? null;
+    // Brokers on this machine share this process's clock. For other brokers, measure the
+    // difference.
+    const shifts = this.target.local === null ? this.clockShifts : null;
+    for (const broker of this.streamedBrokers())
+      this.streams.push(new BrokerStream(broker, shifts, (event) => this.add(event)));
+  }
+
+  private streamedBrokers(): StreamedBroker[] {
+    const { local, http } = this.target;
+    if (local === null)
+      return http.map(({ broker, ...address }) => ({ id: broker, address, isUp: () => true, pid: () => null }));
+    return local.brokers.flatMap((each) => {
+      const { id, httpPort } = each.plan;
+      if (httpPort === null) return [];
+      const address = { host: local.plan.host, port: httpPort };
+      return [{ id, address, isUp: () => each.state === "running", pid: () => each.pid }];
+    });
+  }
+
+  private disconnect(): void {
+    this.isOpen = false;
+    this.protocol?.close();
+    this.protocol = null;
+    this.unsubscribe?.();
+    this.unsubscribe = null;
+    for (const stream of this.streams) stream.close();
+    this.streams.length = 0;
+    this.topics.clear();
+    // Rebalances are no longer observed, so clear the stored rebalances before they become stale.
+    this.rebalances.clear();
+  }
+
+  private removeWatcher(watcher: Watcher): void {
+    if (!this.watchers.delete(watcher)) return;
+    this.protocol?.watch(this.watchedPartitions());
+    if (this.watchers.size === 0) this.scheduleClose();
+  }
+
+  /** Stops receiving the brokers' events after `IDLE_CLOSE_MS`. */
+  private scheduleClose(): void {
+    if (this.watchesAll) return;
+    this.idleTimer?.cancel();
+    this.idleTimer = this.runtime.later(IDLE_CLOSE_MS, () => this.disconnect(), false);
+  }
+
+  private readonly onProcessState = (broker: RunningBroker, pid: number | null): void => {
+    const { state, lastEnd, plan } = broker;
+    const ended = state !== "running" && state !== "paused";
+    const cause = ended ? lastEnd : state === "paused" ? "SIGSTOP" : "";
+    this.add({ broker: plan.id, kind: "process", cause, detail: { pid, state } });
+  };
+}
+
+function isRelevantTo(watcher: Watcher, event: ConsoleEvent): boolean {
+  return !RECORD_KINDS.has(event.kind) || watcher.topic === event.topic;
+}

@@ -1,0 +1,46 @@
+import type { Admin } from "../../../admin/admin.js";
+import { Failure } from "../../../admin/failure.js";
+import type { PartitionLag } from "../../../admin/groups/group-lags.js";
+import { fetchGroupProgress } from "../../../admin/groups/group-reading.js";
+import { fetchPartition, recordsIn } from "../../../admin/records/fetch-records.js";
+import type { RecordPorts } from "../../../admin/records/record-sender.js";
+import { nameOf } from "../../../core/base/topic-partition.js";
+import type { Reading } from "../../shapes.js";
+
+/** Maximum number of partitions that get a fetch of their own. */
+const MAX_SINGLE_FETCHES = 12;
+
+export interface NextUnread {
+  /** First unread record of each lagging partition, by partition name. */
+  readonly records: ReadonlyMap<string, Reading["next"]>;
+  /** Reason why some records could not be read; null if there was no error. */
+  readonly problem: string | null;
+}
+
+/** Finds the records that a group reads next. `turn` is passed to `fetchGroupProgress`. */
+export async function fetchNextUnread(
+  admin: Admin,
+  partitions: readonly PartitionLag[],
+  ports: RecordPorts,
+  turn: number,
+): Promise<NextUnread> {
+  const lagging = partitions
+    .filter(({ unread }) => unread > 0)
+    .sort((a, b) => b.unread - a.unread)
+    .map((each) => ({ ...each, committed: Math.max(each.committed, each.start) }));
+  const records = new Map<string, Reading["next"]>();
+  try {
+    for (const each of await fetchGroupProgress(admin, lagging, [], ports, turn)) records.set(nameOf(each), each.next);
+    // Only the first batch in a response is exempt from the size limit, so a large batch needs its own fetch.
+    for (const each of lagging.filter((one) => !records.get(nameOf(one))).slice(0, MAX_SINGLE_FETCHES)) {
+      const place = { ...each, offset: each.committed };
+      const fetched = await fetchPartition(admin, each.leader ?? -1, place, { bytes: 1, waitMs: 0 });
+      const [next] = recordsIn(fetched.records, place.offset, 1, ports).records;
+      if (next !== undefined) records.set(nameOf(each), { offset: next.offset, timestamp: next.timestamp });
+    }
+    return { records, problem: null };
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    return { records, problem: error.message };
+  }
+}

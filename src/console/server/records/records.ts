@@ -1,0 +1,191 @@
+import type { Admin } from "../../../admin/admin.js";
+import { Failure } from "../../../admin/failure.js";
+import {
+  type FetchedRecord,
+  type FetchLimits,
+  fetchPartition,
+  recordsIn,
+} from "../../../admin/records/fetch-records.js";
+import type { RecordPorts } from "../../../admin/records/record-sender.js";
+import { describeTopics } from "../../../admin/topics/topics.js";
+import type { TopicPartition } from "../../../core/base/topic-partition.js";
+import type { RecordInput } from "../../../core/protocol/records/builder.js";
+import { type DataWithSchemaId, isGuess, type SchemaPart, splitSchemaId } from "../../../schemas/schema-id.js";
+import type { Decoded, Message, Shown, Slice } from "../../shapes.js";
+import type { SchemaKey, SchemaRegistry } from "../registry/schema-registry.js";
+
+/** Maximum number of bytes shown per field in lists. `fetchRecord` returns whole fields. */
+export const SHOWN_BYTES = 16 * 1024;
+/**
+ * Maximum number of guessed GUIDs that are looked up for one fetch. Without this limit, data in
+ * another format that begins with the byte 1 would cause one request per record.
+ */
+const MAX_GUESSES = 16;
+const STRICT = { fatal: true, ignoreBOM: true };
+/** Decoder for complete fields. It is shared, because creating one takes longer than using it. */
+const DECODER = new TextDecoder("utf-8", STRICT);
+
+/** Returns the leader of a partition. */
+export async function findLeader(admin: Admin, topic: string, partition: number): Promise<number> {
+  return (await findPartition(admin, topic, partition)).leader;
+}
+
+/** Finds a partition. Throws a `Failure` if it does not exist or has no leader. */
+export async function findPartition(
+  admin: Admin,
+  topic: string,
+  partition: number,
+): Promise<{ readonly leader: number; readonly topicId: string }> {
+  const [found] = await describeTopics(admin, [topic]);
+  const each = found.partitions.find((candidate) => candidate.partition === partition);
+  if (each === undefined)
+    throw new Failure(
+      `Topic ${topic} has no partition ${partition}; its last partition is ${found.partitions.length - 1}.`,
+    );
+  if (each.leader === null)
+    throw new Failure(`${topic}-${partition} has no leader.`, "Start a broker that has a replica.");
+  return { leader: each.leader, topicId: found.topicId };
+}
+
+/**
+ * Fetches once from `at.offset` and returns the records. If the fetch fails, throws a `Failure`
+ * that contains the Kafka error name.
+ */
+export async function fetchSlice(
+  admin: Admin,
+  broker: number,
+  at: TopicPartition & { readonly offset: number },
+  limits: Pick<FetchLimits, "bytes" | "waitMs" | "isolation"> & {
+    readonly records: number;
+    readonly shownBytes?: number;
+  },
+  ports: RecordPorts,
+  registry: SchemaRegistry | null = null,
+): Promise<Slice> {
+  const found = await fetchPartition(admin, broker, at, limits);
+  const { records, next, batchError } = recordsIn(found.records, at.offset, limits.records, ports, found.aborted);
+  const shownBytes = limits.shownBytes ?? SHOWN_BYTES;
+  return {
+    records: await toMessages(records, at, { ports, registry, shownBytes }),
+    highWatermark: found.highWatermark,
+    start: found.logStartOffset,
+    next,
+    batchError,
+  };
+}
+
+/** Loads the schemas of the records, and converts the records for the page. */
+export async function toMessages(
+  records: readonly FetchedRecord[],
+  place: TopicPartition,
+  displayOptions: DisplayOptions,
+): Promise<Message[]> {
+  await displayOptions.registry?.load(schemaKeys(records, place.topic));
+  return records.map((each) => toMessage(each, place, displayOptions));
+}
+
+function* schemaKeys(records: readonly RecordInput[], topic: string): Generator<SchemaKey> {
+  const guesses = new Set<unknown>();
+  for (const record of records) {
+    for (const part of ["key", "value"] as const) {
+      const named = schemaReference(record, part);
+      if (named === null || named.id === null) continue;
+      if (isGuess(named) && guesses.add(named.id).size > MAX_GUESSES) continue;
+      yield { id: named.id, subject: subjectName(topic, part) };
+    }
+  }
+}
+
+function subjectName(topic: string, part: SchemaPart): string {
+  return `${topic}-${part}`;
+}
+
+function schemaReference(record: RecordInput, part: SchemaPart): DataWithSchemaId | null {
+  const bytes = record[part];
+  return bytes === null ? null : splitSchemaId(part, bytes, record.headers ?? []);
+}
+
+/**
+ * Decodes a record's value with its schema and returns the complete value as indented JSON. Throws
+ * a `Failure` with the reason if the value cannot be decoded.
+ */
+export async function decodeToText(
+  record: RecordInput,
+  topic: string,
+  registry: SchemaRegistry | null,
+): Promise<string> {
+  const named = schemaReference(record, "value");
+  if (named === null) throw new Failure("Neither the value's first bytes nor a header refers to a schema.");
+  if (registry === null) throw new Failure(NO_REGISTRY);
+  const subject = subjectName(topic, "value");
+  if (named.id !== null) await registry.load([{ id: named.id, subject }]);
+  const { value, problem } = registry.decode(named, subject);
+  if (problem !== null) throw new Failure(problem);
+  return JSON.stringify(value, null, 2);
+}
+
+export interface DisplayOptions {
+  readonly ports: RecordPorts;
+  readonly registry: SchemaRegistry | null;
+  readonly shownBytes: number;
+}
+
+function toMessage(
+  record: FetchedRecord,
+  { topic, partition }: TopicPartition,
+  displayOptions: DisplayOptions,
+): Message {
+  const { offset, timestamp, exactTimestamp, key, value, headers } = record;
+  return {
+    partition,
+    offset,
+    timestamp,
+    ...(exactTimestamp === null ? {} : { exactTimestamp }),
+    key: toShown(key, displayOptions, schemaReference(record, "key"), subjectName(topic, "key")),
+    value: toShown(value, displayOptions, schemaReference(record, "value"), subjectName(topic, "value")),
+    headers: (headers ?? []).map((each) => ({
+      key: toShown(each.key, displayOptions, null)?.text ?? "",
+      value: toShown(each.value, displayOptions, null),
+    })),
+    crc: value === null ? 0 : displayOptions.ports.digest.crc32c(value, 0, value.length),
+  };
+}
+
+function toShown(
+  bytes: Uint8Array | null,
+  displayOptions: DisplayOptions,
+  named: DataWithSchemaId | null,
+  subject = "",
+): Shown | null {
+  if (bytes === null) return null;
+  const cut = bytes.length > displayOptions.shownBytes;
+  const part = cut ? bytes.subarray(0, displayOptions.shownBytes) : bytes;
+  const found = named === null ? null : decode(named, subject, displayOptions);
+  const decoded = named !== null && isGuess(named) && found?.type === "" ? null : found;
+  const text = decodeUtf8(part, cut);
+  return { bytes: bytes.length, text, hex: text === null ? Buffer.from(part).toString("hex") : null, cut, decoded };
+}
+
+/**
+ * Returns the bytes as text, or null if they are not valid UTF-8. `cut` means that the last
+ * character may be incomplete.
+ */
+function decodeUtf8(part: Uint8Array, cut: boolean): string | null {
+  try {
+    return cut ? new TextDecoder("utf-8", STRICT).decode(part, { stream: true }) : DECODER.decode(part);
+  } catch {
+    // The decoder throws if the bytes are not valid UTF-8.
+    return null;
+  }
+}
+
+export const NO_REGISTRY = "No schema registry is configured: start the console with --schema-registry URL.";
+
+function decode(named: DataWithSchemaId, subject: string, { registry, shownBytes }: DisplayOptions): Decoded {
+  const { id, inHeader } = named;
+  if (registry === null) return { id, inHeader, type: "", name: "", json: null, cut: false, problem: NO_REGISTRY };
+  const { value, ...about } = registry.decode(named, subject);
+  if (about.problem !== null) return { ...about, json: null, cut: false };
+  const json = JSON.stringify(value);
+  return { ...about, json: json.slice(0, shownBytes), cut: json.length > shownBytes };
+}

@@ -1,0 +1,211 @@
+import type { Hono } from "hono";
+import type { Admin } from "../../../admin/admin.js";
+import { Failure } from "../../../admin/failure.js";
+import { fetchRecord } from "../../../admin/records/fetch-records.js";
+import { type LogOffsets, logOffsets, offsetsAt } from "../../../admin/records/partition-offsets.js";
+import { RecordSender } from "../../../admin/records/record-sender.js";
+import { nameOf } from "../../../core/base/topic-partition.js";
+import type { CodecId } from "../../../core/ports/compression.js";
+import type { RecordInput } from "../../../core/protocol/records/builder.js";
+import { keepMatches } from "../../record-search.js";
+import { MAX_SEARCH_RECORDS, type MergedFrom, type MergedRequest, type Slice } from "../../shapes.js";
+import { fetchMergedSlice, fetchSearchRange } from "../records/merged-slice.js";
+import { fetchNewestSlice } from "../records/newest-slice.js";
+import { encodeProduceRequest } from "../records/produced-records.js";
+import { decodeToText, fetchSlice, findLeader, findPartition, SHOWN_BYTES } from "../records/records.js";
+import type { SchemaRegistry } from "../registry/schema-registry.js";
+import type { Target } from "../target.js";
+import { FieldFailure, wholeNumberParam } from "./request-fields.js";
+
+const SLICE_BYTES = 32 * 1024 * 1024;
+/**
+ * Limits for requests with `whole=1`. Filters and searches use such requests to load longer keys
+ * and values.
+ */
+const WHOLE_SLICE_BYTES = 4 * 1024 * 1024;
+const WHOLE_SHOWN_BYTES = 1024 * 1024;
+const MAX_SLICE_RECORDS = 500;
+
+/** Adds the routes that read and send messages. */
+export function addMessageRoutes(
+  app: Hono,
+  { target, registry }: { target: Target; registry: SchemaRegistry | null },
+  audit: (what: string) => void,
+): void {
+  app.get("/api/messages", async (context) => {
+    const { topic = "", from = "newest", limit = "50", whole = "", contains = "" } = context.req.query();
+    const partition = wholeNumberParam(context, "partition", 0);
+    const slice = await target.ask(async (admin) => {
+      const { leader, topicId } = await findPartition(admin, topic, partition);
+      const offsets = await fetchLogOffsets(admin, leader, topic, partition);
+      if (offsets === null)
+        throw new Failure(`The leader of ${topic}-${partition}, broker ${leader}, is not responding.`);
+      const { start, end } = offsets;
+      const records = recordLimit(limit, whole === "1");
+      let offset = start;
+      if (from.startsWith("time:")) offset = await offsetAt(admin, topic, partition, Number(from.slice(5)));
+      else if (/^\d+$/.test(from)) offset = Number(from);
+      if (offset < start || offset > end) throw outOfRange(`${topic}-${partition}`, start, end, offset);
+      if (offset === end || start === end)
+        return { topicId, records: [], highWatermark: end, start, next: end, batchError: null };
+      const limits =
+        whole === "1"
+          ? { bytes: WHOLE_SLICE_BYTES, waitMs: 100, records, shownBytes: WHOLE_SHOWN_BYTES }
+          : { bytes: SLICE_BYTES, waitMs: 100, records };
+      const ports = await target.recordPorts();
+      const read = (at: number): Promise<Slice> =>
+        fetchSlice(admin, leader, { topic, partition, offset: at }, limits, ports, registry);
+      return { ...(await (from === "newest" ? fetchNewestSlice(offsets, records, read) : read(offset))), topicId };
+    });
+    return context.json(keepMatches(slice, contains));
+  });
+  app.post("/api/messages/merged", async (context) => {
+    const request = parseMergedRequest(await context.req.json());
+    const ports = await target.recordPorts();
+    const shownBytes = request.whole ? WHOLE_SHOWN_BYTES : SHOWN_BYTES;
+    const slice = await target.ask((admin) => fetchMergedSlice(admin, request, { ports, registry, shownBytes }));
+    return context.json(keepMatches(slice, request.contains ?? ""));
+  });
+  app.post("/api/messages/range", async (context) => {
+    const request = parseMergedRequest(await context.req.json());
+    return context.json(await target.ask((admin) => fetchSearchRange(admin, request)));
+  });
+  app.get("/api/messages/value", async (context) => {
+    const { topic = "" } = context.req.query();
+    const place = {
+      topic,
+      partition: wholeNumberParam(context, "partition", 0),
+      offset: wholeNumberParam(context, "offset", 0),
+    };
+    const { value } = await target.ask((admin) => recordAt(target, admin, place));
+    const name = `${topic}-${place.partition}@${place.offset}`.replace(/[^\w.@-]/g, "_");
+    return new Response(value === null ? "" : new Uint8Array(value), {
+      headers: {
+        "Content-Type": "application/octet-stream",
+        "Content-Disposition": `attachment; filename="${name}"`,
+      },
+    });
+  });
+  app.get("/api/messages/decoded", async (context) => {
+    const { topic = "" } = context.req.query();
+    const place = {
+      topic,
+      partition: wholeNumberParam(context, "partition", 0),
+      offset: wholeNumberParam(context, "offset", 0),
+    };
+    const record = await target.ask((admin) => recordAt(target, admin, place));
+    return context.text(await decodeToText(record, topic, registry));
+  });
+  app.post("/api/messages/send", async (context) => {
+    const { topic, partition, records, codec } = await encodeProduceRequest(await context.req.json(), registry);
+    const sent = await send(target, topic, partition, records, codec);
+    const what = records.length === 1 ? `${records[0].value?.length ?? 0} bytes` : `${records.length} records`;
+    audit(`sent ${what} to ${topic}-${sent.partition}@${sent.offset}`);
+    return context.json(sent);
+  });
+  // The second path is the former name of this route.
+  app.on("POST", ["/api/messages/resend", "/api/messages/again"], async (context) => {
+    const { from, to } = await context.req.json<{
+      from: { topic: string; partition: number; offset: number };
+      to: { topic: string; partition?: number | null };
+    }>();
+    const record = await target.ask((admin) => recordAt(target, admin, from));
+    const partition = to.partition === undefined || to.partition === null ? null : Number(to.partition);
+    const sent = await send(target, String(to.topic), partition, [record], 0);
+    audit(`sent ${from.topic}-${from.partition}@${from.offset} again, to ${to.topic}-${sent.partition}@${sent.offset}`);
+    return context.json(sent);
+  });
+}
+
+const MERGED_FROM: readonly MergedFrom[] = ["newest", "oldest", "time", "before", "after"];
+
+/**
+ * Validates a page's request for merged records. Throws a `Failure` that names the invalid field.
+ */
+function parseMergedRequest(body: Partial<MergedRequest>): MergedRequest {
+  const { topic, from, time = 0, positions = [], follow = false, limit = 50, whole = false, contains = "" } = body;
+  if (typeof topic !== "string" || topic === "") throw new FieldFailure("topic", "Choose a topic.");
+  if (from === undefined || !MERGED_FROM.includes(from))
+    throw new FieldFailure("from", `from must be one of ${MERGED_FROM.join(", ")}.`);
+  if (!Number.isSafeInteger(time) || time < 0) throw new FieldFailure("time", "time must be in ms since 1970.");
+  const isPosition = (each: unknown): boolean =>
+    Array.isArray(each) && each.length === 2 && each.every((part) => Number.isSafeInteger(part) && part >= 0);
+  if (!Array.isArray(positions) || !positions.every(isPosition))
+    throw new FieldFailure("positions", "positions must be pairs of a partition and an offset.");
+  if (typeof contains !== "string") throw new FieldFailure("contains", "contains must be a string.");
+  const records = recordLimit(limit, whole === true);
+  return { topic, from, time, positions, follow: follow === true, limit: records, whole: whole === true, contains };
+}
+
+/**
+ * Caps the number of records that a page requests. Requests for untruncated fields (`whole`) have a
+ * higher cap, because they come from searches.
+ */
+function recordLimit(requested: unknown, whole: boolean): number {
+  return Math.max(1, Math.min(whole ? MAX_SEARCH_RECORDS : MAX_SLICE_RECORDS, Math.floor(Number(requested)) || 50));
+}
+
+async function send(
+  target: Target,
+  topic: string,
+  /** Partition to send to; null to choose the partition as Kafka's producer does. */
+  partition: number | null,
+  records: readonly RecordInput[],
+  codec: CodecId | 0,
+): Promise<{ topic: string; partition: number; offset: number }> {
+  const ports = await target.recordPorts();
+  return target.as("holdfast-console", async (admin) => {
+    const sender = new RecordSender(admin, topic, ports, codec, { onProblem: throwIfOutage });
+    await sender.open();
+    if (partition !== null && !(Number.isInteger(partition) && partition >= 0 && partition < sender.partitionCount))
+      throw new Failure(`${topic} has no partition ${partition}; its last partition is ${sender.partitionCount - 1}.`);
+    if (partition === null && records[0].key === null) partition = target.runtime.below(sender.partitionCount);
+    const [sent] = await (partition === null ? sender.send(records) : sender.sendTo(partition, records));
+    return { topic, partition: sent.partition, offset: sent.baseOffset };
+  });
+}
+
+/** Stops a send that cannot succeed until a broker returns, because a person is waiting for it. */
+function throwIfOutage(problem: string): void {
+  if (!/\(NOT_ENOUGH_REPLICAS\)|has no leader/.test(problem)) return;
+  const advice = problem.includes("has no leader")
+    ? "Start a broker that has a replica."
+    : "Fewer replicas are in sync than min.insync.replicas. Start the missing brokers.";
+  throw new Failure(`Not acknowledged. ${problem.replace(/\.?$/, ".")}`, advice);
+}
+
+async function recordAt(
+  target: Target,
+  admin: Admin,
+  place: { topic: string; partition: number; offset: number },
+): Promise<RecordInput> {
+  const { topic, partition, offset } = place;
+  const leader = await findLeader(admin, topic, partition);
+  const known = await fetchLogOffsets(admin, leader, topic, partition);
+  if (known !== null && (offset < known.start || offset >= known.end))
+    throw outOfRange(`${topic}-${partition}`, known.start, known.end, offset);
+  return fetchRecord(admin, leader, place, await target.recordPorts());
+}
+
+/** Returns the start and end of a partition's log, or null if the leader does not respond. */
+async function fetchLogOffsets(
+  admin: Admin,
+  leader: number,
+  topic: string,
+  partition: number,
+): Promise<LogOffsets | null> {
+  const found = await logOffsets(admin, [{ topic, partition, leader }]);
+  return found.get(nameOf({ topic, partition })) ?? null;
+}
+
+async function offsetAt(admin: Admin, topic: string, partition: number, ms: number): Promise<number> {
+  const place = { topic, partition };
+  const offset = (await offsetsAt(admin, [place], ms)).get(nameOf(place)) ?? -1;
+  if (offset < 0) throw new FieldFailure("time", `${topic}-${partition} has no records at or after this time.`);
+  return offset;
+}
+
+function outOfRange(name: string, start: number, end: number, offset: number): Failure {
+  const range = start === end ? `is empty, and its next offset is ${end}` : `has offsets ${start} to ${end - 1}`;
+  return new FieldFailure("offset", `Offset ${offset} is out of range: ${name} ${range}.`);
+}

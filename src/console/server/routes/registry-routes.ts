@@ -1,0 +1,46 @@
+import type { Hono } from "hono";
+import { Failure } from "../../../admin/failure.js";
+import type { NewSchema } from "../../shapes.js";
+import { parseNewSchema, type Subjects, UncheckedSchemaFailure } from "../registry/subjects.js";
+import { audit, type ServedCluster } from "../served-cluster.js";
+import { requireTypedName } from "./request-fields.js";
+
+/** Adds the routes that list, compare, check, register and delete schemas. */
+export function addRegistryRoutes(app: Hono, { registry, feed }: ServedCluster): void {
+  const subjects = (): Subjects => {
+    if (registry !== null) return registry.subjects;
+    throw new Failure("No schema registry is configured.", "Start the console with --schema-registry URL.");
+  };
+  const path = "/api/subjects/:name";
+  app.get("/api/subjects", async (context) =>
+    context.json(await (context.req.query("names") === "1" ? subjects().names() : subjects().list())),
+  );
+  app.get(path, async (context) => context.json(await subjects().versions(context.req.param("name"))));
+  app.post(`${path}/check`, async (context) => {
+    const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
+    return context.json(await subjects().check(context.req.param("name"), schema));
+  });
+  app.post(`${path}/versions`, async (context) => {
+    const name = context.req.param("name");
+    const schema = parseNewSchema(await context.req.json<Partial<NewSchema>>());
+    const { isCompatible, messages } = await subjects()
+      .check(name, schema)
+      .catch((error: unknown) => {
+        // The registry itself rejects an incompatible schema when it is registered.
+        if (error instanceof UncheckedSchemaFailure) return { isCompatible: true, messages: [] };
+        throw error;
+      });
+    if (!isCompatible) throw new Failure(`The schema is not compatible with ${name}.`, messages.join(" "));
+    const id = await subjects().register(name, schema);
+    audit(feed, `registered schema ${id} for ${name}`);
+    return context.json({ id });
+  });
+  app.post(`${path}/delete`, async (context) => {
+    const name = context.req.param("name");
+    const { typed, version = null } = await context.req.json<{ typed: string; version?: number | null }>();
+    requireTypedName(typed, name, "subject");
+    await subjects().delete(name, version);
+    audit(feed, `deleted ${version === null ? "all versions" : `version ${version}`} of subject ${name}`);
+    return context.json({ deleted: name });
+  });
+}

@@ -1,0 +1,57 @@
+import type { Hono } from "hono";
+import { Failure, messageOf } from "../../../admin/failure.js";
+import { READ_ONLY_POSTS } from "../../shapes.js";
+import { audit, type ServedCluster } from "../served-cluster.js";
+import { addBrokerRoutes } from "./broker-routes.js";
+import { addGroupRoutes } from "./group-routes.js";
+import { addMessageRoutes } from "./message-routes.js";
+import { addReassignmentRoutes } from "./reassignment-routes.js";
+import { FieldFailure } from "./request-fields.js";
+import { addTopicRoutes } from "./topic-routes.js";
+import { addTransactionRoutes } from "./transaction-routes.js";
+import { UnknownNameFailure } from "./unknown-name.js";
+import { addWhyRoute } from "./why-route.js";
+
+/** A function that adds more routes for the same cluster, such as the lessons' routes. */
+export type MoreRoutes = (app: Hono, cluster: ServedCluster) => void;
+
+/**
+ * Path of a POST route that does not change the cluster, but whose reads appear in the event feed.
+ */
+const READ_EACH_PATH = "/api/read-each";
+const READ_ONLY_ADVICE =
+  "To make changes, start the console without --read-only, and without read.only in its clusters file.";
+
+/**
+ * Adds the console's API. All responses are JSON. Errors have the form `{error, advice, field}`,
+ * where `field` is present only if the error concerns a single request field. An error about
+ * an unknown topic or group also has `similar`: the name that the user probably meant, or null.
+ */
+export function addRoutes(app: Hono, cluster: ServedCluster, addMore: MoreRoutes = () => {}): void {
+  const { target, feed } = cluster;
+  app.onError((error, context) => {
+    if (error instanceof Failure) {
+      const field = error instanceof FieldFailure ? error.field : undefined;
+      const similar = error instanceof UnknownNameFailure ? error.similar : undefined;
+      return context.json({ error: error.message, advice: error.advice, field, similar }, 409);
+    }
+    if (error instanceof SyntaxError) return context.json({ error: "The request is not valid JSON.", advice: "" }, 400);
+    return context.json({ error: `Internal error in the console: ${messageOf(error)}`, advice: "" }, 500);
+  });
+  app.post("*", async (context, next) => {
+    const { path } = context.req;
+    if (target.readOnly && !READ_ONLY_POSTS.has(path) && path !== READ_EACH_PATH)
+      return context.json({ error: "This console is read-only.", advice: READ_ONLY_ADVICE }, 403);
+    await next();
+    return undefined;
+  });
+  addBrokerRoutes(app, cluster);
+  addTopicRoutes(app, cluster);
+  addReassignmentRoutes(app, cluster);
+  addGroupRoutes(app, cluster);
+  addTransactionRoutes(app, cluster);
+  addWhyRoute(app, cluster);
+  addMessageRoutes(app, cluster, (action) => audit(feed, action));
+  addMore(app, cluster);
+  app.all("/api/*", (context) => context.json({ error: `Unknown route: ${context.req.path}`, advice: "" }, 404));
+}
