@@ -19,13 +19,14 @@ const REPLACEMENTS = {
   "core/security/sasl-authentication": "export const SaslAuthentication = undefined;",
   "core/security/sasl/plain": "export const PlainServer = undefined;",
   "core/security/sasl/scram-server": "export const ScramServer = undefined;",
-  "core/config/principal-mapping": "export const PrincipalMapping = undefined;",
+  "core/config/security/principal-mapping": "export const PrincipalMapping = undefined;",
   // The simulated brokers have no authorizer, audit log or config providers.
   "core/security/authorizer": "export const createAuthorizer = () => null;",
   "core/server/audit/audit-log": "export const AuditLog = undefined;",
   "core/config/providers": "export const resolveProviders = () => [];",
   // This module reads environment variables, which the simulated brokers do not have.
-  "core/config/image-variables": "export const deriveSecurityProperties = undefined, isImageVariable = undefined;",
+  "core/config/security/image-variables":
+    "export const deriveSecurityProperties = undefined, isImageVariable = undefined;",
   // This module starts Apache Kafka.
   "cluster/engines/kafka": "export const KAFKA_VERSION = undefined;",
 };

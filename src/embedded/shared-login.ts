@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { messageOf } from "../admin/failure.js";
 import { CLIENT_MECHANISM, type ClientSettings, clientSettings } from "../cluster/security/cluster-security.js";
 import { decodeTextFile } from "../core/config/file-text.js";
-import { parseJaas } from "../core/config/jaas.js";
 import { formatProperties, parseProperties } from "../core/config/properties.js";
+import { parseJaas } from "../core/config/security/jaas.js";
 import { HoldfastError } from "./error.js";
 
 /**

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { parseJaas } from "../../src/core/config/jaas.js";
-import { JaasFile } from "../../src/core/config/jaas-file.js";
 import { resolveProviders } from "../../src/core/config/providers.js";
+import { parseJaas } from "../../src/core/config/security/jaas.js";
+import { JaasFile } from "../../src/core/config/security/jaas-file.js";
 import { contexts, exchange } from "../../src/runtime/network/tls.test.support.js";
 import { TlsSettingError } from "../../src/runtime/network/tls-setting-error.js";
 import { PROCESS_FILES } from "../../src/runtime/process/config-files.js";

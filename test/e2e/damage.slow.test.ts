@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { describe, test } from "node:test";
-import { METADATA_TOPIC } from "../../src/core/storage/file-names.js";
+import { METADATA_TOPIC } from "../../src/core/storage/files/file-names.js";
 import { engine } from "../support/cluster.js";
 import { DamagedNodes, NODES, SEGMENT_RECORDS } from "../support/damaged-nodes.js";
 import { unlessAllVariants } from "../support/variants.js";

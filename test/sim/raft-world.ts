@@ -8,7 +8,7 @@ import { decode, encode } from "../../src/core/protocol/codec.js";
 import { decodeRequestHeader, encodeResponse, FrameReader } from "../../src/core/protocol/frames.js";
 import type { MetadataRecord } from "../../src/core/protocol/metadata-records.js";
 import type { Input, Schema, Value } from "../../src/core/protocol/schema.js";
-import { decodeQuorumState } from "../../src/core/raft/election-state.js";
+import { decodeQuorumState } from "../../src/core/raft/election/election-state.js";
 import { openMetadataLog } from "../../src/core/raft/open-metadata-log.js";
 import type { CommittedRecords, RaftListener, RaftSnapshot } from "../../src/core/raft/raft-listener.js";
 import { RaftNode } from "../../src/core/raft/raft-node.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type JaasEntry, parseJaas } from "../../core/config/jaas.js";
+import { type JaasEntry, parseJaas } from "../../core/config/security/jaas.js";
 import { inJavaForm, parseClientProperties } from "./client-properties.js";
 
 const PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required";

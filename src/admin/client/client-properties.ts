@@ -1,9 +1,9 @@
 import type { ConfigFiles } from "../../core/config/config-files.js";
-import { formatJaas } from "../../core/config/jaas.js";
-import { JaasFile } from "../../core/config/jaas-file.js";
-import { MECHANISMS, moduleOf } from "../../core/config/login-settings.js";
 import { parseProperties } from "../../core/config/properties.js";
 import { resolveProviders } from "../../core/config/providers.js";
+import { formatJaas } from "../../core/config/security/jaas.js";
+import { JaasFile } from "../../core/config/security/jaas-file.js";
+import { MECHANISMS, moduleOf } from "../../core/config/security/login-settings.js";
 
 const JAAS = "sasl.jaas.config";
 /** librdkafka's names for settings that Java has too. */

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { PropertyValues } from "../../core/config/file-config.js";
 import { decodeTextFile } from "../../core/config/file-text.js";
-import { parseJaas } from "../../core/config/jaas.js";
 import type { NamedValues } from "../../core/config/listener-values.js";
-import { MECHANISMS, type PeerLogin } from "../../core/config/login-settings.js";
+import { parseJaas } from "../../core/config/security/jaas.js";
+import { MECHANISMS, type PeerLogin } from "../../core/config/security/login-settings.js";
 import { LoginNetwork } from "../../core/security/login/login-network.js";
 import { NodeNetwork } from "../../runtime/network/network.js";
 import { TlsContexts } from "../../runtime/network/tls-contexts.js";

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { ExitCode, Failure } from "../../admin/failure.js";
 import { DAMAGES, type Damage } from "../../cluster/faults/corruption.js";
 import type { ControlRequest, FaultVerb } from "../../cluster/faults/faults.js";
-import { METADATA_TOPIC } from "../../core/storage/file-names.js";
+import { METADATA_TOPIC } from "../../core/storage/files/file-names.js";
 import { type ClusterChoice, clusterOptions, jsonOption, nonEmpty, topicName, wholeNumber } from "../options.js";
 import { requestFaultCommands } from "./request-fault.js";
 

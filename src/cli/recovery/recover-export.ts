@@ -8,7 +8,7 @@ import type { TopicPartition } from "../../core/base/topic-partition.js";
 import type { Disk } from "../../core/ports/index.js";
 import { segmentFiles } from "../../core/server/recovery/log-walk.js";
 import { storedRecords } from "../../core/server/recovery/stored-records.js";
-import { parsePartitionDirectoryName } from "../../core/storage/file-names.js";
+import { parsePartitionDirectoryName } from "../../core/storage/files/file-names.js";
 import type { ExportOptions } from "../commands/recover.js";
 import { printable } from "../output/damage-text.js";
 import { fileDamageText } from "../output/node-text.js";

@@ -3,12 +3,12 @@ import { openPersistentDirectory, release } from "../../cluster/data-directory.j
 import { nameOf } from "../../core/base/topic-partition.js";
 import { DiskError, type DiskLock, type Ports } from "../../core/ports/index.js";
 import { isAhead as isLater } from "../../core/raft/standing.js";
-import type { LogPosition } from "../../core/raft/voter-file.js";
+import type { LogPosition } from "../../core/raft/voters/voter-file.js";
 import { formatNode } from "../../core/server/format.js";
 import { type NodeContents, readNode } from "../../core/server/recovery/node-contents.js";
 import { followSurvivor, rebuildFrom, rebuiltVoters } from "../../core/server/recovery/quorum-rebuild.js";
 import { listStoredLogs } from "../../core/server/recovery/stored-logs.js";
-import { readVersionStamp, STORAGE_FORMAT } from "../../core/storage/meta-properties.js";
+import { readVersionStamp, STORAGE_FORMAT } from "../../core/storage/directories/meta-properties.js";
 import { RELEASE } from "../../runtime/release.js";
 import type { QuorumOptions } from "../commands/recover.js";
 import { confirmPlan } from "../confirm.js";

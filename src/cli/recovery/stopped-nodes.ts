@@ -6,7 +6,7 @@ import { type Disk, DiskError, type Ports } from "../../core/ports/index.js";
 import { ProtocolError } from "../../core/protocol/protocol-error.js";
 import { metadataLogPath } from "../../core/server/recovery/metadata-salvage.js";
 import type { NodeFiles } from "../../core/server/recovery/node-contents.js";
-import { readMetaProperties } from "../../core/storage/meta-properties.js";
+import { readMetaProperties } from "../../core/storage/directories/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { ReadOnlyDisk } from "../../runtime/disk/read-only-disk.js";
 import { createNodePorts } from "../../runtime/process/ports.js";

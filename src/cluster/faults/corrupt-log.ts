@@ -8,7 +8,7 @@ import {
   parseOffsetName,
   parsePartitionDirectoryName,
   partitionDirectoryName,
-} from "../../core/storage/file-names.js";
+} from "../../core/storage/files/file-names.js";
 import { removeTree } from "../remove-tree.js";
 import type { Corruption, CorruptionSpec } from "./corruption.js";
 

@@ -1,8 +1,8 @@
 import { ExitCode, Failure, messageOf } from "../../admin/failure.js";
 import { EventFeed } from "../../core/base/events.js";
-import { usesTls } from "../../core/config/login-settings.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
 import { nodeConfigFrom } from "../../core/config/node-config-from.js";
+import { usesTls } from "../../core/config/security/login-settings.js";
 import type { LeaveRequest } from "../../core/groups/group-request.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import type { Disk } from "../../core/ports/index.js";

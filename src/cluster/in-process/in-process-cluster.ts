@@ -7,7 +7,7 @@ import type { Loss } from "../../admin/reports.js";
 import type { BrokerEvent } from "../../core/base/events.js";
 import type { MetadataImage } from "../../core/metadata/image.js";
 import { MetadataFloors } from "../../core/metadata/restored-metadata.js";
-import { adoptCopy } from "../../core/storage/log-directory.js";
+import { adoptCopy } from "../../core/storage/directories/log-directory.js";
 import { NodeDisk } from "../../runtime/disk/disk.js";
 import { MemoryDisk } from "../../runtime/disk/memory-disk.js";
 import { afterAwakeMs, awakeMs } from "../../runtime/time/awake-time.js";

@@ -2,8 +2,8 @@ import type { MetadataImage } from "../../core/metadata/image.js";
 import type { MetadataFloors } from "../../core/metadata/restored-metadata.js";
 import type { Clock, Compression, Digest } from "../../core/ports/index.js";
 import { BOOTSTRAP_FILE, encodeBootstrap } from "../../core/server/bootstrap-file.js";
-import { METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/file-names.js";
-import type { MemoryTree } from "../../core/storage/memory-tree.js";
+import { METADATA_TOPIC, partitionDirectoryName } from "../../core/storage/files/file-names.js";
+import type { MemoryTree } from "../../core/storage/files/memory-tree.js";
 import type { TimeSkip } from "../../runtime/time/skipping-clock.js";
 import type { ClusterSecurity } from "../security/cluster-security.js";
 

@@ -6,7 +6,7 @@ import { after, before, describe, test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { imageFromSnapshot } from "../../core/metadata/snapshot.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
-import { MemoryTree } from "../../core/storage/memory-tree.js";
+import { MemoryTree } from "../../core/storage/files/memory-tree.js";
 import { type ClusterSnapshot, memoryDirectoryOf } from "./cluster-snapshot.js";
 import { readSnapshotFile, writeSnapshotFile } from "./snapshot-file.js";
 

@@ -1,9 +1,16 @@
 import { brokerDefinitions } from "./catalogue.js";
 import { ListenerValues } from "./listener-values.js";
-import { listenerMechanisms, MECHANISMS, peerLogin, type SettingProblem, usesSasl, usesTls } from "./login-settings.js";
 import type { NodeConfig } from "./node-config.js";
-import { PrincipalMapping } from "./principal-mapping.js";
 import type { Problems } from "./problems.js";
+import {
+  listenerMechanisms,
+  MECHANISMS,
+  peerLogin,
+  type SettingProblem,
+  usesSasl,
+  usesTls,
+} from "./security/login-settings.js";
+import { PrincipalMapping } from "./security/principal-mapping.js";
 import { findSimilarName } from "./similar-name.js";
 import { baseConfigName } from "./synonyms.js";
 import { parseValue } from "./values.js";

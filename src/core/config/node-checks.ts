@@ -1,9 +1,9 @@
 import { groupRanges } from "./group-ranges.js";
-import { usesSasl, usesTls } from "./login-settings.js";
 import type { ListenerConfig, NodeConfig } from "./node-config.js";
 import type { Problems } from "./problems.js";
+import { usesSasl, usesTls } from "./security/login-settings.js";
+import { parseSuperUsers } from "./security/super-users.js";
 import { findInvalidTopicDefault, NO_BROKER_OVERRIDES } from "./settings.js";
-import { parseSuperUsers } from "./super-users.js";
 
 const ANY_ADDRESS = "0.0.0.0";
 const MIB = 1048576;

@@ -2,13 +2,13 @@ import { brokerDefinitions } from "./catalogue.js";
 import type { ConfigFiles } from "./config-files.js";
 import { environmentProperties } from "./environment.js";
 import { FileNodeConfig, PropertyValues } from "./file-config.js";
-import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./image-variables.js";
 import { type ProtocolMap, parseHostPort, parseListeners, protocolMap } from "./listeners.js";
 import { checkNode } from "./node-checks.js";
 import type { HostPort, ListenerConfig, NodeConfig, VoterConfig } from "./node-config.js";
 import { type ConfigProblem, Problems } from "./problems.js";
 import { badEscapeReason, type Property } from "./properties.js";
 import { resolveProviders } from "./providers.js";
+import { deriveSecurityProperties, isImageVariable, type ScramUser } from "./security/image-variables.js";
 import { checkSupported, rejectMisspeltGuards, warnAboutUnknownConfigs } from "./unsupported.js";
 import { parseValue } from "./values.js";
 

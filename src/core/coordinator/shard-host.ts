@@ -5,7 +5,7 @@ import { buildBatch, type RecordInput, recordBytes } from "../protocol/records/b
 import { buildEndTransactionMarker } from "../protocol/records/control.js";
 import type { CoordinatorPort, TransactionOptions } from "../replication/coordinator-port.js";
 import type { Log } from "../storage/log.js";
-import type { BatchGuard } from "../storage/verification-guard.js";
+import type { BatchGuard } from "../storage/producers/verification-guard.js";
 import type { Completion, CoordinatorRecord, CoordinatorResult } from "./coordinator-result.js";
 import { DeferredEventQueue } from "./deferred-event-queue.js";
 import { coordinatorError } from "./errors.js";

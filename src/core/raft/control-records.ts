@@ -7,7 +7,7 @@ import { batchBytes, isControl } from "../protocol/records/batch.js";
 import type { RecordInput } from "../protocol/records/builder.js";
 import { ControlType, controlKey, parseControlType } from "../protocol/records/control.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
-import { VoterSet } from "./voter-set.js";
+import { VoterSet } from "./voters/voter-set.js";
 
 /** Receives the voter sets and versions found in control records. */
 export interface ControlRecordSink {

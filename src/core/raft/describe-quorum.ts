@@ -2,15 +2,15 @@ import { ZERO_UUID } from "../base/uuid.js";
 import type { Ports } from "../ports/index.js";
 import type { Apis } from "../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../protocol/errors.js";
-import { METADATA_TOPIC } from "../storage/file-names.js";
+import { METADATA_TOPIC } from "../storage/files/file-names.js";
 import type { AwakeClock } from "./awake-clock.js";
-import type { DurableElection } from "./durable-election.js";
-import { onlyPartition } from "./election-requests.js";
+import type { DurableElection } from "./election/durable-election.js";
+import { onlyPartition } from "./election/election-requests.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
 import type { RaftRequest } from "./raft-request.js";
 import type { Leader, ReplicaProgress } from "./states/leader.js";
-import type { Voter } from "./voter-set.js";
+import type { Voter } from "./voters/voter-set.js";
 
 type DescribeRequest = RaftRequest<typeof Apis.DescribeQuorum>;
 

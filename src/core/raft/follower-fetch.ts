@@ -4,19 +4,19 @@ import { currentMoment, type Moment } from "../client/contact.js";
 import type { CallHandler, NoResponse } from "../client/peer-link.js";
 import { Apis, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode, errorName } from "../protocol/errors.js";
-import { METADATA_TOPIC } from "../storage/file-names.js";
-import { AutoJoin, type AutoJoinOwner } from "./auto-join.js";
+import { METADATA_TOPIC } from "../storage/files/file-names.js";
 import type { AwakeClock } from "./awake-clock.js";
-import type { DurableElection } from "./durable-election.js";
+import type { DurableElection } from "./election/durable-election.js";
+import { LeaderSearch, type LeaderSearchOwner } from "./election/leader-search.js";
 import { type CommittedBatch, HistoryCheck, type HistoryCheckOwner } from "./history-check.js";
-import { LeaderSearch, type LeaderSearchOwner } from "./leader-search.js";
 import { FETCH_WAIT_MS } from "./liveness-times.js";
 import type { Peer } from "./peers.js";
 import type { QuorumRole } from "./quorum.js";
 import type { QuorumContact } from "./quorum-contact.js";
-import { SnapshotDownload, type SnapshotDownloadOwner } from "./snapshot-download.js";
+import { SnapshotDownload, type SnapshotDownloadOwner } from "./snapshots/snapshot-download.js";
 import type { Follower } from "./states/follower.js";
-import { VoterUpdate, type VoterUpdateOwner } from "./voter-update.js";
+import { AutoJoin, type AutoJoinOwner } from "./voters/auto-join.js";
+import { VoterUpdate, type VoterUpdateOwner } from "./voters/voter-update.js";
 
 /** First version of Fetch that has the replica's id in `replicaState`. */
 const MIN_FETCH_VERSION = 15;

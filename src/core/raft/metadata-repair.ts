@@ -1,8 +1,8 @@
 import { DiskError, type Ports, type Timer, type TimerTask } from "../ports/index.js";
 import { renameUnknownSegments } from "../storage/damage/lost-files.js";
 import type { Log } from "../storage/log.js";
-import { readSnapshot } from "./snapshot-reader.js";
-import type { SnapshotStore, StoredSnapshot } from "./snapshot-store.js";
+import { readSnapshot } from "./snapshots/snapshot-reader.js";
+import type { SnapshotStore, StoredSnapshot } from "./snapshots/snapshot-store.js";
 
 /** Time within which a snapshot must replace the damage, in ms. */
 const DEADLINE_MS = 5000;

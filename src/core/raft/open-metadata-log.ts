@@ -2,7 +2,7 @@ import type { Log } from "../storage/log.js";
 import type { LogConfig } from "../storage/log-config.js";
 import type { LogManager } from "../storage/log-manager.js";
 import type { VoterMemory } from "./raft-options.js";
-import { readVoterFile } from "./voter-file.js";
+import { readVoterFile } from "./voters/voter-file.js";
 
 /**
  * Opens the metadata log in the directory `path`, and checks it against the node's voter file.

@@ -2,8 +2,8 @@ import type { HostPort } from "../config/node-config.js";
 import type { Peer, Peers } from "./peers.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftRequest } from "./raft-request.js";
-import type { VoterHistory } from "./voter-history.js";
-import type { RaftEndpoint, Voter } from "./voter-set.js";
+import type { VoterHistory } from "./voters/voter-history.js";
+import type { RaftEndpoint, Voter } from "./voters/voter-set.js";
 
 /** An entry in a response's `nodeEndpoints`. It contains the leader's address. */
 export interface NodeEndpoint {

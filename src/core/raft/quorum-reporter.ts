@@ -3,7 +3,7 @@ import type { Log } from "../storage/log.js";
 import { CommitDelivery, type DeliveryOwner } from "./commit-delivery.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftListener } from "./raft-listener.js";
-import type { SnapshotContent } from "./snapshot-reader.js";
+import type { SnapshotContent } from "./snapshots/snapshot-reader.js";
 import type { Leader } from "./states/leader.js";
 
 /** The part of `RaftNode` that `QuorumReporter` uses. */

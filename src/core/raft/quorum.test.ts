@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../base/random.js";
 import { ZERO_UUID } from "../base/uuid.js";
-import type { ElectionState } from "./election-state.js";
+import type { ElectionState } from "./election/election-state.js";
 import { Quorum, type QuorumTimeouts } from "./quorum.js";
-import { VoterSet } from "./voter-set.js";
+import { VoterSet } from "./voters/voter-set.js";
 
 const TIMES = { electionTimeoutMs: 1000, fetchTimeoutMs: 2000, responseTimeoutMs: null, electionBackoffMaxMs: 1000 };
 const WITH_RESPONSE_TIMEOUT = { ...TIMES, responseTimeoutMs: 1000 };

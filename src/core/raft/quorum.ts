@@ -1,8 +1,8 @@
 import { assert, unreachable } from "../base/assert.js";
 import { SlowestResponse } from "../client/slowest-response.js";
 import type { Random } from "../ports/index.js";
-import { ElectionDelays } from "./election-delays.js";
-import type { ElectionState } from "./election-state.js";
+import { ElectionDelays } from "./election/election-delays.js";
+import type { ElectionState } from "./election/election-state.js";
 import { FETCH_WAIT_MS } from "./liveness-times.js";
 import { Candidate } from "./states/candidate.js";
 import { Follower } from "./states/follower.js";
@@ -10,7 +10,7 @@ import { Leader } from "./states/leader.js";
 import { Prospective } from "./states/prospective.js";
 import { Resigned } from "./states/resigned.js";
 import { Unattached } from "./states/unattached.js";
-import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voter-set.js";
+import type { RaftEndpoint, ReplicaKey, VoterSet } from "./voters/voter-set.js";
 
 export type QuorumRole = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
 

@@ -6,9 +6,9 @@ import type { Log } from "../storage/log.js";
 import type { LogRead } from "../storage/log-read.js";
 import { ControlRecordReader, type ControlRecordSink } from "./control-records.js";
 import { type LogScanListener, LogScanner } from "./log-scanner.js";
-import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshot-store.js";
-import type { VoterHistory } from "./voter-history.js";
-import type { VoterSet } from "./voter-set.js";
+import { isBootstrapSnapshot, type SnapshotId, type SnapshotStore } from "./snapshots/snapshot-store.js";
+import type { VoterHistory } from "./voters/voter-history.js";
+import type { VoterSet } from "./voters/voter-set.js";
 
 export interface RaftLogOwner {
   /** Called after whole batches have been appended. */

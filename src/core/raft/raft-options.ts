@@ -2,8 +2,8 @@ import { ZERO_UUID } from "../base/uuid.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { LEADER_RESPONSE_MS } from "./liveness-times.js";
 import type { QuorumTimeouts } from "./quorum.js";
-import type { VoterRecord } from "./voter-file.js";
-import { type RaftEndpoint, VoterSet } from "./voter-set.js";
+import type { VoterRecord } from "./voters/voter-file.js";
+import { type RaftEndpoint, VoterSet } from "./voters/voter-set.js";
 
 export interface RaftOptions {
   /**

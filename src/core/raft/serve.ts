@@ -6,11 +6,11 @@ import {
   serveBeginQuorumEpoch,
   serveEndQuorumEpoch,
   serveVote,
-} from "./election-requests.js";
+} from "./election/election-requests.js";
 import type { FetchService } from "./fetch-service.js";
 import type { RaftRequest } from "./raft-request.js";
-import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshot-service.js";
-import type { VoterChanges } from "./voter-changes.js";
+import { type SnapshotServiceOwner, serveFetchSnapshot } from "./snapshots/snapshot-service.js";
+import type { VoterChanges } from "./voters/voter-changes.js";
 
 /** The parts of `RaftNode` that the request handlers use. */
 export interface RaftServices extends ElectionRequestsOwner, DescribeQuorumOwner, SnapshotServiceOwner {

@@ -1,19 +1,19 @@
 import type { DiskCompletion, DiskError, Ports } from "../ports/index.js";
-import { asciiBytes } from "../storage/checkpoint-file.js";
 import { checksum } from "../storage/damage/checksum.js";
+import { asciiBytes } from "../storage/files/checkpoint-file.js";
 import type { Log } from "../storage/log.js";
-import type { ElectionState } from "./election-state.js";
+import type { ElectionState } from "./election/election-state.js";
 import type { Quorum } from "./quorum.js";
 import type { RaftLog } from "./raft-log.js";
 import type { VoterMemory } from "./raft-options.js";
-import type { SnapshotKeeper } from "./snapshot-keeper.js";
+import type { SnapshotKeeper } from "./snapshots/snapshot-keeper.js";
 import {
   EMPTY_VOTER_RECORD,
   type LogPosition,
   VoterFile,
   type VoterFileOwner,
   type VoterRecord,
-} from "./voter-file.js";
+} from "./voters/voter-file.js";
 
 /**
  * How far a node can keep the promises that it made before its restart.

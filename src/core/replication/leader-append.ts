@@ -1,7 +1,7 @@
 import { ErrorCode } from "../protocol/errors.js";
 import type { CheckedBatch, RecordError } from "../protocol/records/validate.js";
 import type { AppendOrigin } from "../storage/log-append.js";
-import type { BatchGuard } from "../storage/verification-guard.js";
+import type { BatchGuard } from "../storage/producers/verification-guard.js";
 import type { RejectedBatches, SentBatch } from "./operations/rejected-batches.js";
 import type { Partition } from "./partition.js";
 import type { AppendWaits } from "./partition-waits.js";

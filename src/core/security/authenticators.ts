@@ -1,7 +1,7 @@
 import { ListenerValues } from "../config/listener-values.js";
-import { listenerMechanisms, usesSasl } from "../config/login-settings.js";
 import type { ListenerConfig, NodeConfig } from "../config/node-config.js";
-import { PrincipalMapping } from "../config/principal-mapping.js";
+import { listenerMechanisms, usesSasl } from "../config/security/login-settings.js";
+import { PrincipalMapping } from "../config/security/principal-mapping.js";
 import type { MetadataImage } from "../metadata/image.js";
 import type { Connection, Ports } from "../ports/index.js";
 import { findScramMechanism } from "../protocol/sasl/scram-mechanisms.js";

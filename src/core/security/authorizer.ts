@@ -1,5 +1,5 @@
 import type { NodeConfig } from "../config/node-config.js";
-import { parseSuperUsers } from "../config/super-users.js";
+import { parseSuperUsers } from "../config/security/super-users.js";
 import { ACL_WILDCARD } from "../metadata/acls.js";
 import type { MetadataDelta } from "../metadata/delta.js";
 import type { MetadataImage } from "../metadata/image.js";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readMetaProperties } from "../storage/meta-properties.js";
+import { readMetaProperties } from "../storage/directories/meta-properties.js";
 import type { StorageError } from "../storage/storage-error.js";
 import { TestPorts } from "../storage/testing/ports.js";
 import { TestDisk } from "../storage/testing/test-disk.js";

@@ -4,8 +4,8 @@ import { bootstrapRecords } from "../metadata/bootstrap.js";
 import { LATEST_METADATA_VERSION } from "../metadata/feature-levels.js";
 import { DiskError, type Random } from "../ports/index.js";
 import type { MetadataRecord } from "../protocol/metadata-records.js";
-import { formatDirectory } from "../storage/directory-owner.js";
-import { META_PROPERTIES, readMetaProperties } from "../storage/meta-properties.js";
+import { formatDirectory } from "../storage/directories/directory-owner.js";
+import { META_PROPERTIES, readMetaProperties } from "../storage/directories/meta-properties.js";
 import { StorageError } from "../storage/storage-error.js";
 import {
   BOOTSTRAP_FILE,

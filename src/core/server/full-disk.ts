@@ -1,7 +1,7 @@
 import type { NodeConfig } from "../config/node-config.js";
 import { ImageConfigs } from "../metadata/image-configs.js";
 import { DiskError, type Ports } from "../ports/index.js";
-import { freeSpace, isFull } from "../storage/free-space.js";
+import { freeSpace, isFull } from "../storage/directories/free-space.js";
 import { readStoredMetadata } from "./stored-metadata.js";
 
 /**

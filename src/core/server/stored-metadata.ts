@@ -15,9 +15,9 @@ import {
   partitionLeaderEpoch,
 } from "../protocol/records/batch.js";
 import { RecordCursor } from "../protocol/records/cursor.js";
-import { readSnapshot } from "../raft/snapshot-reader.js";
-import { SnapshotStore } from "../raft/snapshot-store.js";
-import { LOG_SUFFIX, METADATA_TOPIC, parseOffsetName, partitionDirectoryName } from "../storage/file-names.js";
+import { readSnapshot } from "../raft/snapshots/snapshot-reader.js";
+import { SnapshotStore } from "../raft/snapshots/snapshot-store.js";
+import { LOG_SUFFIX, METADATA_TOPIC, parseOffsetName, partitionDirectoryName } from "../storage/files/file-names.js";
 
 /** The metadata in the files of a stopped node. */
 export interface StoredMetadata {

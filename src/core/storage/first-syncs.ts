@@ -1,8 +1,8 @@
 import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { claimFolder } from "./damage/folder-owner.js";
-import { PARTITION_METADATA, TRUNCATION_FILE } from "./file-names.js";
+import { encodePartitionMetadata } from "./directories/meta-properties.js";
+import { PARTITION_METADATA, TRUNCATION_FILE } from "./files/file-names.js";
 import type { Log } from "./log.js";
-import { encodePartitionMetadata } from "./meta-properties.js";
 import type { Segment } from "./segment.js";
 
 /**

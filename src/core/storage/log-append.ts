@@ -18,8 +18,8 @@ import type { CheckedBatch } from "../protocol/records/validate.js";
 import type { AppendResult } from "./append-result.js";
 import type { Log } from "./log.js";
 import { TailEntry } from "./memory-tail.js";
+import type { BatchGuard } from "./producers/verification-guard.js";
 import { rollLog } from "./segment-lifecycle.js";
-import type { BatchGuard } from "./verification-guard.js";
 
 /**
  * Source of a batch that the leader appends. Only batches from clients are fully validated (Kafka:

@@ -5,12 +5,12 @@ import { RecordCursor } from "../protocol/records/cursor.js";
 import { BatchValidator } from "../protocol/records/validate.js";
 import { RepairStats } from "./damage/repair-stats.js";
 import { EarlySyncs } from "./early-syncs.js";
-import { FilePool } from "./file-pool.js";
+import { FilePool } from "./files/file-pool.js";
+import { ReadBuffers } from "./files/read-buffers.js";
 import { JobQueue } from "./jobs/job-queue.js";
 import type { Log } from "./log.js";
 import type { StorageConfig } from "./log-config.js";
 import { MemoryTail } from "./memory-tail.js";
-import { ReadBuffers } from "./read-buffers.js";
 
 /** Objects that all logs of a process share. */
 export class LogContext {

@@ -9,7 +9,6 @@ import {
   partitionLeaderEpoch,
   producerId,
 } from "../protocol/records/batch.js";
-import { readEpochCheckpoint } from "./checkpoint-file.js";
 import { FOREIGN_FILE } from "./damage/batch-placement.js";
 import { checksum } from "./damage/checksum.js";
 import { readDamageFile, removeDamageFile, writeDamageFile } from "./damage/damage-file.js";
@@ -20,27 +19,28 @@ import { findNextBatch } from "./damage/next-batch.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
 import type { WrittenEnd } from "./damage/written-ends.js";
 import {
-  DAMAGE_FILE,
-  DELETED_FILE_SUFFIX,
-  LEADER_EPOCH_CHECKPOINT,
-  LOG_SUFFIX,
-  parseOffsetName,
-  TRUNCATION_FILE,
-} from "./file-names.js";
-import { Log } from "./log.js";
-import type { LogConfig } from "./log-config.js";
-import type { LogContext, LogIdentity } from "./log-context.js";
-import { rebuildProducers } from "./log-replay.js";
-import { SegmentScan } from "./log-scan.js";
-import type { Segment } from "./segment.js";
-import {
   attachSegment,
   readHeader,
   removeLeftovers,
   removeOrphans,
   rewriteFrom,
   scannedEndOffset,
-} from "./stored-segments.js";
+} from "./directories/stored-segments.js";
+import { readEpochCheckpoint } from "./files/checkpoint-file.js";
+import {
+  DAMAGE_FILE,
+  DELETED_FILE_SUFFIX,
+  LEADER_EPOCH_CHECKPOINT,
+  LOG_SUFFIX,
+  parseOffsetName,
+  TRUNCATION_FILE,
+} from "./files/file-names.js";
+import { Log } from "./log.js";
+import type { LogConfig } from "./log-config.js";
+import type { LogContext, LogIdentity } from "./log-context.js";
+import { rebuildProducers } from "./log-replay.js";
+import { SegmentScan } from "./log-scan.js";
+import type { Segment } from "./segment.js";
 
 /** Information about a log that is available before the log is read. */
 export interface LoadOptions {

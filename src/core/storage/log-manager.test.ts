@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../ports/index.js";
 import { ErrorCode } from "../protocol/errors.js";
-import { asciiBytes, asciiText } from "./checkpoint-file.js";
+import { asciiBytes, asciiText } from "./files/checkpoint-file.js";
 import { DEFAULT_LOG_CONFIG, DEFAULT_STORAGE_CONFIG, type StorageConfig } from "./log-config.js";
 import { LogManager } from "./log-manager.js";
 import { OffsetLookup } from "./log-read.js";

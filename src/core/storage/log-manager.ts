@@ -1,7 +1,6 @@
 import { assert } from "../base/assert.js";
 import { METADATA_TOPIC_ID, type Uuid } from "../base/uuid.js";
 import { DiskError, type DiskSpace, type Ports, type Timer, type TimerTask } from "../ports/index.js";
-import { CloseTask } from "./close-task.js";
 import { LogCleaner } from "./compaction/log-cleaner.js";
 import { formatListedLog } from "./damage/inventory.js";
 import { listLog } from "./damage/log-listing.js";
@@ -9,18 +8,19 @@ import { Scrubber } from "./damage/scrubber.js";
 import type { SetAsideData } from "./damage/set-aside.js";
 import { SetAsideKeeper } from "./damage/set-aside-keeper.js";
 import type { WrittenEnd } from "./damage/written-ends.js";
-import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./file-names.js";
+import { CloseTask } from "./directories/close-task.js";
+import { LoadTask } from "./directories/load-task.js";
+import { type CheckpointerOwner, LogCheckpointer } from "./directories/log-checkpointer.js";
+import type { LogDirectory, LogRecord } from "./directories/log-directory.js";
+import { encodePartitionMetadata, readPartitionMetadata } from "./directories/meta-properties.js";
+import { openDirectories } from "./directories/open-directories.js";
+import { METADATA_TOPIC, PARTITION_METADATA, partitionDirectoryName, setAsideName } from "./files/file-names.js";
+import { TreeRemoval } from "./files/tree-removal.js";
 import { RecoverySync } from "./first-syncs.js";
-import { LoadTask } from "./load-task.js";
 import { Log } from "./log.js";
-import { type CheckpointerOwner, LogCheckpointer } from "./log-checkpointer.js";
 import type { DynamicStorageConfig, LogConfig, StorageConfig } from "./log-config.js";
 import { LogContext, type LogIdentity } from "./log-context.js";
-import type { LogDirectory, LogRecord } from "./log-directory.js";
 import { loadLogNow } from "./log-loader.js";
-import { encodePartitionMetadata, readPartitionMetadata } from "./meta-properties.js";
-import { openDirectories } from "./open-directories.js";
-import { TreeRemoval } from "./tree-removal.js";
 
 export interface LogManagerListener {
   /**

@@ -12,10 +12,10 @@ import {
   lastOffset,
 } from "../protocol/records/batch.js";
 import { BatchPlacement } from "./damage/batch-placement.js";
+import type { ReadBuffer } from "./files/read-buffers.js";
 import type { Log } from "./log.js";
 import type { LogRead } from "./log-read.js";
 import type { TailEntry } from "./memory-tail.js";
-import type { ReadBuffer } from "./read-buffers.js";
 import type { Segment } from "./segment.js";
 
 /**

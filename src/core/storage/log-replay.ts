@@ -2,7 +2,7 @@ import { baseOffset, batchBytes, computeCrc, crc, producerId } from "../protocol
 import { BatchPlacement } from "./damage/batch-placement.js";
 import type { Log } from "./log.js";
 import { SegmentScan } from "./log-scan.js";
-import { ProducerState } from "./producer-state.js";
+import { ProducerState } from "./producers/producer-state.js";
 import type { Segment } from "./segment.js";
 
 /**

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.js";
 import { type DiskCompletion, DiskError } from "../ports/index.js";
-import { PooledFile } from "./file-pool.js";
+import { PooledFile } from "./files/file-pool.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
 import type { Segment } from "./segment.js";

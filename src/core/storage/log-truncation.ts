@@ -3,7 +3,7 @@ import type { DiskCompletion, DiskError } from "../ports/index.js";
 import { baseOffset, lastOffset, maxTimestamp } from "../protocol/records/batch.js";
 import { removeDamageFile } from "./damage/damage-file.js";
 import { SetAsideFolder } from "./damage/set-aside.js";
-import { TRUNCATION_FILE } from "./file-names.js";
+import { TRUNCATION_FILE } from "./files/file-names.js";
 import type { Log } from "./log.js";
 import { rebuildProducers, visitBatches } from "./log-replay.js";
 import { SegmentScan } from "./log-scan.js";

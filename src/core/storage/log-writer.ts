@@ -1,5 +1,5 @@
 import { type DiskCompletion, DiskError, type TurnTask } from "../ports/index.js";
-import { TRUNCATION_FILE } from "./file-names.js";
+import { TRUNCATION_FILE } from "./files/file-names.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
 import type { TailEntry } from "./memory-tail.js";

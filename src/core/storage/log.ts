@@ -20,11 +20,11 @@ import { type Truncation, truncateFully, truncateLog } from "./log-truncation.js
 import { LogWriter } from "./log-writer.js";
 import { LogTail } from "./memory-tail.js";
 import { type LogCompletion, PendingFlushes } from "./pending-flushes.js";
-import { ProducerSnapshots } from "./producer-snapshots.js";
-import { ProducerState } from "./producer-state.js";
+import { ProducerSnapshots } from "./producers/producer-snapshots.js";
+import { ProducerState } from "./producers/producer-state.js";
+import type { BatchGuard } from "./producers/verification-guard.js";
 import { Segment } from "./segment.js";
 import { removeSegments, rollLog } from "./segment-lifecycle.js";
-import type { BatchGuard } from "./verification-guard.js";
 
 /** The part of `Compaction` that the rest of the log uses. */
 export interface RunningCompaction {

@@ -1,6 +1,6 @@
+import { type Slab, Slabs } from "./files/slabs.js";
 import type { Log } from "./log.js";
 import type { Segment } from "./segment.js";
-import { type Slab, Slabs } from "./slabs.js";
 
 /** The batches of one append, in memory. */
 export class TailEntry {

@@ -1,6 +1,6 @@
 import { type DiskCompletion, DiskError, type TimerTask } from "../ports/index.js";
 import { restoreLostDirectory } from "./damage/lost-files.js";
-import { DELETED_FILE_SUFFIX } from "./file-names.js";
+import { DELETED_FILE_SUFFIX } from "./files/file-names.js";
 import type { Log } from "./log.js";
 import type { LogContext } from "./log-context.js";
 import type { Segment } from "./segment.js";

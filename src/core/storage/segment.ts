@@ -15,12 +15,12 @@ import {
   SNAPSHOT_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "./file-names.js";
-import { type FilePool, PooledFile } from "./file-pool.js";
+} from "./files/file-names.js";
+import { type FilePool, PooledFile } from "./files/file-pool.js";
+import { OffsetIndex } from "./indexes/offset-index.js";
+import { TimeIndex } from "./indexes/time-index.js";
+import { TransactionIndex } from "./indexes/transaction-index.js";
 import type { LogConfig } from "./log-config.js";
-import { OffsetIndex } from "./offset-index.js";
-import { TimeIndex } from "./time-index.js";
-import { TransactionIndex } from "./transaction-index.js";
 
 const MAX_RELATIVE_OFFSET = 2147483647;
 

@@ -4,7 +4,7 @@ import type { Ports, TurnTask } from "../ports/index.js";
 import { Apis, type RequestOf, type ResponseOf } from "../protocol/apis.js";
 import { ErrorCode } from "../protocol/errors.js";
 import type { Partition } from "../replication/partition.js";
-import type { VerificationGuard } from "../storage/verification-guard.js";
+import type { VerificationGuard } from "../storage/producers/verification-guard.js";
 import type { BrokerLinks } from "./broker-links.js";
 import type { ProducerIdentity } from "./rules.js";
 import type { PartitionSets } from "./transaction.js";

@@ -18,7 +18,7 @@ function runWith(openFiles: number, script: string): string {
     const { NodeDisk } = await import(at + "disk.js");
     const { processDescriptors } = await import(at + "descriptors.js");
     const { openFileLimit } = await import(at + "open-file-limit.js");
-    const { FilePool, PooledFile } = await import(at + "../../core/storage/file-pool.js");
+    const { FilePool, PooledFile } = await import(at + "../../core/storage/files/file-pool.js");
     const { NodeLoop } = await import(at + "../time/loop.js");
     const { NodeClock } = await import(at + "../time/clock.js");
     const { openSync } = await import("node:fs");

@@ -6,7 +6,7 @@ import type {
   DiskLock,
   DiskReadCompletion,
 } from "../../core/ports/index.js";
-import { FileBytes, MemoryTree } from "../../core/storage/memory-tree.js";
+import { FileBytes, MemoryTree } from "../../core/storage/files/memory-tree.js";
 import { setImmediate, wallMs } from "../time/real-time.js";
 import { captureDiskError } from "./disk-error.js";
 

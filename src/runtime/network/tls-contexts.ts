@@ -1,8 +1,8 @@
 import type { ConnectionOptions, SecureContext, Server, TlsOptions } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { ListenerValues, type NamedValues } from "../../core/config/listener-values.js";
-import { usesTls } from "../../core/config/login-settings.js";
 import type { NodeConfig } from "../../core/config/node-config.js";
+import { usesTls } from "../../core/config/security/login-settings.js";
 import { isListenerTlsStore } from "../../core/config/synonyms.js";
 import type { TlsReplacement, TlsStores } from "../../core/ports/index.js";
 import { requireMutualTrust, requireSameNames } from "./store-replacement.js";

@@ -4,7 +4,7 @@ import type { NodeConfig } from "../../core/config/node-config.js";
 import { describeIgnoredConfigs } from "../../core/config/unsupported.js";
 import type { LogLevelName } from "../../core/server/log-levels.js";
 import { HoldfastNode } from "../../core/server/node.js";
-import { META_PROPERTIES } from "../../core/storage/meta-properties.js";
+import { META_PROPERTIES } from "../../core/storage/directories/meta-properties.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { processDescriptors } from "../disk/descriptors.js";
 import { MIN_OPEN_FILES, openFilesAdvice } from "../disk/open-file-limit.js";

@@ -1,5 +1,5 @@
 import { pbkdf2Sync, randomBytes } from "node:crypto";
-import type { ScramUser } from "../../core/config/image-variables.js";
+import type { ScramUser } from "../../core/config/security/image-variables.js";
 import type { MetadataRecord } from "../../core/protocol/metadata-records.js";
 import {
   deriveScramKeys,

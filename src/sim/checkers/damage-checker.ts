@@ -1,4 +1,4 @@
-import { isStrayDirectoryName } from "../../core/storage/file-names.js";
+import { isStrayDirectoryName } from "../../core/storage/files/file-names.js";
 import { DATA_DIRECTORIES } from "../data-directories.js";
 import type { SimNode } from "../sim-node.js";
 import { readIntactBatches } from "./disk-log.js";

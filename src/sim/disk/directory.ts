@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../../core/base/random.js";
-import { FileDirectory } from "../../core/storage/file-tree.js";
+import { FileDirectory } from "../../core/storage/files/file-tree.js";
 import type { Inode } from "./inode.js";
 
 export type DiskNode = Inode | Directory;

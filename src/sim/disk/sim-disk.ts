@@ -9,7 +9,7 @@ import {
   type DiskLock,
   type DiskReadCompletion,
 } from "../../core/ports/index.js";
-import { FileTree } from "../../core/storage/file-tree.js";
+import { FileTree } from "../../core/storage/files/file-tree.js";
 import type { Machine } from "../kernel/machine.js";
 import type { ProcessResource, SimProcess } from "../kernel/process.js";
 import { type Simulation, START_WALL_MS } from "../kernel/simulation.js";

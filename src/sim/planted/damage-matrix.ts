@@ -3,8 +3,8 @@ import { ReplicaEvidence } from "../../core/metadata/controller/replica-evidence
 import type { VoterMemory } from "../../core/raft/raft-options.js";
 import { Standing } from "../../core/raft/standing.js";
 import { ClockCheck } from "../../core/server/broker/clock-check.js";
-import { IndexFile } from "../../core/storage/index-file.js";
-import { LogDirectory } from "../../core/storage/log-directory.js";
+import { LogDirectory } from "../../core/storage/directories/log-directory.js";
+import { IndexFile } from "../../core/storage/indexes/index-file.js";
 import { StorageError } from "../../core/storage/storage-error.js";
 import { createMissingLogsEmpty, truncateAtHoles } from "./damage.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";

@@ -1,4 +1,4 @@
-import { ElectionStore } from "../../core/raft/election-store.js";
+import { ElectionStore } from "../../core/raft/election/election-store.js";
 import { type PlantedBug, replaceMethod } from "./plant.js";
 
 /**

@@ -1,12 +1,12 @@
 import type { DiskError, Ports } from "../../core/ports/index.js";
+import { LogDirectory } from "../../core/storage/directories/log-directory.js";
+import { readText } from "../../core/storage/directories/meta-properties.js";
 import { Log } from "../../core/storage/log.js";
-import { LogDirectory } from "../../core/storage/log-directory.js";
 import type { LogDamage } from "../../core/storage/log-listener.js";
 import { LogLoader } from "../../core/storage/log-loader.js";
 import { LogSyncer } from "../../core/storage/log-syncer.js";
 import { MemoryTail } from "../../core/storage/memory-tail.js";
-import { readText } from "../../core/storage/meta-properties.js";
-import { ProducerState } from "../../core/storage/producer-state.js";
+import { ProducerState } from "../../core/storage/producers/producer-state.js";
 import { truncateAtHoles } from "./damage.js";
 import { again, fault } from "./focus.js";
 import { combineRemovals, type PlantedBug, replaceMethod } from "./plant.js";

@@ -1,7 +1,7 @@
 import { GroupOffsets } from "../../core/groups/offsets/group-offsets.js";
 import { ErrorCode } from "../../core/protocol/errors.js";
 import { Log } from "../../core/storage/log.js";
-import { ProducerState } from "../../core/storage/producer-state.js";
+import { ProducerState } from "../../core/storage/producers/producer-state.js";
 import type { Ending } from "../../core/transactions/ending.js";
 import { MarkerSender } from "../../core/transactions/marker-sender.js";
 import type { Outcome } from "../../core/transactions/rules.js";

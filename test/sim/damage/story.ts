@@ -3,7 +3,7 @@ import { crc32c } from "../../../src/core/base/crc32c.js";
 import { SeededRandom } from "../../../src/core/base/random.js";
 import { baseOffset } from "../../../src/core/protocol/records/batch.js";
 import { Dispatcher } from "../../../src/core/server/front/dispatcher.js";
-import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
+import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.js";
 import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import { batchPlaces, DiskDamage } from "../../../src/sim/disk/damage.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";

@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../../../src/core/base/random.js";
-import { METADATA_TOPIC } from "../../../src/core/storage/file-names.js";
+import { METADATA_TOPIC } from "../../../src/core/storage/files/file-names.js";
 import { DATA_DIRECTORIES } from "../../../src/sim/data-directories.js";
 import type { DiskDamage } from "../../../src/sim/disk/damage.js";
 import type { Directory } from "../../../src/sim/disk/directory.js";

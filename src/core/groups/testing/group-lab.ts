@@ -6,7 +6,7 @@ import { emptyImage } from "../../metadata/image.js";
 import { encode } from "../../protocol/codec.js";
 import { ConsumerProtocolSubscription } from "../../protocol/consumer-protocol/subscription.js";
 import { errorName } from "../../protocol/errors.js";
-import { asciiBytes } from "../../storage/checkpoint-file.js";
+import { asciiBytes } from "../../storage/files/checkpoint-file.js";
 import { GroupCoordinator } from "../group-coordinator.js";
 import type { JoinResponse, LeaveResponse, SyncResponse } from "../group-request.js";
 

@@ -1,4 +1,4 @@
-import type { ReplicaKey, VoterSet } from "../voter-set.js";
+import type { ReplicaKey, VoterSet } from "../voters/voter-set.js";
 import { EpochElection } from "./epoch-election.js";
 import type { EpochState } from "./epoch-state.js";
 

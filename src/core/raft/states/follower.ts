@@ -1,4 +1,4 @@
-import type { RaftEndpoint, ReplicaKey } from "../voter-set.js";
+import type { RaftEndpoint, ReplicaKey } from "../voters/voter-set.js";
 import type { EpochState } from "./epoch-state.js";
 
 /**

@@ -1,5 +1,5 @@
 import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
-import { type ReplicaKey, sameReplica, type Voter, type VoterSet } from "../voter-set.js";
+import { type ReplicaKey, sameReplica, type Voter, type VoterSet } from "../voters/voter-set.js";
 import type { EpochState } from "./epoch-state.js";
 
 const OBSERVER_SESSION_MS = 300_000;

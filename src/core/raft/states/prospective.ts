@@ -1,4 +1,4 @@
-import type { RaftEndpoint, ReplicaKey, VoterSet } from "../voter-set.js";
+import type { RaftEndpoint, ReplicaKey, VoterSet } from "../voters/voter-set.js";
 import { EpochElection } from "./epoch-election.js";
 import { type EpochState, mayVote } from "./epoch-state.js";
 

@@ -1,4 +1,4 @@
-import type { ReplicaKey } from "../voter-set.js";
+import type { ReplicaKey } from "../voters/voter-set.js";
 import type { EpochState } from "./epoch-state.js";
 
 /**

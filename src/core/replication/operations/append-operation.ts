@@ -3,7 +3,7 @@ import { ErrorCode } from "../../protocol/errors.js";
 import { BATCH_HEADER_BYTES, baseSequence, magic, producerEpoch, producerId } from "../../protocol/records/batch.js";
 import type { CheckedBatch, RecordError } from "../../protocol/records/validate.js";
 import type { AppendOrigin } from "../../storage/log-append.js";
-import type { BatchGuard } from "../../storage/verification-guard.js";
+import type { BatchGuard } from "../../storage/producers/verification-guard.js";
 import type { AppendOptions, AppendOutcome, BatchToAppend } from "../leader-append.js";
 import type { AppendWait, AppendWaits } from "../partition-waits.js";
 import type { DelayedOperation } from "./deadlines.js";

@@ -1,4 +1,4 @@
-import type { PeerLogin } from "../../config/login-settings.js";
+import type { PeerLogin } from "../../config/security/login-settings.js";
 import { type Clock, type Connection, type ConnectionHandler, NetworkError } from "../../ports/index.js";
 import { Apis, type ResponseOf } from "../../protocol/apis.js";
 import { ErrorCode, errorMessage } from "../../protocol/errors.js";

@@ -1,4 +1,4 @@
-import type { PeerLogin } from "../../config/login-settings.js";
+import type { PeerLogin } from "../../config/security/login-settings.js";
 import type {
   Connection,
   ConnectionHandler,

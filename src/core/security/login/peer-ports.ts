@@ -1,5 +1,5 @@
-import { peerLogin, usesSasl, usesTls } from "../../config/login-settings.js";
 import type { NodeConfig } from "../../config/node-config.js";
+import { peerLogin, usesSasl, usesTls } from "../../config/security/login-settings.js";
 import type { Ports } from "../../ports/index.js";
 import { LoginNetwork } from "./login-network.js";
 

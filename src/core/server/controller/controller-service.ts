@@ -15,7 +15,7 @@ import { ErrorCode, errorName } from "../../protocol/errors.js";
 import type { MetadataRecord } from "../../protocol/metadata-records.js";
 import type { RaftNode } from "../../raft/raft-node.js";
 import { portsToBrokers } from "../../security/login/peer-ports.js";
-import { META_PROPERTIES } from "../../storage/meta-properties.js";
+import { META_PROPERTIES } from "../../storage/directories/meta-properties.js";
 import { FailureDetector } from "./failure-detector.js";
 import { MetadataPropagation } from "./metadata-propagation.js";
 import { SilenceDetector } from "./silence-detector.js";

@@ -6,7 +6,7 @@ import type { DecodedRequestHeader } from "../../protocol/frames.js";
 import type { Input, Value } from "../../protocol/schema.js";
 import type { RejectedBatches } from "../../replication/operations/rejected-batches.js";
 import type { Authentication } from "../../security/authentication.js";
-import type { Loan } from "../../storage/slabs.js";
+import type { Loan } from "../../storage/files/slabs.js";
 import type { RequestContext } from "./request-context.js";
 import type { RequestMemory } from "./request-memory.js";
 

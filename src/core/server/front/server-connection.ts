@@ -7,7 +7,7 @@ import { ProtocolError } from "../../protocol/protocol-error.js";
 import type { Value } from "../../protocol/schema.js";
 import { RejectedBatches } from "../../replication/operations/rejected-batches.js";
 import type { Authentication } from "../../security/authentication.js";
-import type { Loan } from "../../storage/slabs.js";
+import type { Loan } from "../../storage/files/slabs.js";
 import { unknownVersionResponse } from "./advertised.js";
 import type { ConnectionFront } from "./connection-front.js";
 import { encodeOrFail } from "./encoded-response.js";

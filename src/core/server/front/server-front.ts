@@ -1,6 +1,6 @@
 import { javaAddress, plainAddress } from "../../base/network-address.js";
-import { usesTls } from "../../config/login-settings.js";
 import type { ListenerConfig, NodeConfig } from "../../config/node-config.js";
+import { usesTls } from "../../config/security/login-settings.js";
 import { ImageConfigs } from "../../metadata/image-configs.js";
 import type {
   Clock,

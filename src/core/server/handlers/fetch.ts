@@ -8,7 +8,7 @@ import { FetchOperation, type FetchPart } from "../../replication/operations/fet
 import type { FetchContext, FetchSession } from "../../replication/operations/fetch-session.js";
 import type { ReplicaManager } from "../../replication/replica-manager.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
-import type { Loan } from "../../storage/slabs.js";
+import type { Loan } from "../../storage/files/slabs.js";
 import { authorize } from "../front/access.js";
 import { handler } from "../front/handler.js";
 import type { ClientConnection, ConnectionObserver, Request } from "../front/request.js";

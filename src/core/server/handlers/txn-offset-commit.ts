@@ -4,7 +4,7 @@ import { GROUP_COORDINATOR } from "../../metadata/coordinator-types.js";
 import { Apis } from "../../protocol/apis.js";
 import { ErrorCode } from "../../protocol/errors.js";
 import { API_RULES } from "../../security/authorizer-rules.js";
-import type { VerificationGuard } from "../../storage/verification-guard.js";
+import type { VerificationGuard } from "../../storage/producers/verification-guard.js";
 import type { Transactions } from "../../transactions/transactions.js";
 import { admit } from "../../transactions/verifier.js";
 import { authorize } from "../front/access.js";

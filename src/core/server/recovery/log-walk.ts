@@ -1,7 +1,7 @@
 import { isSafeInt64 } from "../../base/bytes.js";
 import type { Disk, Ports } from "../../ports/index.js";
 import { baseOffset, lastOffset, setBaseOffset } from "../../protocol/records/batch.js";
-import { LOG_SUFFIX, parseOffsetName } from "../../storage/file-names.js";
+import { LOG_SUFFIX, parseOffsetName } from "../../storage/files/file-names.js";
 import { type SegmentPart, scanSegment } from "./segment-scan.js";
 
 /** Damage that was found in the files of a log. */

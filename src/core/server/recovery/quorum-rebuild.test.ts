@@ -5,7 +5,7 @@ import { randomUuid } from "../../base/uuid.js";
 import { bootstrapRecords } from "../../metadata/bootstrap.js";
 import { encodeMetadataRecord, type MetadataRecord } from "../../protocol/metadata-records.js";
 import { buildBatch } from "../../protocol/records/builder.js";
-import { offsetName } from "../../storage/file-names.js";
+import { offsetName } from "../../storage/files/file-names.js";
 import { TestPorts } from "../../storage/testing/ports.js";
 import { formatNode } from "../format.js";
 import { type NodeFiles, readNode } from "./node-contents.js";

@@ -10,9 +10,9 @@ import { buildBatch, type RecordInput } from "../../protocol/records/builder.js"
 import { ControlType, controlKey } from "../../protocol/records/control.js";
 import { kraftVersionRecord, votersRecord } from "../../raft/control-records.js";
 import { localEndpoints } from "../../raft/raft-options.js";
-import { setVoterClaim, trustVoter } from "../../raft/voter-file.js";
-import { KRAFT_VERSIONS, VoterSet } from "../../raft/voter-set.js";
-import { METADATA_TOPIC, offsetName, setAsideName } from "../../storage/file-names.js";
+import { setVoterClaim, trustVoter } from "../../raft/voters/voter-file.js";
+import { KRAFT_VERSIONS, VoterSet } from "../../raft/voters/voter-set.js";
+import { METADATA_TOPIC, offsetName, setAsideName } from "../../storage/files/file-names.js";
 import { StorageError } from "../../storage/storage-error.js";
 import { metadataLogPath } from "./metadata-salvage.js";
 import type { NodeContents, NodeFiles } from "./node-contents.js";

@@ -3,8 +3,8 @@ import type { Disk, Ports } from "../../ports/index.js";
 import { baseOffset, lastOffset, partitionLeaderEpoch } from "../../protocol/records/batch.js";
 import type { ListedLog } from "../../storage/damage/inventory.js";
 import { readInventory } from "../../storage/damage/inventory-file.js";
-import { METADATA_TOPIC, PARTITION_METADATA, parsePartitionDirectoryName } from "../../storage/file-names.js";
-import { readPartitionMetadata } from "../../storage/meta-properties.js";
+import { readPartitionMetadata } from "../../storage/directories/meta-properties.js";
+import { METADATA_TOPIC, PARTITION_METADATA, parsePartitionDirectoryName } from "../../storage/files/file-names.js";
 import { type FileDamage, offsetOfFile, segmentFiles, walkLog } from "./log-walk.js";
 
 /** A partition's log that a log directory contains or, according to its inventory, should contain. */

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { concatBytes } from "../../base/bytes.js";
 import { buildBatch } from "../../protocol/records/builder.js";
 import { buildEndTransactionMarker } from "../../protocol/records/control.js";
-import { offsetName } from "../../storage/file-names.js";
+import { offsetName } from "../../storage/files/file-names.js";
 import { TestPorts } from "../../storage/testing/ports.js";
 import { segmentFiles } from "./log-walk.js";
 import { storedRecords } from "./stored-records.js";

@@ -10,12 +10,12 @@ import type {
 import { batchBytes, codecOf, isControl, lastOffset, producerEpoch, producerId } from "../../protocol/records/batch.js";
 import { estimateBatchLoad } from "../../protocol/records/batch-load.js";
 import { RecordCursor } from "../../protocol/records/cursor.js";
-import { CLEANED_FILE_SUFFIX } from "../file-names.js";
+import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
+import type { IndexedTransaction } from "../indexes/transaction-index.js";
 import type { JobKind } from "../jobs/job-kind.js";
 import type { QueuedJob } from "../jobs/job-queue.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
-import type { IndexedTransaction } from "../transaction-index.js";
 import { deleteHorizon } from "./batch-filter.js";
 import { CleanedTransactions } from "./cleaned-transactions.js";
 import { type CleaningPlan, groupSegments } from "./cleaning-plan.js";

@@ -1,5 +1,5 @@
 import type { DiskCompletion, DiskError } from "../../ports/index.js";
-import { SWAP_FILE_SUFFIX } from "../file-names.js";
+import { SWAP_FILE_SUFFIX } from "../files/file-names.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import { discardSegments, dropTailBelow } from "../segment-lifecycle.js";

@@ -6,7 +6,7 @@ import {
   SWAP_FILE_SUFFIX,
   TIME_INDEX_SUFFIX,
   TRANSACTION_INDEX_SUFFIX,
-} from "../file-names.js";
+} from "../files/file-names.js";
 import type { Log } from "../log.js";
 import type { LogContext } from "../log-context.js";
 import { SegmentScan } from "../log-scan.js";

@@ -1,7 +1,7 @@
-import { asciiBytes } from "../checkpoint-file.js";
-import { DAMAGE_FILE } from "../file-names.js";
+import { readText } from "../directories/meta-properties.js";
+import { asciiBytes } from "../files/checkpoint-file.js";
+import { DAMAGE_FILE } from "../files/file-names.js";
 import type { Log } from "../log.js";
-import { readText } from "../meta-properties.js";
 
 /** What a log's folder remembers about a damaged end, so that a restart does not forget it. */
 export interface RecordedDamage {

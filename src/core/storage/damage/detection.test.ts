@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DAMAGE_FILE, QUORUM_STATE } from "../file-names.js";
+import { DAMAGE_FILE, QUORUM_STATE } from "../files/file-names.js";
 import { DEFAULT_STORAGE_CONFIG } from "../log-config.js";
 import { LogManager } from "../log-manager.js";
 import { batchOf, readNow } from "../testing/batches.js";

@@ -1,5 +1,5 @@
 import { ZERO_UUID } from "../../base/uuid.js";
-import { METADATA_TOPIC, QUORUM_STATE } from "../file-names.js";
+import { METADATA_TOPIC, QUORUM_STATE } from "../files/file-names.js";
 import type { Log } from "../log.js";
 
 // A partition's folder contains an empty file whose name says which log it belongs to. Kafka's

@@ -1,5 +1,5 @@
 import type { Disk } from "../../ports/index.js";
-import { readBytes } from "../meta-properties.js";
+import { readBytes } from "../directories/meta-properties.js";
 import { identityOf, writeIdentifiedNow } from "./identified-write.js";
 import { decodeInventory, encodeInventory, formatListedLog, INVENTORY_FILE, type Inventory } from "./inventory.js";
 

@@ -1,8 +1,8 @@
 import type { Uuid } from "../../base/uuid.js";
-import { partitionDirectoryName } from "../file-names.js";
-import type { IndexSeal } from "../index-file.js";
+import type { MetaProperties } from "../directories/meta-properties.js";
+import { partitionDirectoryName } from "../files/file-names.js";
+import type { IndexSeal } from "../indexes/index-file.js";
 import type { EpochEntry } from "../leader-epochs.js";
-import type { MetaProperties } from "../meta-properties.js";
 import type { Landmark } from "../segment.js";
 import { decodeCheckedText, encodeCheckedText } from "./checked-text.js";
 

@@ -1,5 +1,5 @@
 import { computeCrc, crc } from "../../protocol/records/batch.js";
-import { DAMAGED_FILE_SUFFIX } from "../file-names.js";
+import { DAMAGED_FILE_SUFFIX } from "../files/file-names.js";
 import type { Log } from "../log.js";
 import { SegmentScan } from "../log-scan.js";
 import type { Segment } from "../segment.js";

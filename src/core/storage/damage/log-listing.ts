@@ -1,4 +1,4 @@
-import { UNMATCHED_SEAL } from "../index-file.js";
+import { UNMATCHED_SEAL } from "../indexes/index-file.js";
 import type { Log } from "../log.js";
 import type { Segment } from "../segment.js";
 import type { ListedLog, ListedSegment, SegmentSeal } from "./inventory.js";

@@ -1,6 +1,12 @@
-import { DAMAGED_FILE_SUFFIX, LOG_SUFFIX, METADATA_TOPIC, PARTITION_METADATA, parseOffsetName } from "../file-names.js";
+import { encodePartitionMetadata, META_PROPERTIES } from "../directories/meta-properties.js";
+import {
+  DAMAGED_FILE_SUFFIX,
+  LOG_SUFFIX,
+  METADATA_TOPIC,
+  PARTITION_METADATA,
+  parseOffsetName,
+} from "../files/file-names.js";
 import type { Log } from "../log.js";
-import { encodePartitionMetadata, META_PROPERTIES } from "../meta-properties.js";
 import type { Segment } from "../segment.js";
 import { claimFolder, isOthersFolder, ownsFolder, takeOverFolder } from "./folder-owner.js";
 import { identityOf } from "./identified-write.js";

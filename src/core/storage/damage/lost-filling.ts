@@ -11,9 +11,9 @@ import {
   setPartitionLeaderEpoch,
 } from "../../protocol/records/batch.js";
 import { buildEndTransactionMarker } from "../../protocol/records/control.js";
+import type { IndexedTransaction } from "../indexes/transaction-index.js";
 import type { Log } from "../log.js";
 import { SegmentScan } from "../log-scan.js";
-import type { IndexedTransaction } from "../transaction-index.js";
 import type { Filling } from "./segment-repair.js";
 
 /**

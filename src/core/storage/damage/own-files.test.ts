@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "../../base/random.js";
 import { randomUuid } from "../../base/uuid.js";
-import { EMPTY_VOTER_RECORD, readVoterFile, trustVoter } from "../../raft/voter-file.js";
+import { EMPTY_VOTER_RECORD, readVoterFile, trustVoter } from "../../raft/voters/voter-file.js";
 import { TestPorts } from "../testing/ports.js";
 import { decodeInventory, encodeInventory, formatListedLog, type Inventory, type ListedLog } from "./inventory.js";
 import { WRITTEN_ENDS_FILE, WrittenEnds } from "./written-ends.js";

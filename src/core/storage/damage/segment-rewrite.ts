@@ -1,8 +1,8 @@
 import type { DiskCompletion, DiskError } from "../../ports/index.js";
 import { batchBytes } from "../../protocol/records/batch.js";
 import { SegmentSwap, type SwapOwner } from "../compaction/segment-swap.js";
-import { CLEANED_FILE_SUFFIX } from "../file-names.js";
-import { PooledFile } from "../file-pool.js";
+import { CLEANED_FILE_SUFFIX } from "../files/file-names.js";
+import { PooledFile } from "../files/file-pool.js";
 import type { Log, RunningCompaction } from "../log.js";
 import type { Segment } from "../segment.js";
 import { SetAsideFolder } from "./set-aside.js";

@@ -1,6 +1,6 @@
 import { DiskError } from "../../ports/index.js";
+import { TreeRemoval } from "../files/tree-removal.js";
 import type { LogContext } from "../log-context.js";
-import { TreeRemoval } from "../tree-removal.js";
 import { listSetAside, type SetAsideData } from "./set-aside.js";
 
 /** Knows the data that a broker has set aside, and keeps it within its limits of age and size. */

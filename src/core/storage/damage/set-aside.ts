@@ -1,5 +1,6 @@
 import { type Disk, type DiskCompletion, DiskError, type DiskFile } from "../../ports/index.js";
-import { asciiBytes } from "../checkpoint-file.js";
+import { readText } from "../directories/meta-properties.js";
+import { asciiBytes } from "../files/checkpoint-file.js";
 import {
   isStrayDirectoryName,
   LOG_SUFFIX,
@@ -8,9 +9,8 @@ import {
   parseOffsetName,
   parsePartitionDirectoryName,
   setAsideName,
-} from "../file-names.js";
+} from "../files/file-names.js";
 import type { Log } from "../log.js";
-import { readText } from "../meta-properties.js";
 import type { Segment } from "../segment.js";
 
 /** File that describes records that were set aside: `<from> <to> <time>`, then the reason. */

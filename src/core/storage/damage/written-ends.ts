@@ -1,8 +1,8 @@
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from "../../base/bytes.js";
 import type { Uuid } from "../../base/uuid.js";
 import { type Disk, DiskError, type DiskFile } from "../../ports/index.js";
-import { asciiBytes } from "../checkpoint-file.js";
-import { readBytes } from "../meta-properties.js";
+import { readBytes } from "../directories/meta-properties.js";
+import { asciiBytes } from "../files/checkpoint-file.js";
 import { checksum } from "./checksum.js";
 import { identityOf } from "./identified-write.js";
 

@@ -7,7 +7,7 @@ import {
   type DiskLock,
   type DiskReadCompletion,
 } from "../../ports/index.js";
-import { FileBytes, MemoryTree } from "../memory-tree.js";
+import { FileBytes, MemoryTree } from "../files/memory-tree.js";
 
 /**
  * An in-memory disk for tests. Asynchronous operations take effect when `runOne` or `runAll` is

@@ -1,0 +1,43 @@
+import type { ConfigFiles } from "../config-files.js";
+import { formatJaas, type JaasEntry, type JaasModule, parseJaasFile } from "./jaas.js";
+
+const PROPERTY = "java.security.auth.login.config";
+/** Variables with the JVM's options. The last definition of a system property applies. */
+const VARIABLES = ["JAVA_TOOL_OPTIONS", "KAFKA_OPTS"];
+const SYSTEM_PROPERTY = /(?:^|\s)["']?-D([^=\s]+)==?(?:"([^"]*)"|'([^']*)'|([^\s"']*))/g;
+
+/** The JAAS file that the JVM's options name. */
+export class JaasFile {
+  /** Says where the file comes from, for error messages. */
+  readonly origin: string;
+  private readonly sections: ReadonlyMap<string, readonly JaasEntry[]>;
+
+  private constructor(origin: string, sections: ReadonlyMap<string, readonly JaasEntry[]>) {
+    this.origin = origin;
+    this.sections = sections;
+  }
+
+  /** Returns the file, null if no variable names one, or an error message. */
+  static load(files: ConfigFiles): JaasFile | string | null {
+    const properties = new Map<string, { readonly value: string; readonly variable: string }>();
+    for (const variable of VARIABLES) {
+      for (const [, name, double, single, bare] of (files.environment[variable] ?? "").matchAll(SYSTEM_PROPERTY))
+        properties.set(name, { value: double ?? single ?? bare, variable });
+    }
+    const named = properties.get(PROPERTY);
+    if (named === undefined) return null;
+    const path = named.value.replace(/^file:(\/\/)?/, "");
+    const origin = `the JAAS file ${path} in ${named.variable}`;
+    const file = files.read(path);
+    const sections = "text" in file ? parseJaasFile(file.text, (name) => properties.get(name)?.value) : file.problem;
+    return typeof sections === "string" ? `${origin}: ${sections}` : new JaasFile(origin, sections);
+  }
+
+  /** Returns the first of these sections that exists as a `sasl.jaas.config` line; null if it lacks the module. */
+  lineOf(sectionNames: readonly string[], module: JaasModule): string | null {
+    const section = sectionNames.map((name) => this.sections.get(name)).find((each) => each !== undefined) ?? [];
+    const entries = section.filter((entry) => entry.module === module).toReversed();
+    if (entries.length === 0) return null;
+    return formatJaas({ module, options: new Map(entries.flatMap(({ options }) => [...options])) });
+  }
+}

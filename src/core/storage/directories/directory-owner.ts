@@ -1,0 +1,126 @@
+import { isUuid, randomUuid } from "../../base/uuid.js";
+import type { Disk, Ports } from "../../ports/index.js";
+import { isUsableDirectoryId } from "../files/file-names.js";
+import { StorageError } from "../storage-error.js";
+import {
+  encodeMetaProperties,
+  encodeVersionStamp,
+  META_PROPERTIES,
+  type MetaProperties,
+  readMetaProperties,
+  readVersionStamp,
+  STORAGE_FORMAT,
+  VERSION_STAMP,
+} from "./meta-properties.js";
+
+/** The node that wants to use a directory. */
+export interface DirectoryUser {
+  /** Cluster id; null if the directory is to supply it. */
+  readonly clusterId: string | null;
+  readonly nodeId: number;
+  readonly release: string;
+}
+
+export interface DirectoryOwner extends MetaProperties {
+  /** Whether the directory has had an inventory and a voter file. */
+  readonly wasListed: boolean;
+}
+
+type StoredMeta = ReturnType<typeof readMetaProperties>;
+
+/** Formats a directory for a cluster and node. Throws DiskError. */
+export function formatDirectory(disk: Disk, path: string, meta: MetaProperties, release: string): void {
+  disk.makeDirectory(path);
+  disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(release));
+  disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
+}
+
+/**
+ * Checks that a directory belongs to `user`, and formats it if it is new. `listed` is the owner in
+ * the directory's inventory, from which a damaged `meta.properties` is restored. Throws
+ * StorageError and DiskError.
+ */
+export function readOwner(
+  ports: Ports,
+  path: string,
+  user: DirectoryUser,
+  listed: MetaProperties | null,
+): DirectoryOwner {
+  const { disk, logger } = ports;
+  const stamp = readVersionStamp(disk, path);
+  if (stamp !== null && stamp.format > STORAGE_FORMAT) {
+    throw new StorageError(
+      "LATER_RELEASE",
+      path,
+      `The data directory ${path} was written by release ${stamp.release} (storage format ${stamp.format}); this release reads up to format ${STORAGE_FORMAT}. Start the node with that release or a later one, or give this node another directory.`,
+    );
+  }
+  const stored = readMetaProperties(disk, path);
+  const isRestored = listed !== null && isDamaged(stored, listed, user);
+  if (isRestored)
+    logger.warn(`${META_PROPERTIES} is damaged or missing, and is restored from the inventory.`, { path });
+  // Without the inventory, a ruined file is as good as none: the directory gets a new id.
+  const isRuined = stamp?.isListed === true && user.clusterId !== null && stored?.clusterId === null;
+  const meta = isRestored ? listed : checkOwner(ports, path, user, isRuined ? null : stored);
+  if (stamp?.isListed !== true || Number.isNaN(stamp.format)) {
+    disk.writeFileAtomicallySync(`${path}/${VERSION_STAMP}`, encodeVersionStamp(user.release, true));
+  }
+  if (isRestored || stored?.directoryId !== meta.directoryId) {
+    disk.writeFileAtomicallySync(`${path}/${META_PROPERTIES}`, encodeMetaProperties(meta));
+  }
+  const { clusterId, nodeId, directoryId } = meta;
+  return { clusterId, nodeId, directoryId, wasListed: listed !== null || stamp?.isListed === true };
+}
+
+/** Returns whether the inventory names this node, but `meta.properties` disagrees with it. */
+function isDamaged(stored: StoredMeta, listed: MetaProperties, { clusterId, nodeId }: DirectoryUser): boolean {
+  if (listed.nodeId !== nodeId || (clusterId !== null && listed.clusterId !== clusterId)) return false;
+  if (stored === null || stored.version !== "1") return true;
+  return stored.nodeId !== nodeId || stored.clusterId !== listed.clusterId || stored.directoryId !== listed.directoryId;
+}
+
+function checkOwner(
+  { random }: Ports,
+  path: string,
+  { clusterId, nodeId }: DirectoryUser,
+  meta: StoredMeta,
+): MetaProperties {
+  if (meta === null) {
+    if (clusterId === null) throw notFormattedError(path);
+    return { clusterId, nodeId, directoryId: randomUuid(random) };
+  }
+  if (meta.version !== "1" || meta.clusterId === null || meta.nodeId === null) {
+    throw new StorageError(
+      "DAMAGED",
+      path,
+      `${path}/${META_PROPERTIES} is not readable: it must have version=1, cluster.id and node.id. Restore the file, or give this node an empty directory; it will be filled from the other replicas.`,
+    );
+  }
+  if (clusterId !== null && meta.clusterId !== clusterId) {
+    throw new StorageError(
+      "FOREIGN_CLUSTER",
+      path,
+      `The data directory ${path} belongs to cluster ${meta.clusterId}, not to ${clusterId}. Give this node a directory of its own, or start it in the cluster that the directory belongs to.`,
+    );
+  }
+  if (meta.nodeId !== nodeId) {
+    throw new StorageError(
+      "FOREIGN_NODE",
+      path,
+      `The data directory ${path} belongs to node ${meta.nodeId}, not to node ${nodeId}. Set node.id=${meta.nodeId}, or give this node a directory of its own.`,
+    );
+  }
+  if (meta.directoryId !== null && !(isUuid(meta.directoryId) && isUsableDirectoryId(meta.directoryId))) {
+    throw new StorageError(
+      "DAMAGED",
+      path,
+      `${path}/${META_PROPERTIES} has an invalid directory.id (${meta.directoryId}). Restore the file, or give this node an empty directory.`,
+    );
+  }
+  return { clusterId: meta.clusterId, nodeId, directoryId: meta.directoryId ?? randomUuid(random) };
+}
+
+export function notFormattedError(path: string): StorageError {
+  const text = `The data directory ${path} is not formatted. Run "holdfast format" with this node's configuration first, or give "holdfast serve" the cluster's id in --cluster-id or CLUSTER_ID.`;
+  return new StorageError("NOT_FORMATTED", path, text);
+}

@@ -1,0 +1,191 @@
+import { type Uuid, ZERO_UUID } from "../../base/uuid.js";
+import { type DiskCompletion, DiskError, type TimerTask } from "../../ports/index.js";
+import {
+  isDeletedDirectoryName,
+  isStrayDirectoryName,
+  METADATA_TOPIC,
+  PARTITION_METADATA,
+  parsePartitionDirectoryName,
+} from "../files/file-names.js";
+import { TreeRemoval } from "../files/tree-removal.js";
+import type { LogConfig } from "../log-config.js";
+import type { LogContext, LogIdentity } from "../log-context.js";
+import { LogLoader } from "../log-loader.js";
+import type { LoadCompletion, LogManager } from "../log-manager.js";
+import type { LogDirectory, LogRecord } from "./log-directory.js";
+import { encodePartitionMetadata, readPartitionMetadata } from "./meta-properties.js";
+
+/**
+ * Loads all logs after making new data directories durable. The work is spread over several turns.
+ */
+export class LoadTask implements TimerTask, DiskCompletion {
+  private readonly manager: LogManager;
+  private readonly context: LogContext;
+  private readonly completion: LoadCompletion;
+  private readonly configOf: ((topic: string, topicId: Uuid) => LogConfig) | null;
+  private readonly waiting: { readonly directory: LogDirectory; readonly name: string }[];
+  private current: { readonly directory: LogDirectory; readonly loader: LogLoader; readonly record: LogRecord } | null;
+  private pendingSyncs: number;
+  /** Directories whose first inventory is being written. */
+  private readonly beginning: Set<LogDirectory>;
+
+  constructor(
+    manager: LogManager,
+    context: LogContext,
+    completion: LoadCompletion,
+    configOf: ((topic: string, topicId: Uuid) => LogConfig) | null,
+  ) {
+    this.configOf = configOf;
+    this.pendingSyncs = 0;
+    this.beginning = new Set();
+    this.manager = manager;
+    this.context = context;
+    this.completion = completion;
+    this.waiting = [];
+    this.current = null;
+  }
+
+  start(): void {
+    // The count starts at one, so that loading does not begin before every directory has been seen.
+    this.pendingSyncs = 1;
+    for (const directory of this.manager.openDirectories) {
+      if (directory.online) this.guard(directory, () => this.collect(directory));
+    }
+    this.waiting.reverse();
+    this.onDiskDone(null);
+  }
+
+  /** Stops waiting for a directory that has failed before its run began. */
+  onDirectoryFailed(directory: LogDirectory): void {
+    if (this.beginning.delete(directory)) this.onDiskDone(null);
+  }
+
+  onDiskDone(error: DiskError | null): void {
+    if (error !== null) {
+      // Only log a warning, because a parent directory may belong to another user and be
+      // unreadable.
+      this.context.ports.logger.warn(
+        "The parent of a new data directory could not be synced, so the directory may be missing after a power failure.",
+        {
+          path: error.path,
+          error: error.message,
+        },
+      );
+    }
+    if (--this.pendingSyncs === 0) this.context.ports.timers.schedule(0, this);
+  }
+
+  private collect(directory: LogDirectory): void {
+    const { disk, timers } = this.context.ports;
+    for (const entry of disk.list(directory.path)) {
+      if (!entry.isDirectory) continue;
+      if (isDeletedDirectoryName(entry.name)) {
+        timers.schedule(0, new TreeRemoval(this.context.ports, `${directory.path}/${entry.name}`));
+      } else if (!isStrayDirectoryName(entry.name)) {
+        const partition = parsePartitionDirectoryName(entry.name);
+        if (partition !== null && partition.topic !== METADATA_TOPIC)
+          this.waiting.push({ directory, name: entry.name });
+      }
+    }
+    directory.keepBrokerEpoch(this.context.flushAfterWrite);
+    this.pendingSyncs++;
+    this.beginning.add(directory);
+    directory.beginRun(() => this.guard(directory, () => this.syncNames(directory)));
+  }
+
+  private syncNames(directory: LogDirectory): void {
+    // Sync the directory before anything is written. The clean shutdown marker is removed here, and
+    // if it reappeared after a power failure, the next startup would trust the new data without
+    // checking it. If an old checkpoint file reappeared, it could contain offsets that no longer
+    // exist.
+    directory.removeCleanMarker();
+    for (const path of [...directory.unsyncedDirectories.splice(0), directory.path]) {
+      this.pendingSyncs++;
+      this.context.ports.disk.syncDirectory(path, this);
+    }
+    if (this.beginning.delete(directory)) this.onDiskDone(null);
+  }
+
+  onTimer(): void {
+    // A shutdown does not flush logs that are loaded after it has begun.
+    if (this.manager.isClosed) return;
+    const { clock } = this.context.ports;
+    const until = clock.monotonicMs() + this.context.config.loadSliceMs;
+    do {
+      if (!this.step()) {
+        this.context.scanBuffer = new Uint8Array(0);
+        for (const directory of this.manager.openDirectories) {
+          if (directory.online) this.guard(directory, () => directory.createSyncMarker());
+          if (directory.online) this.guard(directory, () => directory.removeWrittenPoints());
+        }
+        this.manager.onLoaded();
+        this.completion.onLogsLoaded();
+        return;
+      }
+    } while (clock.monotonicMs() < until);
+    this.context.ports.timers.schedule(0, this);
+  }
+
+  /**
+   * Continues loading the current log, or starts loading the next one. Returns false once all logs
+   * are loaded.
+   */
+  private step(): boolean {
+    const current = this.current;
+    if (current !== null) {
+      this.guard(current.directory, () => {
+        if (!current.loader.step()) return;
+        this.current = null;
+        this.manager.adopt(current.directory, current.loader.log, current.record);
+      });
+      return true;
+    }
+    const next = this.waiting.pop();
+    if (next === undefined) return false;
+    if (next.directory.online) this.guard(next.directory, () => this.begin(next.directory, next.name));
+    return true;
+  }
+
+  private begin(directory: LogDirectory, name: string): void {
+    const partition = parsePartitionDirectoryName(name) as { topic: string; partition: number };
+    const path = `${directory.path}/${name}`;
+    const topicId = this.readTopicId(directory, name);
+    const identity: LogIdentity = {
+      topic: partition.topic,
+      partition: partition.partition,
+      topicId: topicId ?? ZERO_UUID,
+      parentDirectory: directory.path,
+      directoryId: directory.id,
+      directory: path,
+    };
+    const config = this.configOf?.(identity.topic, identity.topicId) ?? this.context.config.logConfig;
+    const record = directory.recordOf(name, identity.topicId, identity.partition);
+    this.current = { directory, loader: new LogLoader(this.context, identity, config, record), record };
+  }
+
+  /** Returns the topic id of a log; null if unknown. Restores a `partition.metadata` that is wrong. */
+  private readTopicId(directory: LogDirectory, name: string): Uuid | null {
+    const { disk, logger } = this.context.ports;
+    const path = `${directory.path}/${name}/${PARTITION_METADATA}`;
+    const stored = readPartitionMetadata(disk, path);
+    const listed = directory.listedLogs.get(name);
+    if (listed === undefined || listed.topicId === stored || listed.topicId === ZERO_UUID) return stored;
+    logger.warn(`${PARTITION_METADATA} is damaged or missing, and is restored from the inventory.`, { path });
+    disk.writeFileAtomicallySync(path, encodePartitionMetadata(listed.topicId));
+    return listed.topicId;
+  }
+
+  /**
+   * Runs `work`. A disk error takes only this directory offline, and the other directories are
+   * still loaded.
+   */
+  private guard(directory: LogDirectory, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.current = null;
+      this.manager.fail(directory, error, false);
+    }
+  }
+}

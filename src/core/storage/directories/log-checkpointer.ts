@@ -1,0 +1,355 @@
+import type { DiskCompletion, DiskError, Ports, Timer, TimerTask, TurnTask } from "../../ports/index.js";
+import { formatListedLog } from "../damage/inventory.js";
+import { listLog } from "../damage/log-listing.js";
+import { restoreLostDirectory } from "../damage/lost-files.js";
+import { encodeEpochs } from "../files/checkpoint-file.js";
+import { LEADER_EPOCH_CHECKPOINT } from "../files/file-names.js";
+import type { Log } from "../log.js";
+import type { LogContext } from "../log-context.js";
+import type { LogDirectory } from "./log-directory.js";
+
+/** The part of `LogManager` that the checkpointer uses. */
+export interface CheckpointerOwner {
+  readonly openDirectories: readonly LogDirectory[];
+  logsIn(directory: LogDirectory): Iterable<Log>;
+}
+
+/** Maximum number of background flushes per tick. */
+const FLUSHES_PER_TICK = 8;
+
+/**
+ * Keeps restarts fast by saving checkpoints. Every few seconds, it saves the indexes, epochs and
+ * producer snapshots of changed logs. It also saves two offsets of each log: everything below the
+ * written point has been written, and everything below the recovery point has been synced. High
+ * watermarks are saved at a separate interval. The work is spread over several turns.
+ */
+export class LogCheckpointer implements TimerTask {
+  /** Changes that wait for the checkpoint files. */
+  private readonly unrecorded: Set<TruncatedLog>;
+  private readonly logs: CheckpointerOwner;
+  private readonly context: LogContext;
+  private readonly ports: Ports;
+  private readonly sliceTask: SliceTask;
+  private timer: Timer | null;
+  private changed: Log[];
+  private highWatermarksDueMs: number;
+  private readonly truncations: PendingTruncations;
+
+  constructor(logs: CheckpointerOwner, context: LogContext) {
+    this.unrecorded = new Set();
+    this.logs = logs;
+    this.context = context;
+    this.ports = context.ports;
+    this.sliceTask = new SliceTask(this);
+    this.timer = null;
+    this.changed = [];
+    this.highWatermarksDueMs = 0;
+    this.truncations = new PendingTruncations(this);
+  }
+
+  start(): void {
+    this.timer = this.ports.timers.schedule(this.context.config.recoveryPointCheckpointMs, this);
+  }
+
+  stop(): void {
+    this.timer?.cancel();
+    this.timer = null;
+    this.changed = [];
+  }
+
+  onTimer(): void {
+    this.context.tail.tick();
+    this.context.readBuffers.shrink();
+    const now = this.ports.clock.monotonicMs();
+    this.saveRecoveryPoints(now);
+    if (now >= this.highWatermarksDueMs) {
+      this.highWatermarksDueMs = now + this.context.config.highWatermarkCheckpointMs;
+      this.saveHighWatermarks();
+    }
+    if (this.changed.length > 0) this.saveSlice();
+    else this.start();
+  }
+
+  /**
+   * Lowers the checkpointed offsets of a log that was truncated below them, then calls `done`. If
+   * the process restarted with the old checkpoint files, the truncated records would look like lost
+   * data.
+   */
+  onTruncated(log: Log, done: () => void): void {
+    this.queueTruncation({ log, done, isNew: false });
+  }
+
+  /**
+   * Removes a deleted log's offsets from the checkpoint files, then calls `done`. Called when a new
+   * log with the same name is created, because that log would otherwise inherit the offsets after a
+   * restart.
+   */
+  onReplaced(log: Log, done: () => void): void {
+    this.queueTruncation({ log, done, isNew: true });
+  }
+
+  /**
+   * Raises the recovery points of these logs and writes them to disk. Saves the logs' epochs if
+   * necessary, so that a later call can raise the recovery points further.
+   */
+  raiseRecoveryPoints(logs: readonly Log[]): void {
+    const raised = new Set<string>();
+    for (const log of logs) {
+      if (log.epochs.dirty) saveEpochs(log);
+      if (raiseRecoveryPoint(log)) raised.add(log.parentDirectory);
+    }
+    for (const directory of this.logs.openDirectories)
+      if (raised.has(directory.path)) this.writeRecoveryPoints(directory, null);
+  }
+
+  /**
+   * Runs the periodic checkpoint immediately. The data saved by this call is not reflected in the
+   * recovery points and written points until a later call.
+   */
+  checkpointNow(): void {
+    this.saveRecoveryPoints(this.ports.clock.monotonicMs());
+    for (const log of this.changed.splice(0)) this.save(log);
+  }
+
+  private queueTruncation(change: TruncatedLog): void {
+    if (this.truncations.waiting.length === 0) this.ports.loop.atTurnEnd(this.truncations);
+    this.truncations.waiting.push(change);
+    this.unrecorded.add(change);
+  }
+
+  /** Number of changes to usable logs that wait for the checkpoint files. */
+  get waitingLogs(): number {
+    for (const change of this.unrecorded) if (change.log.failure !== null) this.unrecorded.delete(change);
+    return this.unrecorded.size;
+  }
+
+  recordTruncations(changes: readonly TruncatedLog[]): void {
+    for (const directory of this.logs.openDirectories) {
+      const directoryChanges = changes.filter(({ log }) => log.parentDirectory === directory.path);
+      if (directoryChanges.length === 0) continue;
+      const hasNew = directoryChanges.some(({ isNew }) => isNew);
+      let files = hasNew ? 5 : 3;
+      const onWritten = (): void => {
+        if (--files > 0) return;
+        for (const change of directoryChanges) this.unrecorded.delete(change);
+        for (const { log, done } of directoryChanges) if (log.failure === null) done();
+      };
+      this.writeRecoveryPoints(directory, onWritten);
+      this.writeLogStartOffsets(directory, onWritten);
+      if (!hasNew) continue;
+      this.writeCleanedOffsets(directory, onWritten);
+      this.writeHighWatermarks(directory, onWritten);
+    }
+  }
+
+  private writeRecoveryPoints(directory: LogDirectory, done: (() => void) | null): void {
+    if (!directory.online) return;
+    const recovery: string[] = [];
+    let listing = "";
+    for (const log of this.logs.logsIn(directory)) {
+      if (log.failure !== null || !log.hasDirectory) continue;
+      recovery.push(`${log.topic} ${log.partition} ${Math.max(log.recoveryPoint, log.damage?.expectedEnd ?? 0)}`);
+      listing += formatListedLog(listLog(log, false));
+    }
+    directory.recoveryPointFile.writeLines(recovery, done);
+    directory.writeInventory(listing, done);
+  }
+
+  /** Writes the inventories of all directories. */
+  saveInventories(): void {
+    for (const directory of this.logs.openDirectories) this.writeRecoveryPoints(directory, null);
+  }
+
+  /**
+   * Updates and writes the recovery points and written points, and collects the logs with unsaved
+   * changes.
+   */
+  private saveRecoveryPoints(now: number): void {
+    let flushes = FLUSHES_PER_TICK;
+    for (const directory of this.logs.openDirectories) {
+      for (const log of this.logs.logsIn(directory)) {
+        if (log.failure !== null || !log.hasDirectory) continue;
+        raiseRecoveryPoint(log);
+        if (!log.snapshots.isSuspended && log.checkpointedOffset <= Math.min(log.logEndOffset, log.epochsSavedOffset)) {
+          log.writtenPoint = Math.max(log.writtenPoint, log.checkpointedOffset);
+        }
+        if (log.checkpointedOffset !== log.appendEndOffset || log.epochs.dirty) this.changed.push(log);
+        else log.activeSegment.releaseIndexes();
+        if (this.isFlushDue(log, now) && flushes-- > 0) log.flush();
+      }
+      this.writeRecoveryPoints(directory, null);
+      this.writeLogStartOffsets(directory, null);
+      this.writeCleanedOffsets(directory, null);
+    }
+  }
+
+  private writeLogStartOffsets(directory: LogDirectory, done: (() => void) | null): void {
+    // Apache Kafka omits a start that the first segment's name shows, but that file can be lost.
+    const lines = this.checkpointLines(directory, (log) => log.logStartOffset);
+    directory.startOffsetFile.writeLines(lines, done);
+  }
+
+  private writeCleanedOffsets(directory: LogDirectory, done: (() => void) | null): void {
+    const lines = this.checkpointLines(directory, (log) => log.cleanedOffset);
+    if (lines.length > 0 || done !== null) directory.cleanedOffsetFile.writeLines(lines, done);
+  }
+
+  private writeHighWatermarks(directory: LogDirectory, done: (() => void) | null): void {
+    directory.highWatermarkFile.writeLines(
+      this.checkpointLines(directory, (log) => log.highWatermark),
+      done,
+    );
+  }
+
+  /** Returns the lines of a checkpoint file. Logs whose offset is 0 are omitted. */
+  private checkpointLines(directory: LogDirectory, offsetOf: (log: Log) => number): string[] {
+    const lines: string[] = [];
+    for (const log of this.logs.logsIn(directory)) {
+      if (log.failure !== null || !log.hasDirectory) continue;
+      const offset = offsetOf(log);
+      if (offset > 0) lines.push(`${log.topic} ${log.partition} ${offset}`);
+    }
+    return lines;
+  }
+
+  private isFlushDue(log: Log, now: number): boolean {
+    if (log.flushedOffset >= log.logEndOffset) {
+      log.unflushedSinceMs = -1;
+      return false;
+    }
+    if (log.unflushedSinceMs < 0) log.unflushedSinceMs = now;
+    const { config } = log;
+    const after = Math.min(this.context.config.backgroundFlushMs, config.flushMs);
+    if (now - log.unflushedSinceMs < after && log.logEndOffset - log.flushedOffset < config.flushMessages) return false;
+    log.unflushedSinceMs = now;
+    return true;
+  }
+
+  private saveHighWatermarks(): void {
+    for (const directory of this.logs.openDirectories) this.writeHighWatermarks(directory, null);
+  }
+
+  /** Saves changed logs for a few milliseconds, then continues in the next turn. */
+  saveSlice(): void {
+    const until = this.ports.clock.monotonicMs() + this.context.config.loadSliceMs;
+    do {
+      const log = this.changed.pop();
+      if (log === undefined) {
+        if (this.timer !== null) this.start();
+        return;
+      }
+      this.save(log);
+    } while (this.ports.clock.monotonicMs() < until);
+    this.ports.timers.schedule(0, this.sliceTask);
+  }
+
+  private save(log: Log): void {
+    if (log.failure !== null || log.isClosing || log.pendingTruncations.length > 0) return;
+    log.guard(() => {
+      restoreLostDirectory(log);
+      const end = log.appendEndOffset;
+      if (log.checkpointedOffset !== end) {
+        for (const segment of log.segmentList) segment.saveIndexes();
+        if (log.snapshots.latestOffset !== end) log.snapshots.take(log.producers);
+        log.snapshots.removeStrays([...log.segmentList.map((one) => one.baseOffset), log.writtenPoint]);
+        log.checkpointedOffset = end;
+      }
+    });
+    if (log.failure === null && log.epochs.dirty) saveEpochs(log);
+  }
+}
+
+/**
+ * Raises the recovery point to the end of the durable data. Returns whether the recovery point
+ * changed.
+ */
+function raiseRecoveryPoint(log: Log): boolean {
+  if (!log.epochs.dirty) log.epochsSavedOffset = log.appendEndOffset;
+  const point = Math.min(log.flushedOffset, log.epochsSavedOffset, log.syncer.syncedSegmentsEnd);
+  if (point <= log.recoveryPoint) return false;
+  log.recoveryPoint = point;
+  return true;
+}
+
+/**
+ * Writes the leader epoch checkpoint file. `epochs.dirty` becomes false once the current state is
+ * durable.
+ */
+export function saveEpochs(log: Log): void {
+  if (log.epochs.isSaving || log.pendingTruncations.length > 0) return;
+  log.epochs.isSaving = true;
+  const path = `${log.directory}/${LEADER_EPOCH_CHECKPOINT}`;
+  const task = new EpochSaveCompletion(log, log.epochs.version, log.appendEndOffset);
+  log.context.ports.disk.writeFileAtomically(path, encodeEpochs(log.epochs.entries), task);
+}
+
+class EpochSaveCompletion implements DiskCompletion {
+  private readonly log: Log;
+  private readonly version: number;
+  private readonly endOffset: number;
+  private readonly truncations: number;
+
+  constructor(log: Log, version: number, endOffset: number) {
+    this.log = log;
+    this.version = version;
+    this.endOffset = endOffset;
+    this.truncations = log.truncations;
+  }
+
+  onDiskDone(error: DiskError | null): void {
+    const { log } = this;
+    log.epochs.isSaving = false;
+    if (log.failure !== null) return;
+    if (error !== null) {
+      log.fail(error, false);
+      return;
+    }
+    if (this.truncations === log.truncations) {
+      log.epochsSavedOffset = Math.max(log.epochsSavedOffset, this.endOffset);
+    }
+    if (log.epochs.version === this.version) log.epochs.dirty = false;
+    // Do not save the epochs during a truncation, because the file would be ahead of the
+    // checkpoints.
+    else if (log.pendingTruncations.length === 0) saveEpochs(log);
+  }
+}
+
+/** A log for which the checkpoint files still contain offsets that are too high. */
+interface TruncatedLog {
+  readonly log: Log;
+  /** Whether the offsets in the files belong to a deleted log with the same name. */
+  readonly isNew: boolean;
+  done(): void;
+}
+
+/**
+ * Collects the truncated and replaced logs of one turn, so that the checkpoint files are written
+ * once for all of them.
+ */
+class PendingTruncations implements TurnTask {
+  private readonly checkpointer: LogCheckpointer;
+  waiting: TruncatedLog[];
+
+  constructor(checkpointer: LogCheckpointer) {
+    this.checkpointer = checkpointer;
+    this.waiting = [];
+  }
+
+  onTurnEnd(): void {
+    const waiting = this.waiting;
+    this.waiting = [];
+    this.checkpointer.recordTruncations(waiting);
+  }
+}
+
+class SliceTask implements TimerTask {
+  private readonly checkpointer: LogCheckpointer;
+
+  constructor(checkpointer: LogCheckpointer) {
+    this.checkpointer = checkpointer;
+  }
+
+  onTimer(): void {
+    this.checkpointer.saveSlice();
+  }
+}

@@ -1,0 +1,459 @@
+import { describeDiskError } from "../../base/system-error.js";
+import type { Uuid } from "../../base/uuid.js";
+import { type Disk, type DiskCompletion, DiskError, type DiskLock, type Ports } from "../../ports/index.js";
+import { type IdentifiedContent, writeIdentified, writeIdentifiedNow } from "../damage/identified-write.js";
+import {
+  encodeInventory,
+  formatListedLog,
+  INVENTORY_FILE,
+  type Inventory,
+  type ListedLog,
+} from "../damage/inventory.js";
+import { isCopied, readInventory, replaceInventory } from "../damage/inventory-file.js";
+import { WrittenEnds } from "../damage/written-ends.js";
+import { asciiBytes, type OffsetCheckpoint, parseOffsets, readOffsetCheckpoint } from "../files/checkpoint-file.js";
+import { CheckpointWriter } from "../files/checkpoint-writer.js";
+import { METADATA_TOPIC, partitionDirectoryName, VOTER_FILE } from "../files/file-names.js";
+import type { LoadOptions } from "../log-loader.js";
+import { StorageError } from "../storage-error.js";
+import { notFormattedError, readOwner } from "./directory-owner.js";
+import { readText } from "./meta-properties.js";
+
+const RECOVERY_POINTS = "recovery-point-offset-checkpoint";
+const START_OFFSETS = "log-start-offset-checkpoint";
+const CLEANED_OFFSETS = "cleaner-offset-checkpoint";
+const HIGH_WATERMARKS = "replication-offset-checkpoint";
+/**
+ * File in which earlier releases kept each log's written point, after the boot id of the operating
+ * system. The inventory has these now.
+ */
+const WRITTEN_POINTS = "holdfast.written-offset-checkpoint";
+const CLEAN_SHUTDOWN = ".kafka_cleanshutdown";
+const BROKER_EPOCH = "holdfast.broker-epoch";
+/**
+ * Holdfast-specific marker file that exists as long as every sync has succeeded. If it is missing
+ * after an unclean shutdown, a sync failed, and the operating system may have dropped data that it
+ * had reported as written.
+ */
+const SYNC_MARKER_FILE = "holdfast.syncs-hold";
+
+/** What a directory has recorded about one log. */
+export interface LogRecord extends LoadOptions {
+  readonly highWatermark: number;
+  readonly cleanedOffset: number;
+}
+
+const NEW_LOG: ListedLog = {
+  topic: "",
+  partition: 0,
+  topicId: "",
+  logStartOffset: 0,
+  recoveryPoint: 0,
+  writtenPoint: 0,
+  highWatermark: 0,
+  cleanedOffset: 0,
+  gapsEnd: 0,
+  checkedFrom: 0,
+  isUnverified: false,
+  epochs: [],
+  segments: [],
+};
+
+/**
+ * Prepares a deliberate copy of a directory for its first startup. Some files are valid only during
+ * the boot in which they were written, or only if they are not copies. The copy contains everything
+ * that was written, so this function makes them valid. If the copy is to get a new metadata log,
+ * that log must be removed first. Throws DiskError.
+ */
+export function adoptCopy(disk: Disk, path: string): void {
+  const bootId = disk.bootId();
+  for (const [name, line] of [
+    [BROKER_EPOCH, 1],
+    [WRITTEN_POINTS, 0],
+  ] as const) {
+    const lines = readText(disk, `${path}/${name}`)?.split("\n");
+    if (lines === undefined || lines[line] === bootId) continue;
+    lines[line] = bootId;
+    disk.writeFileAtomicallySync(`${path}/${name}`, asciiBytes(lines.join("\n")));
+  }
+  const inventory = readInventory(disk, path);
+  if (inventory !== null) replaceInventory(disk, path, { ...inventory, head: { ...inventory.head, bootId } });
+  new WrittenEnds(disk, path).adoptCopy();
+  if (!disk.exists(`${path}/${partitionDirectoryName(METADATA_TOPIC, 0)}`)) disk.remove(`${path}/${VOTER_FILE}`);
+}
+
+/** One of the broker's log directories, with its owner, its lock and its checkpoint files. */
+export class LogDirectory {
+  readonly path: string;
+  id: Uuid;
+  clusterId: string;
+  nodeId: number;
+  /** Error that took the directory offline; null while it is online. */
+  error: DiskError | null;
+  syncFailed: boolean;
+  cordoned: boolean;
+  /**
+   * Logs in the inventory at startup. An entry is removed when its log is loaded, or when the
+   * metadata shows that the log is not needed. Until then, each new inventory repeats it.
+   */
+  listedLogs: Map<string, ListedLog>;
+  readonly endsFile: WrittenEnds;
+  /** The ends of this directory's logs. If there are several directories, the next one keeps them. */
+  ends: WrittenEnds;
+  /** Whether this directory has had an inventory and a voter file. */
+  wasListed: boolean;
+  /** Whether the directory is a copy of the one that the node last used. */
+  isCopy: boolean;
+  /** Broker epoch for the inventory. It must match the one in the clean shutdown marker. */
+  brokerEpoch: number;
+  /** Whether the inventory was usable at startup, and whether its written points were. */
+  private isListed: boolean;
+  private isSameBoot: boolean;
+  /** Whether the inventory is lost, but the checkpoint file has the start of every log. */
+  private hasAllStarts: boolean;
+  /** Offsets in the checkpoint files at startup. Empty if the inventory was usable. */
+  private recoveryPoints: OffsetCheckpoint;
+  private startOffsets: OffsetCheckpoint;
+  private highWatermarks: OffsetCheckpoint;
+  private cleanedOffsets: OffsetCheckpoint;
+  /**
+   * Offset up to which each log was written, as read from the checkpoint file at startup. Empty if
+   * the operating system has restarted since then.
+   */
+  private writtenPoints: OffsetCheckpoint;
+  /**
+   * Partitions whose logs were deleted but that may still appear in the checkpoint files. A new log
+   * with the same name must not inherit their offsets.
+   */
+  readonly staleCheckpoints: Set<string>;
+  isClean: boolean;
+  /**
+   * Whether a sync may have failed in the previous run. If so, the operating system may treat pages
+   * as written although they are not on disk, so data above the recovery points must be checked and
+   * written again.
+   */
+  mustRewrite: boolean;
+  /** Directories whose new entries are not durable yet. */
+  unsyncedDirectories: string[];
+  /** Broker epoch of the previous run if none of its writes could have been lost; −1 otherwise. */
+  previousBrokerEpoch: number;
+  /** Whether everything from the previous run was synced. */
+  private isSynced: boolean;
+  readonly recoveryPointFile: CheckpointWriter;
+  readonly startOffsetFile: CheckpointWriter;
+  readonly highWatermarkFile: CheckpointWriter;
+  readonly cleanedOffsetFile: CheckpointWriter;
+  readonly inventoryFile: CheckpointWriter;
+  private readonly ports: Ports;
+  private lock: DiskLock | null;
+
+  constructor(ports: Ports, path: string, onError: (directory: LogDirectory, error: DiskError) => void) {
+    this.ports = ports;
+    this.path = path;
+    this.id = "";
+    this.clusterId = "";
+    this.nodeId = -1;
+    this.error = null;
+    this.syncFailed = false;
+    this.cordoned = false;
+    this.listedLogs = new Map();
+    this.endsFile = new WrittenEnds(ports.disk, path);
+    this.ends = this.endsFile;
+    this.wasListed = false;
+    this.isCopy = false;
+    this.brokerEpoch = -1;
+    this.isListed = false;
+    this.isSameBoot = false;
+    this.hasAllStarts = false;
+    this.recoveryPoints = new Map();
+    this.startOffsets = new Map();
+    this.highWatermarks = new Map();
+    this.cleanedOffsets = new Map();
+    this.writtenPoints = new Map();
+    this.staleCheckpoints = new Set();
+    this.isClean = false;
+    this.mustRewrite = false;
+    this.unsyncedDirectories = [];
+    this.previousBrokerEpoch = -1;
+    this.isSynced = false;
+    const failed = (error: DiskError): void => onError(this, error);
+    this.recoveryPointFile = new CheckpointWriter(ports.disk, `${path}/${RECOVERY_POINTS}`, failed);
+    this.startOffsetFile = new CheckpointWriter(ports.disk, `${path}/${START_OFFSETS}`, failed);
+    this.highWatermarkFile = new CheckpointWriter(ports.disk, `${path}/${HIGH_WATERMARKS}`, failed);
+    this.cleanedOffsetFile = new CheckpointWriter(ports.disk, `${path}/${CLEANED_OFFSETS}`, failed);
+    this.inventoryFile = new CheckpointWriter(ports.disk, `${path}/${INVENTORY_FILE}`, failed, (text, completion) =>
+      writeIdentified(ports.disk, `${path}/${INVENTORY_FILE}`, this.inventoryOf(text, false), completion),
+    );
+    this.lock = null;
+  }
+
+  get online(): boolean {
+    return this.error === null;
+  }
+
+  /** Locks the directory, and reads or creates its metadata. Throws StorageError. */
+  open(clusterId: string | null, nodeId: number, release: string): void {
+    const { disk } = this.ports;
+    try {
+      // Do not create a directory that will not be formatted.
+      if (clusterId === null && !disk.exists(this.path)) throw notFormattedError(this.path);
+      this.unsyncedDirectories = missingDirectories(disk, this.path);
+      disk.makeDirectory(this.path);
+      this.lock = disk.lock(this.path);
+      const inventory = readInventory(disk, this.path);
+      const owner = readOwner(this.ports, this.path, { clusterId, nodeId, release }, inventory?.head ?? null);
+      this.clusterId = owner.clusterId;
+      this.nodeId = owner.nodeId;
+      this.id = owner.directoryId;
+      this.wasListed = owner.wasListed;
+      this.readCheckpoints(inventory);
+    } catch (error) {
+      this.release();
+      if (!(error instanceof DiskError)) throw error;
+      if (error.code === "ELOCKED") {
+        throw new StorageError(
+          "IN_USE",
+          this.path,
+          `The data directory ${this.path} is in use by another process. Stop that process, or give this node another directory.`,
+        );
+      }
+      const why = describeDiskError(error);
+      throw new StorageError("UNUSABLE", this.path, `The data directory ${this.path} cannot be used. ${why}`);
+    }
+  }
+
+  /** Decides what the previous run has left, and whether any of it may have been lost. */
+  private readCheckpoints(inventory: Inventory | null): void {
+    const { disk } = this.ports;
+    const marker = readText(disk, `${this.path}/${CLEAN_SHUTDOWN}`);
+    const markerEpoch = Number(/"brokerEpoch"\s*:\s*(-?\d+)/.exec(marker ?? "")?.[1] ?? -1);
+    // Apache Kafka and earlier releases leave the inventory as it is.
+    const isOutdated =
+      inventory !== null &&
+      ((marker === null ? inventory.head.isStopped : inventory.head.brokerEpoch !== markerEpoch) ||
+        disk.exists(`${this.path}/${WRITTEN_POINTS}`));
+    this.isCopy = inventory !== null && isCopied(disk, this.path, inventory);
+    const isUsable = inventory !== null && !isOutdated;
+    this.isClean = marker !== null && (!isUsable || inventory.head.isStopped);
+    this.mustRewrite = marker === null && !disk.exists(`${this.path}/${SYNC_MARKER_FILE}`);
+    if (isUsable) this.adoptInventory(inventory);
+    else this.adoptCheckpointFiles();
+    this.hasAllStarts =
+      inventory === null &&
+      this.wasListed &&
+      readOffsetCheckpoint(disk, `${this.path}/${START_OFFSETS}`) !== null &&
+      disk.exists(`${this.path}/${START_OFFSETS}`);
+    const lines = readText(disk, `${this.path}/${BROKER_EPOCH}`)?.split("\n") ?? [];
+    this.isSynced = marker !== null || lines[2] === "fsync";
+    const isSafe = (lines[1] === disk.bootId() && !this.mustRewrite) || this.isSynced;
+    this.previousBrokerEpoch = marker !== null ? markerEpoch : isSafe && /^\d+$/.test(lines[0]) ? Number(lines[0]) : -1;
+    this.brokerEpoch = this.previousBrokerEpoch;
+    if (!this.isCopy && (isUsable || (inventory === null && !this.wasListed))) return;
+    this.previousBrokerEpoch = -1;
+    const reason = this.isCopy ? "it is a copy, such as a backup" : `${INVENTORY_FILE} is missing, damaged or outdated`;
+    if (marker === null && lines.length === 0 && inventory === null) return;
+    this.ports.logger.warn("A data directory may have lost data, so its replicas must catch up before they lead.", {
+      path: this.path,
+      reason,
+    });
+  }
+
+  private adoptInventory({ head, logs }: Inventory): void {
+    this.listedLogs = logs;
+    this.isListed = true;
+    this.isSameBoot = head.bootId === this.ports.disk.bootId() && !this.isCopy;
+    if (this.isSameBoot && !this.isClean && !this.mustRewrite) this.endsFile.load();
+    for (const name of logs.keys()) this.staleCheckpoints.add(name);
+  }
+
+  private adoptCheckpointFiles(): void {
+    const { disk } = this.ports;
+    this.recoveryPoints = this.readOffsets(RECOVERY_POINTS);
+    this.startOffsets = this.readOffsets(START_OFFSETS);
+    this.highWatermarks = this.readOffsets(HIGH_WATERMARKS);
+    this.cleanedOffsets = this.readOffsets(CLEANED_OFFSETS);
+    const written = readText(disk, `${this.path}/${WRITTEN_POINTS}`)?.split("\n") ?? [];
+    if (written[0] === disk.bootId()) {
+      this.writtenPoints = parseOffsets(written.slice(1).filter((line) => line !== "")) ?? new Map();
+    }
+    const files = [
+      this.recoveryPoints,
+      this.startOffsets,
+      this.highWatermarks,
+      this.cleanedOffsets,
+      this.writtenPoints,
+    ];
+    for (const offsets of files) for (const name of offsets.keys()) this.staleCheckpoints.add(name);
+  }
+
+  /** Returns what the previous run has recorded about the log in the directory `name`. */
+  recordOf(name: string, topicId: Uuid, partition: number): LogRecord {
+    const { isClean, mustRewrite } = this;
+    const listed = this.listedLogs.get(name);
+    const knownEnd = this.ends.endOf(topicId, partition) ?? undefined;
+    if (listed === undefined) {
+      return {
+        clean: isClean,
+        mustRewrite,
+        knownEnd,
+        recoveryPoint: this.recoveryPoints.get(name) ?? 0,
+        writtenPoint: isClean ? -1 : (this.writtenPoints.get(name) ?? -1),
+        logStartOffset: this.startOffsets.get(name) ?? 0,
+        isStartKnown: this.hasAllStarts,
+        highWatermark: this.highWatermarks.get(name) ?? 0,
+        cleanedOffset: this.cleanedOffsets.get(name) ?? 0,
+        // A log that the inventory does not list yet is new, so it was written by this release.
+        listed: this.isListed && !isClean ? { ...NEW_LOG, topicId, partition } : undefined,
+      };
+    }
+    const writtenPoint = this.isSameBoot && !isClean ? listed.writtenPoint : -1;
+    const isEmpty = Math.max(listed.recoveryPoint, writtenPoint) <= 0 && this.ends.isUnwritten(topicId, partition);
+    return { ...listed, clean: isClean, mustRewrite, knownEnd, writtenPoint, listed, isEmpty };
+  }
+
+  /**
+   * Whether the last records of the logs may be missing without any sign of it, because the node
+   * did not stop cleanly and its notes of their ends are gone.
+   */
+  get isUnverified(): boolean {
+    return this.isListed && !this.isClean && !this.ends.isCurrent;
+  }
+
+  private readOffsets(name: string): OffsetCheckpoint {
+    const offsets = readOffsetCheckpoint(this.ports.disk, `${this.path}/${name}`);
+    if (offsets === null) {
+      this.ports.logger.warn("A checkpoint file is damaged and will be ignored.", { path: `${this.path}/${name}` });
+    }
+    return offsets ?? new Map();
+  }
+
+  /**
+   * Saves the previous run's broker epoch again before anything else is written. If this run ends
+   * before the broker registers, the next run can still report that epoch, provided that this run
+   * did not lose data either.
+   */
+  keepBrokerEpoch(alwaysSyncs: boolean): void {
+    const { disk } = this.ports;
+    const path = `${this.path}/${BROKER_EPOCH}`;
+    if (this.previousBrokerEpoch < 0) {
+      disk.remove(path);
+      return;
+    }
+    const text = formatEpochFile(this.previousBrokerEpoch, disk.bootId(), alwaysSyncs && this.isSynced);
+    if (readText(disk, path) !== text) disk.writeFileAtomicallySync(path, asciiBytes(text));
+  }
+
+  /**
+   * Records that a run has begun. Calls `done`, unless the directory fails, once the clean shutdown
+   * marker can be removed. Throws DiskError.
+   */
+  beginRun(done: () => void): void {
+    const { disk } = this.ports;
+    this.endsFile.open();
+    if (this.previousBrokerEpoch < 0 && this.brokerEpoch >= 0) {
+      // The marker would let the next run claim the broker epoch that this run has given up.
+      this.removeCleanMarker();
+      disk.syncDirectorySync(this.path);
+      this.brokerEpoch = -1;
+    }
+    if (!this.isListed) {
+      disk.remove(`${this.path}/${INVENTORY_FILE}`);
+      done();
+      return;
+    }
+    const { isUnverified, isSameBoot } = this;
+    for (const [name, log] of this.listedLogs) {
+      const writtenPoint = isSameBoot ? log.writtenPoint : log.recoveryPoint;
+      this.listedLogs.set(name, { ...log, writtenPoint, isUnverified: log.isUnverified || isUnverified });
+    }
+    this.writeInventory("", done);
+  }
+
+  /** Removes the clean shutdown marker, which is valid for only one startup. */
+  removeCleanMarker(): void {
+    this.ports.disk.remove(`${this.path}/${CLEAN_SHUTDOWN}`);
+  }
+
+  /** Writes the inventory. `logs` holds the lines of the loaded logs. */
+  writeInventory(logs: string, done: (() => void) | null): void {
+    this.inventoryFile.write(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, done);
+  }
+
+  /** Writes the inventory of a clean shutdown, after the marker. Throws DiskError. */
+  writeLastInventory(logs: string): void {
+    const content = this.inventoryOf(`${this.brokerEpoch}\n${logs}${this.unloadedLogs()}`, true);
+    writeIdentifiedNow(this.ports.disk, `${this.path}/${INVENTORY_FILE}`, content);
+    this.endsFile.remove();
+  }
+
+  private unloadedLogs(): string {
+    return [...this.listedLogs.values()].map(formatListedLog).join("");
+  }
+
+  /** `text` is the broker epoch on a line of its own, followed by the lines of the logs. */
+  private inventoryOf(text: string, isStopped: boolean): IdentifiedContent {
+    const { clusterId, nodeId, id: directoryId, ports } = this;
+    const head = { clusterId, nodeId, directoryId, isStopped, brokerEpoch: Number.parseInt(text, 10) };
+    const logs = text.slice(text.indexOf("\n") + 1);
+    return (identity) => encodeInventory({ ...head, bootId: ports.disk.bootId(), identity }, logs);
+  }
+
+  /** Removes the file of an earlier release once the logs are loaded. Throws DiskError. */
+  removeWrittenPoints(): void {
+    this.ports.disk.remove(`${this.path}/${WRITTEN_POINTS}`);
+  }
+
+  writeCleanMarker(brokerEpoch: number): void {
+    this.brokerEpoch = brokerEpoch;
+    this.ports.disk.writeFileAtomicallySync(
+      `${this.path}/${CLEAN_SHUTDOWN}`,
+      asciiBytes(`{"version":0,"brokerEpoch":${brokerEpoch}}`),
+    );
+  }
+
+  /**
+   * Saves the broker epoch after a registration. After an unclean shutdown, the next run can still
+   * report the epoch if no write could have been lost, that is, if the operating system has not
+   * restarted or every write was synced.
+   */
+  writeBrokerEpoch(brokerEpoch: number, alwaysSyncs: boolean, completion: DiskCompletion): void {
+    this.brokerEpoch = brokerEpoch;
+    const text = formatEpochFile(brokerEpoch, this.ports.disk.bootId(), alwaysSyncs);
+    this.ports.disk.writeFileAtomically(`${this.path}/${BROKER_EPOCH}`, asciiBytes(text), completion);
+  }
+
+  /**
+   * Creates `SYNC_MARKER_FILE`. If a sync failed in the previous run, the caller must first rewrite
+   * all data that may have been lost. The marker does not need to be durable, because a power
+   * failure would also lose the affected pages.
+   */
+  createSyncMarker(): void {
+    this.ports.disk.open(`${this.path}/${SYNC_MARKER_FILE}`, true).close();
+    this.mustRewrite = false;
+  }
+
+  removeSyncMarker(): void {
+    this.ports.disk.remove(`${this.path}/${SYNC_MARKER_FILE}`);
+  }
+
+  release(): void {
+    this.endsFile.close();
+    this.lock?.release();
+    this.lock = null;
+  }
+}
+
+function formatEpochFile(brokerEpoch: number, bootId: string, alwaysSyncs: boolean): string {
+  return `${brokerEpoch}\n${bootId}\n${alwaysSyncs ? "fsync" : "write"}\n`;
+}
+
+/** Returns the parent directories, existing or new, that gain an entry when `path` is created. */
+function missingDirectories(disk: Disk, path: string): string[] {
+  const parents: string[] = [];
+  let at = path;
+  while (at.length > 1 && !disk.exists(at)) {
+    at = at.slice(0, Math.max(1, at.lastIndexOf("/")));
+    parents.push(at);
+  }
+  return parents;
+}

@@ -1,0 +1,109 @@
+import type { Uuid } from "../../base/uuid.js";
+import { decodeTextFile } from "../../config/file-text.js";
+import { formatProperties, type Property, parseProperties } from "../../config/properties.js";
+import { type Disk, DiskError } from "../../ports/index.js";
+import { asciiBytes, asciiText } from "../files/checkpoint-file.js";
+
+export const META_PROPERTIES = "meta.properties";
+export const VERSION_STAMP = "holdfast.version";
+/**
+ * Format version of the files that Holdfast adds to Kafka's layout. Directories with a later
+ * version are rejected.
+ */
+export const STORAGE_FORMAT = 1;
+
+/** The contents of a log directory's `meta.properties`. */
+export interface MetaProperties {
+  readonly clusterId: string;
+  readonly nodeId: number;
+  readonly directoryId: Uuid;
+}
+
+export function encodeMetaProperties(meta: MetaProperties): Uint8Array {
+  const { clusterId, nodeId, directoryId } = meta;
+  const properties = { "node.id": `${nodeId}`, version: "1", "directory.id": directoryId, "cluster.id": clusterId };
+  return asciiBytes(`#\n${formatProperties(properties)}`);
+}
+
+/**
+ * Reads `meta.properties`. Returns null if the file is missing. `directoryId` is null if an older
+ * release wrote the file. Throws DiskError.
+ */
+export function readMetaProperties(
+  disk: Disk,
+  directory: string,
+): { clusterId: string | null; nodeId: number | null; directoryId: Uuid | null; version: string | null } | null {
+  const values = readProperties(disk, `${directory}/${META_PROPERTIES}`);
+  if (values === null) return null;
+  const textOf = (name: string): string | null => values.get(name)?.value ?? null;
+  const node = (textOf("node.id") ?? textOf("broker.id") ?? "").trim();
+  return {
+    clusterId: textOf("cluster.id"),
+    nodeId: /^\d+$/.test(node) ? Number(node) : null,
+    directoryId: textOf("directory.id")?.trim() ?? null,
+    version: textOf("version")?.trim() ?? null,
+  };
+}
+
+/** The contents of `holdfast.version`. */
+export interface VersionStamp {
+  /** Storage format; NaN if the file is damaged. */
+  readonly format: number;
+  readonly release: string;
+  /**
+   * Whether a release that keeps an inventory and a voter file has used the directory, so that it
+   * is a loss if they are missing.
+   */
+  readonly isListed: boolean;
+}
+
+/** Encodes `holdfast.version`: `format=<n>`, `release=<text>` and, if listed, `inventory=1`. */
+export function encodeVersionStamp(release: string, isListed = false): Uint8Array {
+  return asciiBytes(`format=${STORAGE_FORMAT}\nrelease=${release}\n${isListed ? "inventory=1\n" : ""}`);
+}
+
+/**
+ * Reads `holdfast.version`. Returns null if the file is missing, which means that the directory is
+ * new or was written by Apache Kafka.
+ */
+export function readVersionStamp(disk: Disk, directory: string): VersionStamp | null {
+  const values = readProperties(disk, `${directory}/${VERSION_STAMP}`);
+  if (values === null) return null;
+  const format = Number(values.get("format")?.value ?? "NaN");
+  return { format, release: values.get("release")?.value ?? "unknown", isListed: values.has("inventory") };
+}
+
+function readProperties(disk: Disk, path: string): ReadonlyMap<string, Property> | null {
+  const bytes = readBytes(disk, path);
+  return bytes === null ? null : parseProperties(decodeTextFile(bytes));
+}
+
+/** Returns the text of a small file, or null if it is missing. Throws DiskError. */
+export function readText(disk: Disk, path: string): string | null {
+  const bytes = readBytes(disk, path);
+  return bytes === null ? null : asciiText(bytes);
+}
+
+/** Returns the bytes of a small file, or null if it is missing. Throws DiskError. */
+export function readBytes(disk: Disk, path: string): Uint8Array | null {
+  try {
+    return disk.readFile(path);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === "ENOENT") return null;
+    throw error;
+  }
+}
+
+/** Encodes `partition.metadata`. */
+export function encodePartitionMetadata(topicId: Uuid): Uint8Array {
+  return asciiBytes(`version: 0\ntopic_id: ${topicId}`);
+}
+
+/**
+ * Reads the topic id from `partition.metadata`. Returns null if the file or the id is missing.
+ * Throws DiskError.
+ */
+export function readPartitionMetadata(disk: Disk, path: string): Uuid | null {
+  const values = readProperties(disk, path);
+  return values?.get("version")?.value.trim() === "0" ? (values.get("topic_id")?.value.trim() ?? null) : null;
+}

@@ -1,0 +1,109 @@
+import type { DiskError } from "../../ports/index.js";
+import { BATCH_HEADER_BYTES, crc, lastOffset } from "../../protocol/records/batch.js";
+import { finishSwaps } from "../compaction/unfinished-swaps.js";
+import {
+  CLEANED_FILE_SUFFIX,
+  DELETED_FILE_SUFFIX,
+  INDEX_SUFFIX,
+  parseOffsetName,
+  SWAP_FILE_SUFFIX,
+  TEMPORARY_SUFFIX,
+  TIME_INDEX_SUFFIX,
+  TRANSACTION_INDEX_SUFFIX,
+} from "../files/file-names.js";
+import type { Log } from "../log.js";
+import { SegmentScan } from "../log-scan.js";
+import type { Segment } from "../segment.js";
+
+// Operations on the files that an earlier run has left in a log's folder. All throw DiskError.
+
+const REWRITE_BYTES = 1048576;
+const LEFTOVER_SUFFIXES = [DELETED_FILE_SUFFIX, CLEANED_FILE_SUFFIX, TEMPORARY_SUFFIX];
+
+/** Removes the files that an interrupted run left behind. Returns the names of the others. */
+export function removeLeftovers(log: Log): string[] {
+  const { disk, logger } = log.context.ports;
+  const onDiskDone = (error: DiskError | null): void => {
+    if (error !== null)
+      logger.warn("Failed to delete segment files left over from an earlier run.", { error: error.message });
+  };
+  const names: string[] = [];
+  for (const { name, isDirectory } of disk.list(log.directory)) {
+    const path = `${log.directory}/${name}`;
+    if (isDirectory) {
+      if (name.endsWith(`${DELETED_FILE_SUFFIX}.d`)) disk.removeTree(path, { onDiskDone });
+    } else if (LEFTOVER_SUFFIXES.some((suffix) => name.endsWith(suffix))) disk.remove(path);
+    else names.push(name);
+  }
+  return names.some((name) => name.endsWith(SWAP_FILE_SUFFIX)) ? finishSwaps(log.context, log, names) : names;
+}
+
+/** Removes the indexes among `names` whose base offset is not in `bases`. */
+export function removeOrphans(log: Log, names: Iterable<string>, bases: readonly number[]): void {
+  const segmentBases = new Set(bases);
+  for (const name of names) {
+    for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TRANSACTION_INDEX_SUFFIX]) {
+      const base = parseOffsetName(name, suffix);
+      if (base >= 0 && !segmentBases.has(base)) log.context.ports.disk.remove(`${log.directory}/${name}`);
+    }
+  }
+}
+
+/** Adds the segment of an existing file. Returns the segment if it lacks an index, otherwise null. */
+export function attachSegment(log: Log, base: number, isSynced: boolean): Segment | null {
+  const { disk, clock } = log.context.ports;
+  const segment = log.addSegment(base, clock.wallMs());
+  const file = disk.open(segment.path, false);
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  segment.size = file.size();
+  segment.writtenBytes = segment.size;
+  segment.modifiedMs = file.modifiedMs();
+  if (segment.size > 0 && file.readSync(header, 0, header.length, 0) === header.length)
+    segment.firstCrc = crc(header, 0);
+  file.close();
+  segment.maxTimestamp = -2;
+  segment.firstTimestamp = -2;
+  segment.nameDirty = !isSynced;
+  segment.dirty = !isSynced;
+  segment.indexesDirty = !isSynced;
+  const attached = [segment.offsetIndex.attach(), segment.timeIndex.attach()];
+  segment.transactionIndex.attach();
+  return attached.includes(false) ? segment : null;
+}
+
+/** Returns the batch header at `position` of a segment's file; null if the file ends before it. */
+export function readHeader(segment: Segment, position: number): Uint8Array | null {
+  const header = new Uint8Array(BATCH_HEADER_BYTES);
+  return segment.file.open(false).readSync(header, 0, header.length, position) === header.length ? header : null;
+}
+
+/**
+ * Returns the end offset of a segment. Reads only the batches after the last index entry, and does
+ * not validate them.
+ */
+export function scannedEndOffset(log: Log, segment: Segment): number {
+  const { offsetIndex } = segment;
+  const scan = new SegmentScan(log.context, segment, Math.max(0, offsetIndex.lastPosition), segment.writtenBytes);
+  let end = segment.baseOffset;
+  while (scan.next()) end = lastOffset(scan.bytes, scan.at) + 1;
+  offsetIndex.release();
+  // An incomplete batch at the end means that a power failure undid a truncation of this file, so
+  // the segment must be checked again.
+  return scan.flaw === null ? end : Number.MAX_SAFE_INTEGER;
+}
+
+/**
+ * Writes the segments from `offset` on again. After a failed sync, another sync would cover only
+ * the data written since the failure.
+ */
+export function rewriteFrom(log: Log, offset: number): void {
+  const piece = new Uint8Array(REWRITE_BYTES);
+  for (const segment of log.segmentList.slice(log.segmentIndexFor(offset))) {
+    const file = segment.file.open(true);
+    const end = Math.min(segment.size, segment.writtenBytes);
+    for (let at = 0; at < end; at += piece.length) {
+      const read = file.readSync(piece, 0, Math.min(piece.length, end - at), at);
+      file.writeSync(piece.subarray(0, read), at);
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import { readInt16, readInt64, writeInt16, writeInt64 } from "../../base/bytes.js";
+import type { Disk } from "../../ports/index.js";
+import type { AbortedTransaction } from "../log-read.js";
+import { IndexFile } from "./index-file.js";
+
+/** An aborted transaction. `lastOffset` is the offset of its marker. */
+export interface IndexedTransaction extends AbortedTransaction {
+  readonly lastOffset: number;
+  readonly lastStableOffset: number;
+}
+
+/**
+ * The `.txnindex` file of a segment, which lists the aborted transactions whose marker is in the
+ * segment. Each entry contains an int16 version (0), followed by four int64 values: producer id,
+ * first offset, last offset and last stable offset. The entries decide what consumers see, so they
+ * stay in memory once they have been read.
+ */
+export class TransactionIndex extends IndexFile {
+  constructor(disk: Disk, path: string) {
+    super(disk, path, 34);
+  }
+
+  append(producerId: number, firstOffset: number, lastOffset: number, lastStableOffset: number): void {
+    const at = this.extend();
+    const bytes = this.load();
+    writeInt16(bytes, at, 0);
+    writeInt64(bytes, at + 2, producerId);
+    writeInt64(bytes, at + 10, firstOffset);
+    writeInt64(bytes, at + 18, lastOffset);
+    writeInt64(bytes, at + 26, lastStableOffset);
+  }
+
+  /**
+   * Adds the aborted transactions that overlap [from, to) to `into`. Returns whether the search is
+   * complete, so that later segments can be skipped. This is the case if a transaction's last
+   * stable offset is at or above `to`, because all earlier transactions were complete by then.
+   */
+  collect(from: number, to: number, into: AbortedTransaction[]): boolean {
+    const bytes = this.count === 0 ? null : this.load();
+    for (let i = 0; bytes !== null && i < this.count; i++) {
+      const at = i * 34;
+      const first = readInt64(bytes, at + 10);
+      const last = readInt64(bytes, at + 18);
+      if (last >= from && first < to) into.push({ producerId: readInt64(bytes, at + 2), firstOffset: first });
+      if (readInt64(bytes, at + 26) >= to) return true;
+    }
+    return false;
+  }
+
+  /** Returns all entries, in order. */
+  transactions(): IndexedTransaction[] {
+    const found: IndexedTransaction[] = [];
+    const bytes = this.count === 0 ? null : this.load();
+    for (let i = 0; bytes !== null && i < this.count; i++) {
+      const at = i * 34;
+      found.push({
+        producerId: readInt64(bytes, at + 2),
+        firstOffset: readInt64(bytes, at + 10),
+        lastOffset: readInt64(bytes, at + 18),
+        lastStableOffset: readInt64(bytes, at + 26),
+      });
+    }
+    return found;
+  }
+
+  /**
+   * Removes the transactions that ended at or above `offset`. Also removes any partial trailing
+   * entry left by a power failure.
+   */
+  truncateTo(offset: number): void {
+    let keep = this.count;
+    if (keep === 0) return;
+    const bytes = this.load();
+    const isCut = (at: number): boolean => {
+      const last = readInt64(bytes, at + 18);
+      return last >= offset || last <= readInt64(bytes, at + 10);
+    };
+    while (keep > 0 && isCut((keep - 1) * 34)) keep--;
+    this.keepFirst(keep);
+  }
+
+  /** Returns the reason why the entries are invalid, or null if they are valid. */
+  flaw(baseOffset: number): string | null {
+    const bytes = this.count === 0 ? null : this.load();
+    for (let i = 0; bytes !== null && i < this.count; i++) {
+      if (readInt16(bytes, i * 34) > 0) return "an unknown version";
+      if (readInt64(bytes, i * 34 + 18) < baseOffset) return "an offset below the segment's base";
+    }
+    return null;
+  }
+}

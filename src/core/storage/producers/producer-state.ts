@@ -1,0 +1,419 @@
+import { assert } from "../../base/assert.js";
+import type { Clock } from "../../ports/index.js";
+import { ErrorCode } from "../../protocol/errors.js";
+import {
+  baseOffset,
+  baseSequence,
+  decrementSequence,
+  isControl,
+  isTransactional,
+  lastOffset,
+  lastOffsetDelta,
+  lastSequence,
+  maxTimestamp,
+  producerEpoch,
+  producerId,
+} from "../../protocol/records/batch.js";
+import { ControlType, markerCoordinatorEpoch, parseControlType } from "../../protocol/records/control.js";
+import type { RecordCursor } from "../../protocol/records/cursor.js";
+import { type BatchGuard, VerificationGuard } from "./verification-guard.js";
+
+/** Number of batches that are remembered for each producer, to distinguish a retry from a gap. */
+const WINDOW = 5;
+
+/** One batch that a producer appended. */
+export interface ProducedBatch {
+  lastSequence: number;
+  lastOffset: number;
+  offsetDelta: number;
+  timestamp: number;
+}
+
+/** State of a producer in a partition (Kafka: ProducerStateEntry). */
+export class ProducerEntry {
+  readonly producerId: number;
+  /** Producer epoch; −1 if unknown. */
+  epoch: number;
+  coordinatorEpoch: number;
+  lastTimestamp: number;
+  /** First offset of the open transaction; −1 if none is open. */
+  transactionFirstOffset: number;
+  /** The most recent batches in `epoch`, at most five, oldest first. */
+  readonly batches: ProducedBatch[];
+
+  constructor(id: number) {
+    this.producerId = id;
+    this.epoch = -1;
+    this.coordinatorEpoch = -1;
+    this.lastTimestamp = -1;
+    this.transactionFirstOffset = -1;
+    this.batches = [];
+  }
+
+  get lastSequence(): number {
+    return this.batches.length === 0 ? -1 : this.batches[this.batches.length - 1].lastSequence;
+  }
+
+  get lastOffset(): number {
+    return this.batches.length === 0 ? -1 : this.batches[this.batches.length - 1].lastOffset;
+  }
+
+  setEpoch(epoch: number): void {
+    if (this.epoch === epoch) return;
+    this.epoch = epoch;
+    this.batches.length = 0;
+  }
+
+  addBatch(epoch: number, last: number, offset: number, offsetDelta: number, timestamp: number): void {
+    this.setEpoch(epoch);
+    this.lastTimestamp = timestamp;
+    const batches = this.batches;
+    if (batches.length < WINDOW) {
+      batches.push({ lastSequence: last, lastOffset: offset, offsetDelta, timestamp });
+      return;
+    }
+    const reused = batches[0];
+    for (let i = 1; i < WINDOW; i++) batches[i - 1] = batches[i];
+    reused.lastSequence = last;
+    reused.lastOffset = offset;
+    reused.offsetDelta = offsetDelta;
+    reused.timestamp = timestamp;
+    batches[WINDOW - 1] = reused;
+  }
+
+  /**
+   * Returns the remembered batch with exactly this epoch and sequence range, or null if there is
+   * none.
+   */
+  findDuplicate(epoch: number, first: number, last: number): ProducedBatch | null {
+    if (epoch !== this.epoch) return null;
+    for (const batch of this.batches) {
+      if (batch.lastSequence === last && decrementSequence(last, batch.offsetDelta) === first) return batch;
+    }
+    return null;
+  }
+}
+
+type WallClock = Pick<Clock, "wallMs" | "clusterTimeOf">;
+
+interface Transaction {
+  readonly producerId: number;
+  readonly firstOffset: number;
+  /** Offset of the marker; −1 while the transaction is open. */
+  lastOffset: number;
+}
+
+/** A transaction that has been completed by a marker. */
+export interface CompletedTransaction {
+  readonly producerId: number;
+  readonly firstOffset: number;
+  /** Offset of the marker. */
+  readonly lastOffset: number;
+  readonly isAborted: boolean;
+  /** Last stable offset after this transaction. */
+  readonly lastStableOffset: number;
+}
+
+/**
+ * The producers of a partition and their transactions. Makes retries idempotent (KIP-98; Kafka:
+ * ProducerStateManager and ProducerAppendInfo). The state can be rebuilt by replaying the log.
+ */
+export class ProducerState {
+  /** Offset below which all batches are included in the state. */
+  endOffset: number;
+  /**
+   * Earlier batch that the last checked batch duplicates; null if the checked batch is not a retry.
+   */
+  duplicate: ProducedBatch | null;
+  /** Error message of the last failed check. */
+  message: string | null;
+  private readonly entries: Map<number, ProducerEntry>;
+  /**
+   * Verification guards by producer id. Unlike the rest of the state, guards cannot be rebuilt from
+   * the log.
+   */
+  private readonly guards: Map<number, VerificationGuard>;
+  /** Open transactions, ordered by first offset. */
+  private ongoing: Transaction[];
+  /** Completed transactions whose marker is not below the high watermark yet. */
+  private unreplicated: Transaction[];
+
+  constructor() {
+    this.endOffset = 0;
+    this.duplicate = null;
+    this.message = null;
+    this.entries = new Map();
+    this.guards = new Map();
+    this.ongoing = [];
+    this.unreplicated = [];
+  }
+
+  get size(): number {
+    return this.entries.size;
+  }
+
+  lastEntry(id: number): ProducerEntry | undefined {
+    return this.entries.get(id);
+  }
+
+  producers(): IterableIterator<ProducerEntry> {
+    return this.entries.values();
+  }
+
+  hasOngoingTransaction(id: number, epoch: number): boolean {
+    const entry = this.entries.get(id);
+    return entry !== undefined && entry.transactionFirstOffset >= 0 && entry.epoch === epoch;
+  }
+
+  /**
+   * Returns the guard for a batch whose transaction must be verified. A producer keeps the same
+   * guard until its transaction state changes.
+   */
+  guardFor(id: number, epoch: number, firstSequence: number, isV2: boolean, nowMs: number): VerificationGuard {
+    const existing = this.guards.get(id);
+    if (existing !== undefined && existing.producerEpoch === epoch && existing.isV2 === isV2) {
+      existing.lowestSequence = Math.min(existing.lowestSequence, firstSequence);
+      return existing;
+    }
+    const guard = new VerificationGuard(id, epoch, isV2, firstSequence, nowMs);
+    this.guards.set(id, guard);
+    return guard;
+  }
+
+  /**
+   * First offset of the earliest transaction that is open or whose marker is not replicated; −1 if
+   * there is none.
+   */
+  get firstUnstableOffset(): number {
+    let first = this.ongoing.length > 0 ? this.ongoing[0].firstOffset : -1;
+    for (const transaction of this.unreplicated) {
+      if (first < 0 || transaction.firstOffset < first) first = transaction.firstOffset;
+    }
+    return first;
+  }
+
+  /** First offset of the earliest open transaction; −1 if there is none. */
+  get firstUndecidedOffset(): number {
+    return this.ongoing.length > 0 ? this.ongoing[0].firstOffset : -1;
+  }
+
+  /**
+   * Checks whether the batch at position `at` in `b` can be appended, and returns an error code.
+   * Sets `duplicate` if the batch has already been appended. For a marker, `transactionVersion`
+   * comes from the WriteTxnMarkers request.
+   */
+  check(
+    b: Uint8Array,
+    at: number,
+    fromClient: boolean,
+    cursor: RecordCursor,
+    transactionVersion: number,
+    guard?: BatchGuard,
+  ): number {
+    this.duplicate = null;
+    this.message = null;
+    const id = producerId(b, at);
+    if (id < 0) return 0;
+    const entry = this.entries.get(id);
+    const epoch = producerEpoch(b, at);
+    if (isControl(b, at)) return this.checkMarker(b, at, entry, epoch, cursor, transactionVersion);
+    const first = baseSequence(b, at);
+    if (entry === undefined) {
+      if (guard !== undefined && !this.isVerified(b, at, guard)) return this.unverifiedError(id);
+      // An unknown producer is not necessarily new, because the topic may have been recreated or
+      // the producer may have been idle for a long time. It is therefore allowed to continue its
+      // sequence.
+      const mayContinue = guard?.isV2 ? first === 0 : first <= (guard?.lowestSequence ?? first);
+      if (!fromClient || mayContinue) return 0;
+      return this.outOfOrderError(
+        `Producer ${id} is not known here and starts its transaction with sequence ${first}.`,
+      );
+    }
+    if (fromClient) {
+      this.duplicate = entry.findDuplicate(epoch, first, lastSequence(b, at));
+      if (this.duplicate !== null) return 0;
+    }
+    if (epoch < entry.epoch) return this.staleEpochError(entry, epoch);
+    if (guard !== undefined && !this.isVerified(b, at, guard)) return this.unverifiedError(id);
+    if (fromClient) {
+      if (epoch !== entry.epoch) {
+        if (first !== 0 && entry.epoch !== -1) {
+          return this.outOfOrderError(`Epoch ${epoch} of producer ${id} must start with sequence 0, not ${first}.`);
+        }
+      } else {
+        const last = entry.lastSequence;
+        if (first !== last + 1 && !(first === 0 && last === 2147483647)) {
+          return this.outOfOrderError(`Producer ${id} sent sequence ${first} after ${last}.`);
+        }
+      }
+    }
+    if (entry.transactionFirstOffset >= 0 && !isTransactional(b, at)) {
+      this.message = `Producer ${id} has an open transaction, but sent a batch outside of it.`;
+      return ErrorCode.INVALID_TXN_STATE;
+    }
+    return 0;
+  }
+
+  /**
+   * Returns whether the batch may be appended to a transaction. The transaction must either be open
+   * in this partition already, or have been verified by the coordinator and not have ended since.
+   */
+  private isVerified(b: Uint8Array, at: number, guard: VerificationGuard | null): boolean {
+    if (!isTransactional(b, at)) return true;
+    const id = producerId(b, at);
+    return this.hasOngoingTransaction(id, producerEpoch(b, at)) || (guard !== null && this.guards.get(id) === guard);
+  }
+
+  private unverifiedError(id: number): number {
+    this.message = `The batch of producer ${id} is not part of an ongoing transaction.`;
+    return ErrorCode.INVALID_TXN_STATE;
+  }
+
+  private checkMarker(
+    b: Uint8Array,
+    at: number,
+    entry: ProducerEntry | undefined,
+    epoch: number,
+    cursor: RecordCursor,
+    transactionVersion: number,
+  ): number {
+    if (entry === undefined) return 0;
+    const stale = transactionVersion >= 2 ? epoch <= entry.epoch : epoch < entry.epoch;
+    // A marker may be resent after its transaction has ended. Such a retry has no effect
+    // (KAFKA-19999).
+    const isRetry =
+      transactionVersion >= 2 && epoch === entry.epoch && (entry.transactionFirstOffset < 0 || epoch === 32767);
+    if (stale && !isRetry) return this.staleEpochError(entry, epoch);
+    cursor.reset(b, at);
+    if (cursor.next() && markerCoordinatorEpoch(cursor) < entry.coordinatorEpoch) {
+      this.message = `The marker's coordinator epoch ${markerCoordinatorEpoch(cursor)} is older than ${entry.coordinatorEpoch}.`;
+      return ErrorCode.TRANSACTION_COORDINATOR_FENCED;
+    }
+    return 0;
+  }
+
+  private staleEpochError(entry: ProducerEntry, epoch: number): number {
+    this.message = `Epoch ${epoch} of producer ${entry.producerId} is older than ${entry.epoch}.`;
+    return ErrorCode.INVALID_PRODUCER_EPOCH;
+  }
+
+  private outOfOrderError(message: string): number {
+    this.message = message;
+    return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+  }
+
+  /**
+   * Updates the state with a batch that was appended, replicated or recovered. If the batch is a
+   * marker that completes a transaction, returns that transaction for the transaction index.
+   */
+  update(b: Uint8Array, at: number, cursor: RecordCursor): CompletedTransaction | null {
+    const offset = lastOffset(b, at);
+    this.endOffset = offset + 1;
+    const id = producerId(b, at);
+    if (id < 0) return null;
+    if (this.guards.size > 0 && isTransactional(b, at)) this.dropGuard(id, isControl(b, at), producerEpoch(b, at));
+    if (isControl(b, at)) return this.applyMarker(b, at, id, cursor);
+    let entry = this.entries.get(id);
+    if (entry === undefined) {
+      entry = new ProducerEntry(id);
+      this.entries.set(id, entry);
+    }
+    entry.addBatch(producerEpoch(b, at), lastSequence(b, at), offset, lastOffsetDelta(b, at), maxTimestamp(b, at));
+    if (isTransactional(b, at) && entry.transactionFirstOffset < 0) {
+      entry.transactionFirstOffset = baseOffset(b, at);
+      this.ongoing.push({ producerId: id, firstOffset: entry.transactionFirstOffset, lastOffset: -1 });
+    }
+    return null;
+  }
+
+  /**
+   * Drops the producer's guard after its transaction state has changed. If each transaction has its
+   * own epoch, a marker already carries the epoch of the next transaction. A marker with the
+   * guard's epoch therefore belongs to the previous transaction, so the guard is kept.
+   */
+  private dropGuard(id: number, isMarker: boolean, epoch: number): void {
+    const guard = this.guards.get(id);
+    if (guard === undefined || (isMarker && guard.isV2 && guard.producerEpoch === epoch)) return;
+    this.guards.delete(id);
+  }
+
+  private applyMarker(b: Uint8Array, at: number, id: number, cursor: RecordCursor): CompletedTransaction | null {
+    cursor.reset(b, at);
+    // Compaction may have removed the marker record but kept the empty batch.
+    if (!cursor.next()) return null;
+    const type = parseControlType(cursor.key);
+    if (type !== ControlType.ABORT && type !== ControlType.COMMIT) return null;
+    let entry = this.entries.get(id);
+    if (entry === undefined) {
+      entry = new ProducerEntry(id);
+      this.entries.set(id, entry);
+    }
+    const firstOffset = entry.transactionFirstOffset;
+    entry.setEpoch(producerEpoch(b, at));
+    entry.coordinatorEpoch = markerCoordinatorEpoch(cursor);
+    entry.lastTimestamp = maxTimestamp(b, at);
+    entry.transactionFirstOffset = -1;
+    if (firstOffset < 0) return null;
+    const markerOffset = baseOffset(b, at);
+    const index = this.ongoing.findIndex((transaction) => transaction.firstOffset === firstOffset);
+    assert(index >= 0, "an open transaction must be in the list of open transactions");
+    const transaction = this.ongoing[index];
+    this.ongoing.splice(index, 1);
+    transaction.lastOffset = markerOffset;
+    this.unreplicated.push(transaction);
+    return {
+      producerId: id,
+      firstOffset,
+      lastOffset: markerOffset,
+      isAborted: type === ControlType.ABORT,
+      lastStableOffset: this.ongoing.length > 0 ? this.ongoing[0].firstOffset : markerOffset + 1,
+    };
+  }
+
+  onHighWatermark(offset: number): void {
+    if (this.unreplicated.length === 0) return;
+    this.unreplicated = this.unreplicated.filter((transaction) => transaction.lastOffset >= offset);
+  }
+
+  /** Resets the state to that of an empty log that starts at `offset`. */
+  clear(offset: number): void {
+    this.entries.clear();
+    this.guards.clear();
+    this.ongoing = [];
+    this.unreplicated = [];
+    this.endOffset = offset;
+  }
+
+  /** Removes producers that have been idle for `expirationMs` and have no open transaction. */
+  removeExpired(clock: WallClock, expirationMs: number): void {
+    const nowMs = clock.wallMs();
+    for (const entry of this.entries.values()) {
+      if (isExpired(entry, clock, expirationMs)) this.entries.delete(entry.producerId);
+    }
+    for (const { producerId: id, createdMs } of this.guards.values()) {
+      if (nowMs - createdMs >= expirationMs) this.guards.delete(id);
+    }
+  }
+
+  /** Removes a producer unless it has an open transaction. Its next batch may have any sequence number. */
+  removeIfIdle(id: number): void {
+    if (this.entries.get(id)?.transactionFirstOffset === -1) this.entries.delete(id);
+  }
+
+  /** Replaces the state with the entries of a snapshot. */
+  restore(entries: readonly ProducerEntry[], offset: number, clock: WallClock, expirationMs: number): void {
+    this.clear(offset);
+    for (const entry of entries) {
+      if (isExpired(entry, clock, expirationMs)) continue;
+      this.entries.set(entry.producerId, entry);
+      if (entry.transactionFirstOffset >= 0) {
+        this.ongoing.push({ producerId: entry.producerId, firstOffset: entry.transactionFirstOffset, lastOffset: -1 });
+      }
+    }
+    this.ongoing.sort((a, b) => a.firstOffset - b.firstOffset);
+  }
+}
+
+function isExpired(entry: ProducerEntry, clock: WallClock, expirationMs: number): boolean {
+  return entry.transactionFirstOffset < 0 && clock.wallMs() - clock.clusterTimeOf(entry.lastTimestamp) >= expirationMs;
+}
